@@ -27,7 +27,7 @@ inline constexpr size_t name_bytes = 128;
 inline constexpr size_t address_bytes = 256;
 inline constexpr size_t task_types = 1'000;
 inline constexpr size_t subsystems = 64;
-inline constexpr uint32_t slots = 10'000;   ///< of one task type
+inline constexpr uint32_t slots = 10'000;   ///< of one task type, and the maximum concurrency
 inline constexpr uint32_t claim = 1'000;    ///< attempts that one claim gets
 inline constexpr milliseconds wait{60'000}; ///< of a claim
 inline constexpr size_t attempts = 10'000;  ///< that one heartbeat or finish names
@@ -88,6 +88,8 @@ typename Inspector::result_type inspect(Inspector& f, register_for_subsystems_re
 struct worker_capacity {
   std::map<std::string, std::string> labels{}; ///< for `placement`, at most 64; empty: the node's
   std::optional<uint32_t> memory_mb{};         ///< MiB; if set, it also has its own CPU and I/O shares
+  /// Attempts of all its task types that it runs at once; 0: no bound. It is not serialized, and `empty` ignores it.
+  uint32_t concurrency = 0;
 
   bool empty() const { return labels.empty() && !memory_mb; }
 };
@@ -126,7 +128,7 @@ std::string node_of_worker(const std::string& worker);
 /// the start of each attempt.
 struct failover_terms {
   milliseconds lease{0};
-  bool restricted = false; ///< it has subsystems, labels or resources, which only its registration records
+  bool restricted = false; ///< only its registration records its subsystems, labels, resources or concurrency
 };
 std::string id_suffix_of(const failover_terms& x);
 

@@ -8,7 +8,9 @@ overwatch_library(actors_events
     metrics.cpp
     resource_metrics.cpp
     rule_readers.cpp
+    runnable_metrics.cpp
     task_events.cpp
     task_log.cpp
+    worker_metrics.cpp
   LINK overwatch::actors_seams overwatch::actors_state overwatch::actors_interfaces overwatch::messages
        overwatch::config)

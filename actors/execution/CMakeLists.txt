@@ -13,6 +13,7 @@ overwatch_library(actors_execution
     worker.cpp
     worker_sessions.cpp
     worker_sessions_claims.cpp
+    worker_sessions_concurrency.cpp
     worker_sessions_outcomes.cpp
     worker_sessions_requests.cpp
     worker_sessions_failover.cpp

@@ -14,13 +14,14 @@ namespace overwatch {
 class leader_view {
 public:
   using time_point = std::chrono::steady_clock::time_point;
-  using any_offer = std::variant<pool_offer, subsystem_offer, worker_offer>;
+  using any_offer = std::variant<pool_offer, subsystem_offer, worker_offer, bounded_offer>;
 
   /// The leader has changed. A new one renews all leases at once; without one, they last until they expire.
   void change(const leader_in_sight& x, bool has_leader, time_point now) {
     knows_subsystems_ = x.knows_subsystems;
     takes_output_ = x.takes_output;
     knows_failover_ = x.knows_failover;
+    knows_concurrency_ = x.knows_concurrency;
     if (has_leader) {
       allows_starts_ = x.allows_starts;
       renew_at_ = now;
@@ -37,6 +38,8 @@ public:
                   time_point repeat_at) {
     repeat_at_ = repeat_at;
     x.heard = heard_;
+    if (capacity.concurrency > 0 && knows_concurrency_) // under an older leader, the sessions alone enforce it
+      return bounded_offer{{{std::move(x), subsystems}, capacity}, capacity.concurrency};
     if (!capacity.empty() && knows_failover_)
       return worker_offer{{std::move(x), subsystems}, capacity};
     x.live = x.live && capacity.empty() && (subsystems.empty() || knows_subsystems_);
@@ -61,6 +64,7 @@ private:
   bool allows_starts_ = true;
   bool takes_output_ = true;
   bool knows_failover_ = true;
+  bool knows_concurrency_ = true;
   message_mark heard_;
   milliseconds lease_{4'000};
   std::optional<time_point> repeat_at_;

@@ -44,6 +44,9 @@ failure check_terms(const attach_request& x) {
   if (x.prefetch > limits::prefetch)
     return {ec::invalid, "/prefetch",
             std::to_string(x.prefetch) + " is not between 0 and " + std::to_string(limits::prefetch)};
+  if (x.capacity.concurrency > limits::slots)
+    return {ec::invalid, "/concurrency",
+            std::to_string(x.capacity.concurrency) + " is not between 1 and " + std::to_string(limits::slots)};
   const auto& labels = x.capacity.labels;
   if (labels.size() > task_limits::list_entries)
     return {ec::invalid, "/labels",
@@ -194,8 +197,9 @@ void worker_sessions_state::open(const attach_request& x, caf::typed_response_pr
   char text[17];
   std::snprintf(text, sizeof text, "%016llx", static_cast<unsigned long long>(random_()));
   auto id = options_.node + ':' + prefetch_marker(x.prefetch) + text;
+  auto is_restricted = !subsystems.empty() || !x.capacity.empty() || x.capacity.concurrency > 0;
   if (!ends_with_node(worker))
-    id += key_marker(x.key_tag) + id_suffix_of({lease, !subsystems.empty() || !x.capacity.empty()});
+    id += key_marker(x.key_tag) + id_suffix_of({lease, is_restricted});
   auto& session = sessions_[id];
   session.id = id;
   session.what = worker;
@@ -203,8 +207,9 @@ void worker_sessions_state::open(const attach_request& x, caf::typed_response_pr
   session.capacity = x.capacity;
   session.lease = lease;
   session.until = self_->clock().now() + lease;
+  auto most_slots = session.is_bounded() ? x.capacity.concurrency : limits::slots;
   for (const auto& type : worker.types)
-    session.services[type.task_type].slots = type.slots + x.prefetch;
+    session.services[type.task_type].slots = std::min(type.slots, most_slots) + x.prefetch;
   if (worker.program)
     self_->monitor(caf::actor_cast<caf::actor>(worker.program));
   keep_ticking();
@@ -312,10 +317,13 @@ void worker_sessions_state::join(const leader_in_sight& x) {
   else
     leaderless_since_.try_emplace(x.partition, self_->clock().now());
   pursue_reports();
-  for (auto& [id, session] : sessions_)
+  for (auto& [id, session] : sessions_) {
+    if (session.is_bounded()) // an older leader must not see the offers that were meant for a newer one
+      update_pools(session);
     for (auto& [type, served] : session.services)
       if (served.pool)
         self_->send(served.pool, x);
+  }
 }
 
 void worker_sessions_state::share_slots(caf::strong_actor_ptr keeper) {

@@ -19,7 +19,8 @@ failure outcome_not_wanted(const task_id& id);
 ///
 /// A pool offers as many slots as claims ask for, beside those that are taken: nothing is given to a worker that does
 /// not wait for it. A claim is answered when it has all that it asks for, or when no more is on its way. Owns the
-/// pools. When a lease ends here, the pool reports the attempt as lost.
+/// pools. A worker with a concurrency never gets more attempts than it can start or prefetch, whatever it claims.
+/// When a lease ends here, the pool reports the attempt as lost.
 ///
 /// Nothing here is durable. Heartbeats and outcomes of attempts that it does not hold go to the schedulers, which then
 /// time the lease themselves (`worker_report`).
@@ -83,6 +84,8 @@ private:
     uint32_t claimed = 0;                                  // attempts that are not finished
     std::deque<std::pair<context_ptr, time_point>> parked; // since then
     std::deque<waiting_claim> claims;
+    uint32_t unserved = 0; // of the last claim of a worker with a concurrency: these slots stay on offer
+    time_point renew_by;   // until then
     std::vector<attempts_done::item> ended; // go to the pool with the next `update_pools`
     bool looks_for_more = false;            // its pool is asked what it has
     uint64_t started = 0;
@@ -102,6 +105,8 @@ private:
     time_point until;                // end of its lease
     bool leaving = false;
     bool resumed = false; // its registration is lost: types and slots follow its claims
+
+    bool is_bounded() const { return capacity.concurrency > 0; }
   };
 
   // An attempt that a worker has claimed, until its outcome is settled.
@@ -156,6 +161,7 @@ private:
   void start_pool(const session& x, const std::string& task_type, service& served);
   void update_pools(session& x);
   void add_claims(session& x, const exchange_ptr& request);
+  bool take_first_parked(session& x, service& served, sync_reply& reply);
   void take_parked(session& x, service& served, uint32_t limit, sync_reply& reply);
   void hand_out(session& x);
   void answer_claim(session& x, exchange_ptr request);
@@ -163,6 +169,16 @@ private:
   void look_for_more(const session& x, const std::string& task_type, service& served);
   bool more_may_come(const service& served, const pool_status& pool) const;
   void watch_claims(session& x, time_point time);
+
+  // worker_sessions_concurrency.cpp
+  struct free_capacity {
+    uint32_t to_start = 0; // attempts that would start at once
+    uint32_t to_hold = 0;  // attempts that would stay within its concurrency and its prefetch together
+  };
+  static free_capacity free_capacity_of(const session& x, bool counts_parked);
+  uint32_t offer_limit(const session& x) const;
+  void hand_out_by_priority(session& x);
+  milliseconds parking_limit(const session& x, const service& served, const task_spec& task) const;
 
   // worker_sessions_outcomes.cpp
   attempts_done::item unclaimed(const attempt_context& x) const;

@@ -47,10 +47,12 @@ void worker_sessions_state::start_pool(const session& x, const std::string& task
 // Outcomes and the number of slots go in one message. A freed slot is then refilled in the same log entry if a claim
 // waits for it, and not at all otherwise.
 void worker_sessions_state::update_pools(session& x) {
+  auto limit = offer_limit(x);
   for (auto& [type, served] : x.services) {
-    uint32_t wanted = 0;
+    auto wanted = served.unserved;
     for (const auto& claim : served.claims)
       wanted = std::min(wanted + claim.limit, worker_limits::slots);
+    wanted = std::min(wanted, limit + static_cast<uint32_t>(served.parked.size()));
     auto slots = served.claimed + std::min(wanted, served.slots - std::min(served.slots, served.claimed));
     if (!served.ended.empty())
       self_->send(served.pool, attempts_done{sessions_worker_number, std::exchange(served.ended, {}), slots});
@@ -70,6 +72,7 @@ void worker_sessions_state::add_claims(session& x, const exchange_ptr& request) 
       served.slots = std::min(std::max(served.slots, served.claimed + limit), worker_limits::slots);
     if (!served.pool)
       start_pool(x, type, served);
+    served.unserved = 0;
     served.claims.push_back({request, limit, time, until, !served.parked.empty()});
   }
 }
@@ -90,39 +93,44 @@ void worker_sessions_state::park(const work& x, const pool_actor& pool) {
   hand_out(*session);
 }
 
-void worker_sessions_state::take_parked(session& x, service& served, uint32_t limit, sync_reply& reply) {
+// Returns false if the attempt must not begin any more, and goes back to the queue instead.
+bool worker_sessions_state::take_first_parked(session& x, service& served, sync_reply& reply) {
+  auto context = std::move(served.parked.front().first);
+  served.parked.pop_front();
+  if (context->stopping() || self_->clock().now() >= context->begin_by()) {
+    served.ended.push_back(unclaimed(*context));
+    return false;
+  }
   auto time = options_.pool.clock();
   auto until = self_->clock().now() + x.lease;
-  while (!served.parked.empty() && limit > 0 && served.claimed < served.slots) {
-    auto context = std::move(served.parked.front().first);
-    served.parked.pop_front();
-    if (context->stopping() || self_->clock().now() >= context->begin_by()) {
-      served.ended.push_back(unclaimed(*context));
-      continue;
-    }
-    const auto& spec = context->task();
-    claimed_attempt given;
-    given.task.spec = {context, &spec};
-    given.task.payload = context->shared_payload();
-    given.fence = context->fence();
-    given.limit = spec.timeout;
-    if (spec.deadline)
-      given.limit =
-        std::clamp(std::chrono::duration_cast<milliseconds>(*spec.deadline - time), milliseconds{0}, given.limit);
-    given.parents = context->parents();
-    reply.attempts.push_back(std::move(given));
-    attempt_name which{spec.id, context->fence()};
-    auto& claimed = attempts_[which];
-    claimed.context = context;
-    claimed.session = x.id;
-    claimed.claimed_at = time;
-    claimed.until = until;
-    x.attempts.insert(which);
-    x.until = std::max(x.until, until); // the worker counts this lease from now
-    ++served.claimed;
-    ++served.started;
-    --limit;
-  }
+  const auto& spec = context->task();
+  claimed_attempt given;
+  given.task.spec = {context, &spec};
+  given.task.payload = context->shared_payload();
+  given.fence = context->fence();
+  given.limit = spec.timeout;
+  if (spec.deadline)
+    given.limit =
+      std::clamp(std::chrono::duration_cast<milliseconds>(*spec.deadline - time), milliseconds{0}, given.limit);
+  given.parents = context->parents();
+  reply.attempts.push_back(std::move(given));
+  attempt_name which{spec.id, context->fence()};
+  auto& claimed = attempts_[which];
+  claimed.context = context;
+  claimed.session = x.id;
+  claimed.claimed_at = time;
+  claimed.until = until;
+  x.attempts.insert(which);
+  x.until = std::max(x.until, until); // the worker counts this lease from now
+  ++served.claimed;
+  ++served.started;
+  return true;
+}
+
+void worker_sessions_state::take_parked(session& x, service& served, uint32_t limit, sync_reply& reply) {
+  while (!served.parked.empty() && limit > 0 && served.claimed < served.slots)
+    if (take_first_parked(x, served, reply))
+      --limit;
 }
 
 void worker_sessions_state::hand_out() {
@@ -131,6 +139,11 @@ void worker_sessions_state::hand_out() {
 }
 
 void worker_sessions_state::hand_out(session& x) {
+  if (x.is_bounded()) {
+    hand_out_by_priority(x);
+    update_pools(x);
+    return;
+  }
   for (auto& [type, served] : x.services) {
     while (!served.parked.empty() && !served.claims.empty()) {
       auto first = served.claims.front();
@@ -147,13 +160,19 @@ void worker_sessions_state::hand_out(session& x) {
   update_pools(x);
 }
 
-// With what is parked for any of its task types.
+// With what is parked for any of its task types. A worker with a concurrency has got its attempts already. It renews
+// its claim at once, so the offers of its pools stay as they are meanwhile.
 void worker_sessions_state::answer_claim(session& x, exchange_ptr request) {
   auto is_own = [&](const waiting_claim& claim) { return claim.of == request; };
   auto is_over = false;
   for (auto& [type, served] : x.services)
     if (auto claim = std::find_if(served.claims.begin(), served.claims.end(), is_own); claim != served.claims.end()) {
-      take_parked(x, served, claim->limit, request->reply);
+      if (x.is_bounded()) {
+        served.unserved = claim->limit;
+        served.renew_by = self_->clock().now() + options_.keep_unclaimed;
+      } else {
+        take_parked(x, served, claim->limit, request->reply);
+      }
       is_over = claim->until <= self_->clock().now();
     }
   if (request->reply.attempts.empty() && !is_over)
@@ -166,10 +185,12 @@ void worker_sessions_state::answer_claim(session& x, exchange_ptr request) {
 // A sync may have outcomes to report, so it never gets the error.
 void worker_sessions_state::drop_claims(session& x, const caf::error& why) {
   std::vector<exchange_ptr> dropped;
-  for (auto& [type, served] : x.services)
+  for (auto& [type, served] : x.services) {
+    served.unserved = 0;
     for (auto& claim : std::exchange(served.claims, {}))
       if (std::find(dropped.begin(), dropped.end(), claim.of) == dropped.end())
         dropped.push_back(std::move(claim.of));
+  }
   for (const auto& request : dropped) {
     if (why && !request->is_sync)
       refuse(*request, why);
@@ -211,9 +232,10 @@ bool worker_sessions_state::more_may_come(const service& served, const pool_stat
 void worker_sessions_state::watch_claims(session& x, time_point time) {
   std::vector<exchange_ptr> over;
   for (auto& [type, served] : x.services) {
-    auto limit = served.claims.empty() ? options_.keep_unclaimed : x.lease;
+    if (served.renew_by <= time)
+      served.unserved = 0;
     for (auto i = served.parked.begin(); i != served.parked.end();)
-      if (i->first->stopping() || time - i->second >= limit) {
+      if (i->first->stopping() || time - i->second >= parking_limit(x, served, i->first->task())) {
         served.ended.push_back(unclaimed(*i->first));
         i = served.parked.erase(i);
       } else {
@@ -225,6 +247,8 @@ void worker_sessions_state::watch_claims(session& x, time_point time) {
   }
   for (const auto& request : over)
     answer_claim(x, request);
+  if (x.is_bounded()) // a lost attempt may have freed a slot
+    hand_out_by_priority(x);
 }
 
 } // namespace overwatch

@@ -2,29 +2,31 @@
 
 #include "actors/events/all_stats.hpp"
 #include "actors/events/metrics.hpp"
+#include "actors/events/runnable_metrics.hpp"
+#include "actors/events/worker_metrics.hpp"
 #include "actors/front/gateway_requests.hpp"
 
 #include <algorithm>
 
 namespace overwatch {
 
-// Asks all pools and calls `done` with the answers of those that gave one.
-template <class Reply, class Request>
-void node_answers::gather(const Request& x, std::function<void(std::vector<Reply>&)> done) {
+// Asks all `actors` and calls `done` with the answers of those that gave one.
+template <class Reply, class Actors, class Request>
+void node_answers::gather(const Actors& actors, const Request& x, std::function<void(std::vector<Reply>&)> done) {
   struct answers {
     std::vector<Reply> items;
     size_t missing = 0;
   };
   auto all = std::make_shared<answers>();
-  all->missing = gateway_.links.pools.size();
+  all->missing = actors.size();
   if (all->missing == 0)
     done(all->items);
   auto count_down = [all, done] {
     if (--all->missing == 0)
       done(all->items);
   };
-  for (const auto& pool : gateway_.links.pools)
-    gateway_.self->request(pool, gateway_.options.request_timeout, x)
+  for (const auto& one : actors)
+    gateway_.self->request(one, gateway_.options.request_timeout, x)
       .then(
         [all, count_down](Reply& reply) {
           all->items.push_back(std::move(reply));
@@ -91,12 +93,13 @@ caf::result<pools_reply> node_answers::pools() {
       auto setting = scheduler.settings.find("max_concurrent_tasks");
       auto limit = setting == scheduler.settings.end() ? gateway_.options.max_concurrent_tasks
                                                        : static_cast<uint32_t>(std::stoul(setting->second));
-      gather<pool_status>(pools_request{}, [this, promise, limit](std::vector<pool_status>& pools) mutable {
-        pools_reply reply;
-        reply.max_concurrent_tasks = limit;
-        reply.pools = std::move(pools);
-        with_attached(std::move(reply), promise);
-      });
+      gather<pool_status>(gateway_.links.pools, pools_request{},
+                          [this, promise, limit](std::vector<pool_status>& pools) mutable {
+                            pools_reply reply;
+                            reply.max_concurrent_tasks = limit;
+                            reply.pools = std::move(pools);
+                            with_attached(std::move(reply), promise);
+                          });
     },
     promise);
   return promise;
@@ -124,21 +127,22 @@ void node_answers::with_attached(pools_reply reply, caf::typed_response_promise<
 
 caf::result<workers_reply> node_answers::workers() {
   auto promise = gateway_.self->make_response_promise<workers_reply>();
-  gather<workers_reply>(workers_request{}, [this, promise](std::vector<workers_reply>& replies) mutable {
-    auto own = std::make_shared<std::vector<workers_reply>>(std::move(replies));
-    gateway_.ask(
-      gateway_.links.sessions, workers_request{},
-      [promise, own](workers_reply& all) mutable {
-        constexpr size_t max_listed = 1'000;
-        for (auto& reply : *own)
-          std::move(reply.workers.begin(), reply.workers.end(), std::back_inserter(all.workers));
-        auto busy_first = [](const auto& a, const auto& b) { return a.busy > b.busy; };
-        std::stable_sort(all.workers.begin(), all.workers.end(), busy_first);
-        all.workers.resize(std::min(all.workers.size(), max_listed));
-        promise.deliver(std::move(all));
-      },
-      promise);
-  });
+  gather<workers_reply>(gateway_.links.pools, workers_request{},
+                        [this, promise](std::vector<workers_reply>& replies) mutable {
+                          auto own = std::make_shared<std::vector<workers_reply>>(std::move(replies));
+                          gateway_.ask(
+                            gateway_.links.sessions, workers_request{},
+                            [promise, own](workers_reply& all) mutable {
+                              constexpr size_t max_listed = 1'000;
+                              for (auto& reply : *own)
+                                std::move(reply.workers.begin(), reply.workers.end(), std::back_inserter(all.workers));
+                              auto busy_first = [](const auto& a, const auto& b) { return a.busy > b.busy; };
+                              std::stable_sort(all.workers.begin(), all.workers.end(), busy_first);
+                              all.workers.resize(std::min(all.workers.size(), max_listed));
+                              promise.deliver(std::move(all));
+                            },
+                            promise);
+                        });
   return promise;
 }
 
@@ -161,7 +165,7 @@ caf::result<metrics_reply> node_answers::metrics() {
   };
   auto with_journal = [this, promise, add](metrics_reply& reply, const journal_stats& journal) mutable {
     add(reply.families, families_of(journal));
-    gather<pool_status>(pools_request{}, [=](std::vector<pool_status>& pools) mutable {
+    gather<pool_status>(gateway_.links.pools, pools_request{}, [=](std::vector<pool_status>& pools) mutable {
       add(reply.families, families_of(pools));
       add(reply.families, process_families());
       if (!gateway_.links.watcher) {
@@ -177,11 +181,26 @@ caf::result<metrics_reply> node_answers::metrics() {
         promise);
     });
   };
-  auto with_stats = [this, promise, add, with_journal](metrics_reply& reply, const stats_reply& stats) mutable {
-    add(reply.families, families_of(stats));
+  auto with_workers = [this, promise, add, with_journal](metrics_reply& reply, const pools_reply& workers) mutable {
+    add(reply.families, worker_families(workers.pools));
     gateway_.ask(
       gateway_.links.journal, journal_stats_request{},
       [with_journal, reply](const journal_stats& journal) mutable { with_journal(reply, journal); }, promise);
+  };
+  auto with_stats = [this, promise, add, with_workers](metrics_reply& reply, const stats_reply& stats) mutable {
+    add(reply.families, families_of(stats));
+    const auto& replicas = gateway_.links.replicas;
+    gather<runnable_page>(
+      replicas, runnable_request{}, [=, partitions = replicas.size()](std::vector<runnable_page>& pages) mutable {
+        if (pages.size() == partitions) // a partial count would tell an autoscaler that there is less to do
+          add(reply.families, runnable_families(pages, stats.counts));
+        if (!gateway_.links.sessions)
+          with_workers(reply, {});
+        else
+          gateway_.ask(
+            gateway_.links.sessions, pools_request{},
+            [with_workers, reply](const pools_reply& workers) mutable { with_workers(reply, workers); }, promise);
+      });
   };
   gateway_.ask(
     gateway_.links.metrics, metrics_request{},

@@ -17,8 +17,8 @@ public:
   caf::result<command_servers_reply> command_servers(const command_servers_request& x) const;
 
 private:
-  template <class Reply, class Request>
-  void gather(const Request& x, std::function<void(std::vector<Reply>&)> done);
+  template <class Reply, class Actors, class Request>
+  void gather(const Actors& actors, const Request& x, std::function<void(std::vector<Reply>&)> done);
   void with_attached(pools_reply reply, caf::typed_response_promise<pools_reply> promise);
 
   gateway_context& gateway_;

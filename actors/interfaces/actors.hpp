@@ -91,7 +91,7 @@ using scheduler_actor = caf::typed_actor<
   caf::reacts_to<snapshotter_offer>, caf::reacts_to<role_report>, caf::reacts_to<format_report>,
   caf::reacts_to<applied_ptr>, caf::reacts_to<pool_offer, caf::strong_actor_ptr>,
   caf::reacts_to<subsystem_offer, caf::strong_actor_ptr>, caf::reacts_to<worker_offer, caf::strong_actor_ptr>,
-  caf::reacts_to<node_capacity>,
+  caf::reacts_to<bounded_offer, caf::strong_actor_ptr>, caf::reacts_to<node_capacity>,
   // From the keeper of a node's slots, which is the second value.
   caf::reacts_to<slot_share, caf::strong_actor_ptr>,
   // From pools. Answered with a `lease_grant` for those that may, a `stop_attempt` for those that may not, or not at
@@ -146,6 +146,7 @@ struct leader_in_sight {
   bool allows_starts = true;       ///< likewise; asked right before them
   bool takes_output = true;        ///< likewise; it knows `output_batch`
   bool knows_failover = true;      ///< likewise; it knows `worker_report` and `worker_offer`
+  bool knows_concurrency = true;   ///< false: it is below `concurrency_protocol`, and cannot read a `bounded_offer`
 };
 
 /// The workers of one task type on one node.

@@ -91,6 +91,16 @@ typename Inspector::result_type inspect(Inspector& f, worker_offer& x) {
   return f(x.offer, x.capacity);
 }
 
+/// The offer of an attached worker that bounds the attempts of all its task types together. Since protocol 12.
+struct bounded_offer {
+  worker_offer offer;       ///< may have no labels or resources
+  uint32_t concurrency = 0; ///< at least 1, and the same in all pools of the worker
+};
+template <class Inspector>
+typename Inspector::result_type inspect(Inspector& f, bounded_offer& x) {
+  return f(x.offer, x.concurrency);
+}
+
 /// How an attempt ended, from its pool.
 struct attempt_outcome {
   task_id id;

@@ -45,7 +45,7 @@ namespace overwatch {
 /// 9: rollouts (`rollout.hpp`) and fleet tokens.
 /// 10: the requests of version 0.4.0, each of which names this number as its `since_protocol`.
 /// 11: the requests of version 0.5.0, likewise.
-/// 12: the requests of version 0.6.0, likewise; `hello::contents`.
+/// 12: the requests of version 0.6.0, likewise; `hello::contents`; `bounded_offer`.
 inline constexpr uint32_t protocol_version = 12;
 inline constexpr uint32_t subsystem_protocol = 3;
 inline constexpr uint32_t start_protocol = 3;
@@ -53,6 +53,7 @@ inline constexpr uint32_t health_protocol = 4;
 inline constexpr uint32_t output_protocol = 6;
 inline constexpr uint32_t failover_protocol = 6;
 inline constexpr uint32_t contents_protocol = 12;
+inline constexpr uint32_t concurrency_protocol = 12;
 inline constexpr uint32_t oldest_protocol = 2;
 
 /// The newest version of what is in the log and the store that this program understands.
@@ -281,6 +282,7 @@ OVERWATCH_MESSAGE(overwatch_nodes, overwatch::edge_receipt)
 OVERWATCH_MESSAGE(overwatch_nodes, overwatch::edge_run_request)
 OVERWATCH_MESSAGE(overwatch_nodes, overwatch::edge_watch_request)
 OVERWATCH_MESSAGE(overwatch_nodes, overwatch::edge_slots_request)
+OVERWATCH_MESSAGE(overwatch_nodes, overwatch::bounded_offer)
 CAF_END_TYPE_ID_BLOCK(overwatch_nodes)
 
 namespace overwatch {

@@ -52,6 +52,7 @@ struct directory_state {
       x.allows_starts = peer.protocol >= start_protocol;
       x.takes_output = peer.protocol >= output_protocol;
       x.knows_failover = peer.protocol >= failover_protocol;
+      x.knows_concurrency = peer.protocol >= concurrency_protocol;
     }
     if (std::exchange(one.scheduler, x.scheduler) != x.scheduler)
       broadcast(x);

@@ -61,7 +61,7 @@ constexpr std::array<field_rule<worker_capacity>, 1> worker_resource_rules{{
   {"memory_mb", [](const input& in, worker_capacity& x) { read_unsigned(in, 0, UINT32_MAX, *x.memory_mb); }},
 }};
 
-constexpr std::array<field_rule<attach_request>, 7> worker_rules{{
+constexpr std::array<field_rule<attach_request>, 8> worker_rules{{
   {"name",
    [](const input& in, attach_request& x) { read_text(in, 1, worker_limits::name_bytes, x.registration.worker.name); }},
   {"subsystems",
@@ -72,6 +72,8 @@ constexpr std::array<field_rule<attach_request>, 7> worker_rules{{
   {"lease", [](const input& in,
                attach_request& x) { read_duration(in, worker_limits::min_lease, worker_limits::max_lease, x.lease); }},
   {"prefetch", [](const input& in, attach_request& x) { read_unsigned(in, 0, worker_limits::prefetch, x.prefetch); }},
+  {"concurrency",
+   [](const input& in, attach_request& x) { read_unsigned(in, 1, worker_limits::slots, x.capacity.concurrency); }},
   {"labels",
    [](const input& in, attach_request& x) {
      read_text_map(in, task_limits::list_entries, task_limits::label_bytes, x.capacity.labels);
@@ -104,6 +106,7 @@ response create_worker(service& s, const request& x) {
       return error_response(*refused);
   body.worker.address = x.who.address;
   whole.key_tag = key_tag(x.who);
+  auto concurrency = whole.capacity.concurrency;
   auto reply = s.ask<worker_registration>(std::move(whole));
   if (!reply)
     return error_response(reply.error());
@@ -114,6 +117,7 @@ response create_worker(service& s, const request& x) {
     .seconds("lease", reply->lease)
     .boolean("sync", true)
     .integer("prefetch", prefetch_of(reply->worker))
+    .integer("concurrency", concurrency)
     .close();
   return out.header("Location", std::string{api_root} + "/workers/" + id);
 }

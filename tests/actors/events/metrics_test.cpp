@@ -1,5 +1,6 @@
 #include "actors/events/metrics.hpp"
 
+#include "actors/events/worker_metrics.hpp"
 #include "tests/support/deterministic_node.hpp"
 
 using namespace std::chrono_literals;
@@ -233,6 +234,27 @@ TEST_F(MetricsTest, PoolsSayWhatRunsAndWhatWaits) {
   EXPECT_EQ(find(families, "overwatch_pool_slots")->samples.at(0).value, 4);
   EXPECT_EQ(find(families, "overwatch_pool_busy")->samples.at(0).value, 3);
   EXPECT_EQ(find(families, "overwatch_pool_waiting")->samples.at(0).value, 2);
+}
+
+TEST_F(MetricsTest, SlotsOfAttachedWorkersAreSummedByTaskType) {
+  auto pool = [](std::string task_type, std::string worker, uint32_t slots, uint32_t busy) {
+    pool_status x;
+    x.task_type = std::move(task_type);
+    x.worker = std::move(worker);
+    x.slots = slots;
+    x.busy = busy;
+    return x;
+  };
+  auto families = worker_families(
+    {pool("mail", "n:1", 4, 3), pool("resize", "n:1", 2, 0), pool("mail", "n:2", 8, 1), pool("noop", "", 64, 9)});
+  auto values = [&](const std::string& name) {
+    std::map<std::string, double> result;
+    for (const auto& sample : find(families, name)->samples)
+      result[sample.labels.at("task_type")] = sample.value;
+    return result;
+  };
+  EXPECT_EQ(values("overwatch_worker_slots"), (std::map<std::string, double>{{"mail", 12}, {"resize", 2}}));
+  EXPECT_EQ(values("overwatch_worker_slots_busy"), (std::map<std::string, double>{{"mail", 4}, {"resize", 0}}));
 }
 
 TEST_F(MetricsTest, ProcessIsMeasured) {

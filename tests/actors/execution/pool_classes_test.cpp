@@ -182,6 +182,15 @@ TEST_F(LeaderViewTest, ALeaderThatCannotReadARestrictionIsAskedForNoWork) {
   EXPECT_TRUE(std::get<pool_offer>(subject.offer({}, {}, {}, start)).live);
 }
 
+TEST_F(LeaderViewTest, OnlyALeaderThatKnowsTheConcurrencyGetsIt) {
+  const worker_capacity capacity{{}, {}, 4};
+  EXPECT_EQ(std::get<bounded_offer>(subject.offer({}, {}, capacity, start)).concurrency, 4U);
+  leader_in_sight older;
+  older.knows_concurrency = false;
+  subject.change(older, true, start);
+  EXPECT_TRUE(std::get<pool_offer>(subject.offer({}, {}, capacity, start)).live);
+}
+
 TEST_F(LeaderViewTest, RenewalIsDueAfterAQuarterOfALeaseOrWithANewLeader) {
   subject.set_lease(2s);
   subject.renewed(true, start, 1s);

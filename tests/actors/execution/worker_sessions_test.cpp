@@ -877,4 +877,142 @@ TEST_F(WorkerPrefetchTest, AttemptThatIsLostWithItsNodeDoesNotCount) {
   EXPECT_EQ(get(behind).state.lost_in_a_row, 0u);
 }
 
+// -- concurrency -----------------------------------------------------------------
+
+namespace {
+
+/// A worker with two slots for each of the types a, b and c, and a concurrency of 2. The parameter is whether the
+/// leader knows the concurrency.
+class WorkerConcurrencyTest : public WorkerPrefetchTest, public testing::WithParamInterface<bool> {
+protected:
+  void SetUp() override {
+    WorkerPrefetchTest::SetUp();
+    leader_in_sight leader{0, caf::actor_cast<caf::strong_actor_ptr>(links.scheduler)};
+    leader.knows_concurrency = GetParam();
+    caf::anon_send(sessions, leader);
+    settle();
+  }
+
+  void attach_bounded(uint32_t prefetch = 0, uint32_t slots = 2) {
+    attach_request request{{{"all", {{"a", slots}, {"b", slots}, {"c", slots}}, {}, {}}, {}}, 60s, {}, prefetch};
+    request.capacity.concurrency = 2;
+    worker = ask<worker_registration>(gateway_handle, request).worker;
+  }
+
+  /// Keeps a claim for all types waiting, as the libraries do, and collects the attempts.
+  void keep_claiming() {
+    keep(system_.spawn([this](caf::event_based_actor* self) { renew_claim(self); }));
+    settle();
+  }
+
+  void renew_claim(caf::event_based_actor* self) {
+    sync_request request{worker, {}, {}, {{"a", 9}, {"b", 9}, {"c", 9}}, 5s};
+    self->request(caf::actor_cast<caf::actor>(gateway_handle), caf::infinite, std::move(request))
+      .then(
+        [this, self](const sync_reply& reply) {
+          held.insert(held.end(), reply.attempts.begin(), reply.attempts.end());
+          renew_claim(self);
+        },
+        [](const caf::error&) {}); // the test has ended
+  }
+
+  task_id submit_to(const std::string& task_type, priority importance = priority::normal, milliseconds timeout = 600s) {
+    auto change = [&](task_spec& x) {
+      x.task_type = task_type;
+      x.importance = importance;
+      x.timeout = timeout;
+    };
+    return submit(task_type, change).id;
+  }
+
+  void finish_oldest() {
+    auto oldest = held.at(0);
+    held.erase(held.begin());
+    EXPECT_FALSE(finish(worker, done(oldest)));
+  }
+
+  std::string held_types() const {
+    std::string result;
+    for (const auto& x : held)
+      result += x.task.spec->task_type;
+    return result;
+  }
+
+  std::string worker;
+  std::vector<claimed_attempt> held; // oldest first
+};
+
+} // namespace
+
+INSTANTIATE_TEST_SUITE_P(Leaders, WorkerConcurrencyTest, testing::Bool());
+
+TEST_P(WorkerConcurrencyTest, WorkerHoldsExactlyItsConcurrencyAndNoAttemptIsWasted) {
+  attach_bounded();
+  for (auto type : {"a", "b", "c", "a", "b", "c", "a", "b", "c"})
+    submit_to(type);
+  keep_claiming();
+  for (size_t left = 9; left > 0; --left) {
+    pass(1s);
+    ASSERT_EQ(held.size(), std::min<size_t>(left, 2));
+    EXPECT_EQ(held[0].fence.attempt, 1u);
+    finish_oldest();
+  }
+}
+
+TEST_P(WorkerConcurrencyTest, CriticalTaskOfAnIdleTypePassesTheBacklogOfABusyOne) {
+  attach_bounded();
+  keep_claiming();
+  for (int i = 0; i < 9; ++i)
+    submit_to("a", priority::background);
+  auto urgent = submit_to("c", priority::critical);
+  pass(6s); // longer than one claim waits
+  EXPECT_EQ(held_types(), "aa");
+  EXPECT_EQ(status_of(urgent), task_status::queued) << "nothing starts for a full worker";
+  finish_oldest();
+  if (!GetParam()) // an older leader fills the first slot that is offered
+    finish_oldest();
+  EXPECT_EQ(held_types(), "ac");
+}
+
+TEST_P(WorkerConcurrencyTest, ExcessAttemptReturnsToTheQueueBeforeItsTimeout) {
+  attach_bounded();
+  std::vector<task_id> brief;
+  submit_to("a", priority::critical);
+  submit_to("a", priority::critical);
+  for (auto type : {"b", "c"})
+    brief.push_back(submit_to(type, priority::normal, 5s));
+  keep_claiming();
+  pass(10s);
+  EXPECT_EQ(held_types(), "aa");
+  for (const auto& id : brief) {
+    EXPECT_EQ(status_of(id), task_status::queued);
+    EXPECT_EQ(get(id).state.failures, 0u);
+  }
+}
+
+TEST_P(WorkerConcurrencyTest, PrefetchedAttemptsLeaveNoSlotIdle) {
+  attach_bounded(2, 1);
+  keep_claiming();
+  for (int i = 0; i < 5; ++i)
+    submit_to("a");
+  EXPECT_EQ(held_types(), "aaa") << "one runs, and two are prefetched";
+  submit_to("b");
+  submit_to("c");
+  EXPECT_EQ(held_types(), "aaab") << "the second slot is used, and the prefetch is exhausted";
+}
+
+TEST_P(WorkerConcurrencyTest, OffersEndSoonAfterTheLastClaim) {
+  attach_bounded();
+  submit_to("a");
+  ASSERT_EQ(sync({worker, {}, {}, {{"a", 1}, {"b", 1}}}).attempts.size(), 1u);
+  pass(1s);
+  EXPECT_EQ(get(submit_to("b")).state.fence.attempt, 0u);
+}
+
+TEST_P(WorkerConcurrencyTest, ConcurrencyCapsTheSlotsAndRequiresANewRegistrationAfterAFailover) {
+  attach_bounded(0, 50);
+  EXPECT_EQ(ask<pools_reply>(sessions, pools_request{}).pools.at(0).slots, 2u);
+  EXPECT_TRUE(failover_terms_of(worker)->restricted);
+}
+
 } // namespace overwatch::test

@@ -171,6 +171,14 @@ TEST_F(WorkersTest, AttemptWithoutIdOrTokenIsRefused) {
   EXPECT_EQ(call("POST", "/workers/" + worker + "/finish", R"({"attempts":[]})").status, 422);
 }
 
+TEST_F(WorkersTest, RegistrationConfirmsTheConcurrency) {
+  auto reply = call("POST", "/workers", R"({"name":"n","types":{"a":4,"b":4},"concurrency":5})");
+  EXPECT_EQ(json_of(reply).at("concurrency").as_int64(), 5);
+  EXPECT_EQ(error_field(call("POST", "/workers", R"({"name":"n","types":{"a":1},"concurrency":0})")), "/concurrency");
+  std::lock_guard lock{node->mutex};
+  EXPECT_EQ(node->attachments.at(0).capacity.concurrency, 5u);
+}
+
 TEST_F(WorkersTest, RegistrationReportsThePrefetchThatWasGranted) {
   auto reply = call("POST", "/workers", R"({"name":"n","types":{"a":1},"prefetch":8})");
   EXPECT_EQ(json_of(reply).at("prefetch").as_int64(), 0);
