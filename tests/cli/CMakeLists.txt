@@ -10,7 +10,7 @@ overwatch_test(cli
           commands/self_test_test.cpp sent_text_test.cpp client/service_url_test.cpp client/sse_parser_test.cpp commands/start_stop_test.cpp stub_node.cpp render/table_test.cpp
           commands/task_commands_test.cpp commands/task_options_test.cpp render/text_test.cpp usage_test.cpp commands/vehicles_at_hand_test.cpp
           commands/vehicles_commands_test.cpp commands/vehicles_record_test.cpp commands/vehicles_values_test.cpp commands/watch_test.cpp
-          commands/workflow_commands_test.cpp commands/crontab_test.cpp commands/edge_commands_test.cpp commands/run_command_test.cpp
+          commands/workflow_commands_test.cpp commands/crontab_test.cpp commands/edge_commands_test.cpp
           commands/rollout_commands_test.cpp
   LINK overwatch::cli overwatch::actors_automation overwatch_process_support)
 target_compile_definitions(test_cli PRIVATE PROJECT_DIRECTORY="${PROJECT_SOURCE_DIR}")

@@ -30,7 +30,7 @@ overwatch_library(cli_commands
     vehicles/diagnose_command.cpp vehicles/live_command.cpp vehicles/live_view.cpp vehicles/play_command.cpp
     vehicles/raw_command.cpp vehicles/record_command.cpp vehicles/values_command.cpp vehicles/vehicle_choice.cpp
     vehicles/vehicle_commands.cpp
-    node/edge_commands.cpp tasks/fleet_run.cpp tasks/run_command.cpp
+    node/edge_commands.cpp tasks/run_command.cpp
     tasks/fleet_report.cpp tasks/rollout_commands.cpp tasks/rollout_follower.cpp
     node/store_commands.cpp tasks/submit_warnings.cpp
   LINK overwatch::cli_views overwatch::cli_client overwatch::init_system overwatch::security overwatch::system

@@ -46,11 +46,22 @@ TEST_F(RolloutCommandsTest, RunCreatesOneRolloutAndFollowsItThroughAnElection) {
   EXPECT_FALSE(body.contains("max_failures"));
 }
 
-TEST_F(RolloutCommandsTest, AMixedClusterRefusesWhatOnlyAStoredRolloutCanDo) {
+TEST_F(RolloutCommandsTest, RunSendsThePayloadWithTheCommandAndDetaches) {
+  node.on("POST /rollouts", {200, running});
+  EXPECT_EQ(run({"run", "--node", "a", "--payload", R"({"to":2})", "--detach", "upgrade"}).out, "r\n");
+  EXPECT_EQ(boost::json::parse(node.requests().at(0).body).at("task").at("payload"),
+            boost::json::parse(R"({"to":2,"command":"upgrade"})"));
+}
+
+TEST_F(RolloutCommandsTest, RunDoesNotRetryWhenAServerIsTooOld) {
   node.on("POST /rollouts", {503, R"({"error":{"message":"this needs a newer Overwatch on all nodes: upgrade b"}})"});
-  const auto result = run({"run", "--all", "--detach", "upgrade"});
-  EXPECT_EQ(result.code, 4);
-  EXPECT_THAT(result.err, HasSubstr("0.3.0 on every server"));
+  node.on("POST /rollouts", {404, "{}"});
+  for (const auto* fix : {"upgrade b", "upgrade it to Overwatch 0.3.0"}) {
+    const auto result = run({"run", "--all", "upgrade"});
+    EXPECT_EQ(result.code, 4);
+    EXPECT_THAT(result.err, HasSubstr(fix));
+  }
+  EXPECT_EQ(node.requests().size(), 2U);
 }
 
 } // namespace overwatch::cli

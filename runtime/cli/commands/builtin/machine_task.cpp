@@ -36,18 +36,16 @@ void warn_if_absent(const command_context& context, const std::string& node) {
 exit_code run_on_every_node(const command_context& context, task_run run,
                             const std::function<exit_code(const boost::json::value&)>& exit_code_of) {
   run.node.clear();
-  fleet_run_options options;
+  rollout_options options;
   options.task = task_of(run);
   if (!run.exclusive.empty())
     options.parallel = 1;
   const auto client = context.client();
   const auto rollout = create_rollout(context.console, client, options);
-  if (!rollout)
-    throw command_failure{exit_code::refused, "--on all needs Overwatch 0.3.0 on every server: name one node"};
   if (run.detach)
-    return print_detached_rollout(context, *rollout);
-  auto result = follow_rollout(context, client, *rollout, on_interrupt::cancel);
-  const auto ended = content_of(client.request("GET", "/rollouts/" + percent_encode(text_of(*rollout, "id"))));
+    return print_detached_rollout(context, rollout);
+  auto result = follow_rollout(context, client, rollout, on_interrupt::cancel);
+  const auto ended = content_of(client.request("GET", "/rollouts/" + percent_encode(text_of(rollout, "id"))));
   for (const auto& node : list_of(ended, "nodes")) {
     const auto status = text_of(node, "status");
     if (text_of(node, "task").empty() || (status != "completed" && status != "failed"))

@@ -54,7 +54,7 @@ std::string fleet_summary(const fleet_targets& targets) {
   std::vector<std::string> unfinished;
   for (const auto& [node, x] : targets) {
     ++counts[x.status];
-    if (x.at != fleet_target::phase::finished)
+    if (!x.finished)
       unfinished.push_back(x.obstacle.empty() ? node : node + " is " + x.obstacle);
   }
   std::string text;

@@ -1,14 +1,27 @@
 #pragma once
 
 #include "runtime/cli/client/command.hpp"
-#include "runtime/cli/commands/tasks/fleet_run.hpp"
+
+#include <boost/json/object.hpp>
 
 #include <chrono>
 #include <map>
+#include <optional>
 #include <string>
 
 /// What `overwatch run` and `overwatch rollouts` print about the nodes of a rollout.
 namespace overwatch::cli {
+
+/// One node's part of a rollout.
+struct fleet_target {
+  bool finished = false;
+  std::string status;   ///< that of its task, or without one `waiting`, `skipped`, `offline` or `draining`
+  std::string obstacle; ///< `offline` or `draining`; empty: it can start tasks
+  std::string task;     ///< the id
+  std::optional<int> exit_status;
+  std::optional<double> seconds;
+  std::string last_line; ///< of the command's output, or why the command did not run to its end
+};
 
 using fleet_targets = std::map<std::string, fleet_target>;
 using fleet_clock = std::chrono::steady_clock;

@@ -23,7 +23,7 @@ namespace {
 // Unlike `interrupt::wait_for`, this also waits after Ctrl-C.
 void pause_between_polls() { ::poll(nullptr, 0, static_cast<int>(4 * first_fleet_poll.count())); }
 
-boost::json::object rollout_body_of(const fleet_run_options& x) {
+boost::json::object rollout_body_of(const rollout_options& x) {
   std::random_device random;
   task_id_generator ids{uint64_t{random()} << 32U | random()};
   auto body = body_of(account{});
@@ -34,19 +34,31 @@ boost::json::object rollout_body_of(const fleet_run_options& x) {
   body["all"] = x.labels.empty() && x.nodes.empty();
   body["wait_offline"] = x.wait_offline;
   body["wait_restart"] = x.wait_restart;
-  if (x.parallel != fleet_run_options::unlimited)
+  if (x.parallel != rollout_options::unlimited)
     body["parallel"] = x.parallel;
-  if (x.max_failures != fleet_run_options::unlimited)
+  if (x.max_failures != rollout_options::unlimited)
     body["max_failures"] = x.max_failures;
   return body;
 }
 
+// Unlike `rest_client::request`, this counts a rate limit as a failure of the server, which callers retry.
+boost::json::value fleet_content(const rest_reply& reply) {
+  constexpr long too_many_requests = 429;
+  if (reply.status == too_many_requests)
+    throw command_failure{exit_code::server, failure_of(reply).what()};
+  if (!reply.good())
+    throw failure_of(reply);
+  return content_of(reply);
+}
+
 // A release without rollouts lacks the route. In a mixed cluster, the error names the nodes to upgrade.
-bool is_too_old_for_rollouts(const rest_reply& reply) {
+void refuse_if_too_old(const rest_reply& reply) {
   constexpr long not_found = 404;
   constexpr long unavailable = 503;
-  return reply.status == not_found ||
-         (reply.status == unavailable && reply.body.find(": upgrade ") != std::string::npos);
+  if (reply.status == not_found)
+    throw command_failure{exit_code::refused, "the node has no rollouts: upgrade it to Overwatch 0.3.0 or later"};
+  if (reply.status == unavailable && reply.body.find(": upgrade ") != std::string::npos)
+    throw command_failure{exit_code::refused, failure_of(reply).what()};
 }
 
 fleet_targets targets_of_rollout(const boost::json::value& rollout) {
@@ -55,7 +67,7 @@ fleet_targets targets_of_rollout(const boost::json::value& rollout) {
     auto& x = result[text_of(node, "node")];
     x.status = text_of(node, "status");
     const auto status = parse_name<rollout_node_status>(rollout_node_status_names, x.status);
-    x.at = status && is_terminal(*status) ? fleet_target::phase::finished : fleet_target::phase::active;
+    x.finished = status && is_terminal(*status);
     x.obstacle = text_of(node, "obstacle");
     x.task = text_of(node, "task");
     if (const auto code = number_of(node, "exit_code"))
@@ -108,15 +120,15 @@ void poll_rollout(const console& console, const rest_client& client, boost::json
 
 } // namespace
 
-std::optional<boost::json::value> create_rollout(const console& console, const rest_client& client,
-                                                 const fleet_run_options& options) {
+boost::json::value create_rollout(const console& console, const rest_client& client, const rollout_options& options) {
   const auto body = json_of(rollout_body_of(options));
   const auto began = fleet_clock::now();
   fleet_progress progress{console};
   for (auto is_repeated = false;; is_repeated = true) {
     try {
       const auto reply = client.send("POST", "/rollouts", body);
-      return is_too_old_for_rollouts(reply) ? std::nullopt : std::optional{fleet_content(reply)};
+      refuse_if_too_old(reply);
+      return fleet_content(reply);
     } catch (const command_failure& failure) {
       if (failure.code == exit_code::unreachable && !is_repeated) // probably a wrong URL
         throw;

@@ -2,24 +2,17 @@
 #include "runtime/cli/commands/command_tree.hpp"
 
 #include "runtime/cli/client/arguments.hpp"
-#include "runtime/cli/client/interrupt.hpp"
 #include "runtime/cli/commands/tasks/rollout_follower.hpp"
 #include "runtime/cli/commands/tasks/task_options.hpp"
 
 #include <boost/json.hpp>
 
-#include <algorithm>
-#include <chrono>
 #include <memory>
-#include <ostream>
-#include <thread>
 
 /// `overwatch run`
 namespace overwatch::cli {
 
 namespace {
-
-constexpr std::chrono::seconds fleet_refresh_interval{10};
 
 struct run_command_options {
   std::string command;
@@ -27,46 +20,10 @@ struct run_command_options {
   bool all = false;
   bool detach = false;
   task_options task;
-  fleet_run_options run;
+  rollout_options run;
 };
 
-// Returns when all nodes have finished, or shortly after Ctrl-C.
-void drive_fleet_run(const console& console, fleet_run& run) {
-  const interrupt stop;
-  fleet_progress progress{console};
-  auto pause = first_fleet_poll;
-  auto last_success = fleet_clock::now();
-  auto last_refresh = last_success;
-  for (std::string summary; !stop.requested(); pause = std::min(pause * 3 / 2, slowest_fleet_poll)) {
-    try {
-      if (fleet_clock::now() - last_refresh > fleet_refresh_interval) {
-        run.refresh_nodes();
-        last_refresh = fleet_clock::now();
-      }
-      run.advance();
-      if (run.finished())
-        return;
-      last_success = fleet_clock::now();
-      if (auto current = fleet_summary(run.targets()); current != summary) {
-        summary = std::move(current);
-        pause =
-          first_fleet_poll + milliseconds{run.count(fleet_target::phase::active)}; // long lists are read less often
-      }
-      progress.show(summary);
-    } catch (const command_failure& failure) {
-      progress.show_retry(failure, last_success);
-    }
-    stop.wait_for(std::min(pause, slowest_fleet_poll));
-  }
-  run.cancel();
-  for (const auto end = fleet_clock::now() + fleet_cancel_limit; !run.finished() && fleet_clock::now() < end;) {
-    progress.show("cancelling; " + fleet_summary(run.targets()));
-    std::this_thread::sleep_for(4 * first_fleet_poll);
-    run.advance();
-  }
-}
-
-fleet_run_options fleet_options_of(run_command_options x, std::istream& in) {
+rollout_options rollout_options_of(run_command_options x, std::istream& in) {
   if (x.labels.empty() && x.nodes.empty() && !x.all)
     throw usage_failure("run: select nodes with --label, --node or --all");
   x.task.name = x.command;
@@ -78,43 +35,12 @@ fleet_run_options fleet_options_of(run_command_options x, std::istream& in) {
   return std::move(x.run);
 }
 
-// For clusters that cannot store a rollout.
-exit_code run_from_this_process(const command_context& context, const rest_client& client,
-                                const run_command_options& options, fleet_run_options run_options) {
-  if (options.detach || run_options.wait_restart)
-    throw command_failure{exit_code::refused, "--detach and --wait-restart need Overwatch 0.3.0 on every server"};
-  context.console.err << "warning: a server is older than 0.3.0, so this run lasts only as long as this command\n";
-  fleet_run run{client, std::move(run_options)};
-  std::optional<command_failure> aborted;
-  try {
-    drive_fleet_run(context.console, run);
-  } catch (const command_failure& failure) {
-    aborted = failure;
-  }
-  const auto& targets = run.targets();
-  const auto has_tasks =
-    std::any_of(targets.begin(), targets.end(), [](const auto& x) { return !x.second.task.empty(); });
-  if (aborted && aborted->code == exit_code::refused && !has_tasks)
-    throw command_failure{*aborted};
-  print_fleet_result(context, {{"tag", run.tag()}, {"command", options.command}}, targets);
-  const auto listing = "`overwatch list-tasks --tag " + run.tag() + "` lists the tasks of this run";
-  if (aborted)
-    throw command_failure{aborted->code, std::string{aborted->what()} + "\nSubmitted tasks continue: " + listing};
-  if (std::all_of(targets.begin(), targets.end(), [](const auto& x) { return x.second.status == "completed"; }))
-    return exit_code::good;
-  if (has_tasks && !context.options.json)
-    context.console.err << listing << '\n';
-  return exit_code::failed;
-}
-
 exit_code run_on_nodes(const command_context& context, const run_command_options& options) {
-  auto run_options = fleet_options_of(options, context.console.in);
+  const auto run_options = rollout_options_of(options, context.console.in);
   const auto client = context.client();
   auto rollout = create_rollout(context.console, client, run_options);
-  if (!rollout)
-    return run_from_this_process(context, client, options, std::move(run_options));
-  return options.detach ? print_detached_rollout(context, *rollout)
-                        : follow_rollout(context, client, std::move(*rollout), on_interrupt::cancel);
+  return options.detach ? print_detached_rollout(context, rollout)
+                        : follow_rollout(context, client, std::move(rollout), on_interrupt::cancel);
 }
 
 } // namespace
