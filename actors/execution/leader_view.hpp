@@ -9,38 +9,27 @@
 
 namespace overwatch {
 
-/// What a pool knows about the leader of one partition: its protocol features, its newest message, and when the next
-/// offer and lease renewal are due. Owned by a pool; not thread-safe.
+/// What a pool knows about the leader of one partition: its newest message, and when the next offer and lease renewal
+/// are due. Owned by a pool; not thread-safe.
 class leader_view {
 public:
   using time_point = std::chrono::steady_clock::time_point;
   using any_offer = std::variant<pool_offer, subsystem_offer, worker_offer>;
 
-  /// The leader has changed. A new one renews all leases at once; without one, they last until they expire.
-  void change(const leader_in_sight& x, bool has_leader, time_point now) {
-    knows_subsystems_ = x.knows_subsystems;
-    takes_output_ = x.takes_output;
-    knows_failover_ = x.knows_failover;
-    if (has_leader) {
-      allows_starts_ = x.allows_starts;
-      renew_at_ = now;
-    }
-  }
-  bool allows_starts() const { return allows_starts_; }
-  bool takes_output() const { return takes_output_; }
+  /// Another scheduler leads, and has to renew all leases at once.
+  void take_new_leader(time_point now) { renew_at_ = now; }
 
   /// False for a message that is a duplicate, or was overtaken by a later one.
   bool accept(const message_mark& mark) { return std::exchange(heard_, std::max(heard_, mark)) < mark; }
 
-  /// The offer in a form that the leader can read. If that form cannot carry the restrictions, it asks for no work.
+  /// The offer as the smallest message that carries its restrictions.
   any_offer offer(pool_offer x, const std::vector<std::string>& subsystems, const worker_capacity& capacity,
                   time_point repeat_at) {
     repeat_at_ = repeat_at;
     x.heard = heard_;
-    if (!capacity.empty() && knows_failover_)
+    if (!capacity.empty())
       return worker_offer{{std::move(x), subsystems}, capacity};
-    x.live = x.live && capacity.empty() && (subsystems.empty() || knows_subsystems_);
-    if (!subsystems.empty() && knows_subsystems_)
+    if (!subsystems.empty())
       return subsystem_offer{std::move(x), subsystems};
     return x;
   }
@@ -57,10 +46,6 @@ public:
   std::optional<time_point> renew_at() const { return renew_at_; }
 
 private:
-  bool knows_subsystems_ = true;
-  bool allows_starts_ = true;
-  bool takes_output_ = true;
-  bool knows_failover_ = true;
   message_mark heard_;
   milliseconds lease_{4'000};
   std::optional<time_point> repeat_at_;

@@ -95,9 +95,10 @@ private:
   void offer(partition_id partition, leader& to);
   void offer_to_all();
   void tell_keeper();
-  bool looks_at_gates(const assignment& what) const;
+  /// A gate that has closed since the attempt was assigned keeps it from beginning.
+  static bool has_gates(const assignment& what) { return !what.task.spec->required_gates.empty(); }
   bool may_begin(const assignment& what) const;
-  time_point begin_by(const assignment& what) const { return leases_.valid_until(what, looks_at_gates(what)); }
+  time_point begin_by(const assignment& what) const { return leases_.valid_until(what, has_gates(what)); }
   void pass_lease(const running_attempt& x);
   void ask_for_leases(partition_id partition, leader& to, time_point time);
   void watch_leaders(time_point time);

@@ -17,7 +17,8 @@ void pool_state::join(const leader_in_sight& what) {
     if (scheduler)
       self_->monitor(scheduler);
     x.handle = std::move(scheduler);
-    x.view.change(what, x.handle != nullptr, self_->clock().now());
+    if (x.handle) // without a leader, the leases last until they expire
+      x.view.take_new_leader(self_->clock().now());
     x.output_request = 0; // the new one gets the batch again
   }
   x.view.stop_offering();
@@ -136,12 +137,6 @@ void pool_state::settle(const std::vector<settled_outcome>& outcomes) {
 
 // -- leases --------------------------------------------------------------------
 
-// A gate that has closed since the attempt was assigned keeps it from beginning. Older schedulers do not say that.
-bool pool_state::looks_at_gates(const assignment& what) const {
-  auto leader = leaders_.find(what.partition);
-  return !what.task.spec->required_gates.empty() && (leader == leaders_.end() || leader->second.view.allows_starts());
-}
-
 bool pool_state::may_begin(const assignment& what) const { return self_->clock().now() < begin_by(what); }
 
 // A command is ended by its guard when the lease has run out, also while this process stands still.
@@ -151,7 +146,7 @@ void pool_state::pass_lease(const running_attempt& x) {
 }
 
 // For all when it is time, in between only for those that cannot begin without. An attempt with gates is asked for once
-// more right before it begins: a scheduler that looks at gates then tells it from those that go on.
+// more right before it begins, in a request of its own.
 void pool_state::ask_for_leases(partition_id partition, leader& to, time_point time) {
   lease_request lasting{partition, lease_table::stamp(time), {}};
   auto beginning = lasting;
@@ -165,7 +160,7 @@ void pool_state::ask_for_leases(partition_id partition, leader& to, time_point t
     if (must_not_run_twice(*what.task.spec))
       add(what, false);
   };
-  waiting_.for_each_held_back([&](const assignment& what) { add(what, looks_at_gates(what)); });
+  waiting_.for_each_held_back([&](const assignment& what) { add(what, has_gates(what)); });
   if (time >= to.view.renew_at().value_or(time)) {
     for (const auto& [id, x] : running_)
       if (!x.is_stopping())

@@ -38,8 +38,7 @@ void pool_state::send_output(partition_id partition) {
   if (!to.handle || to.output_request != 0 || to.output.empty())
     return;
   const auto& chunks = to.output.batch(options_.output_limit, self_->clock().now());
-  if (chunks.empty() || !to.view.takes_output()) {
-    store_locally(chunks);
+  if (chunks.empty()) {
     output_stored(partition);
     return;
   }
@@ -71,9 +70,8 @@ void pool_state::output_stored(partition_id partition) {
   auto& to = leaders_[partition];
   for (const auto& name : to.output.acknowledge())
     outcomes_.output_stored(name, self_->clock().now());
-  auto is_urgent = !to.view.takes_output() && to.output.has_backlog(); // no reply will ask for the next batch
   if (!to.output.empty())
-    tick_at(self_->clock().now() + (is_urgent ? milliseconds{1} : options_.tick_interval));
+    tick_at(self_->clock().now() + options_.tick_interval);
 }
 
 // If the request fails, the outcomes are not settled, and are sent again with their chunks.
@@ -81,8 +79,7 @@ void pool_state::send_with_output(const leader& to, output_batch x) {
   const auto& outcomes = x.ended.outcomes;
   if (std::any_of(outcomes.begin(), outcomes.end(), [](const auto& one) { return one.retry_after.has_value(); }))
     x.pack_delays();
-  if ((x.chunks.empty() && x.retry_delays.empty()) || !to.view.takes_output()) {
-    store_locally(x.chunks);
+  if (x.chunks.empty() && x.retry_delays.empty()) {
     self_->send(to.handle, std::move(x.ended));
     return;
   }

@@ -1,8 +1,6 @@
 #include "actors/front/newer_features.hpp"
 
-#include "actors/state/shared_limit.hpp"
 #include "messages/compensation.hpp"
-#include "messages/held_tasks.hpp"
 #include "messages/settlement.hpp"
 
 namespace overwatch {
@@ -14,12 +12,6 @@ newer_feature newer_of(const newer_feature& x, const newer_feature& y) { return 
 newer_feature own_feature_of(const task_spec& x) {
   if (uses_settlement(x))
     return {settlement_format, settlement_protocol, keeps_locks(x) ? "/keep_locks" : "/signal"};
-  if (holds_when_exhausted(x))
-    return {held_format, held_protocol, "/on_exhausted"};
-  if (needs_queue_format(x))
-    return {queue_format, flow_control_protocol, ""};
-  if (has_compensating_task(x))
-    return {retry_format, compensation_protocol, "/compensate"};
   return {};
 }
 

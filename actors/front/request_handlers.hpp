@@ -53,13 +53,4 @@ template <class Request>
 struct first_protocol<Request, std::void_t<decltype(Request::since_protocol)>>
   : std::integral_constant<uint32_t, Request::since_protocol> {};
 
-/// The same, given what the request contains.
-template <class Request>
-uint32_t needed_protocol(const Request&) {
-  return first_protocol<Request>::value;
-}
-inline uint32_t needed_protocol(const create_join_token_request& x) {
-  return x.fleet ? fleet_token_protocol : edge_protocol;
-}
-
 } // namespace overwatch

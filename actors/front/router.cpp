@@ -28,14 +28,6 @@ effect effect_of(const drain_node_request&) { return effect::repeatable; }
 
 } // namespace
 
-caf::result<submit_receipt> router_state::retry(retry_task_request& x) {
-  auto is_older = [](const auto& peer) { return peer.second.protocol < retry_task_request::since_protocol; };
-  if (format_ >= retry_format || std::none_of(peers_.begin(), peers_.end(), is_older))
-    return to_task<submit_receipt>(x, effect::once);
-  retry_request released{x.id};
-  return to_task<submit_receipt>(released, effect::once);
-}
-
 // This node's own gateway is bypassed, because it may be the actor that does not answer.
 caf::result<actors_reply> router_state::actors(const actors_request& x) {
   auto to = caf::actor_cast<actor_probe>(gateway_of(x.node, control_partition));
@@ -80,7 +72,7 @@ router_state::interface::behavior_type router(router_state::pointer self, router
       [&state](list_request& x) { return state.list(x); }, [&state](failures_request& x) { return state.failures(x); },
       [&state](search_tasks_request& x) { return state.list(x); },
       [&state](search_failures_request& x) { return state.failures(x); },
-      [&state](retry_task_request& x) { return state.retry(x); },
+      [&state](retry_task_request& x) { return state.to_task<submit_receipt>(x, effect::once); },
       [&state](type_health_request& x) { return state.from_partitions<type_health_reply>(x, add_type_health); },
       [&state](stats_request& x) { return state.from_partitions<stats_reply>(x, add_stats); },
       [&state](status_request& x) { return state.status(x); },
@@ -88,7 +80,7 @@ router_state::interface::behavior_type router(router_state::pointer self, router
       [&state](workers_request& x) { return state.from_all<workers_reply>(x, add_workers); },
       [&state](subsystems_request& x) {
         auto merge = [](subsystems_reply& all, subsystems_reply&& one) { all.subsystems.merge(one.subsystems); };
-        return state.from_all<subsystems_reply>(x, merge, subsystem_protocol);
+        return state.from_all<subsystems_reply>(x, merge);
       },
       [&state](series_request& x) { return state.series(x); },
       [&state](dispatch_request& x) { return state.dispatch(x); },

@@ -93,7 +93,6 @@ public:
 
   caf::result<submit_reply> submit(submit_request& x);
   caf::result<import_reply> import(import_request& x);
-  caf::result<submit_receipt> retry(retry_task_request& x);
   caf::result<task_page> list(list_request& x);
   caf::result<failure_page> failures(failures_request& x);
   caf::result<task_statuses_reply> statuses(const task_statuses_request& x);

@@ -48,26 +48,15 @@ caf::result<output_page> router_state::output(const output_request& x) {
   return promise;
 }
 
-// A leader of an older protocol has no replicated output: then every attempt is missing.
 void router_state::read_output(const output_request& x, const taker<output_page>& done, const failer& fail) {
   auto with_task = [this, x, done, fail](partition_id partition, task_record& task) {
-    auto attempts = attempts_of(task);
-    auto complete = [this, partition, attempts, x, done, fail](output_page& page) {
+    auto complete = [this, partition, attempts = attempts_of(task), x, done, fail](output_page& page) {
       if (page.missing_attempts.empty())
         done(page);
       else
         read_local_output(partition, attempts, x, std::move(page), done, fail);
     };
-    auto leader = peers_.find(leaders_[partition].node);
-    if (leader == peers_.end() || leader->second.protocol >= output_protocol) {
-      ask_leader<output_page>(operation_of(partition, effect::none), std::make_shared<output_request>(x), complete,
-                              fail);
-      return;
-    }
-    output_page page{{}, x.after};
-    for (auto i = attempts.size() - std::min<size_t>(attempts.size(), keys::logged_attempts); i < attempts.size(); ++i)
-      page.missing_attempts.push_back(attempts[i].attempt);
-    read_local_output(partition, attempts, x, std::move(page), done, fail);
+    ask_leader<output_page>(operation_of(partition, effect::none), std::make_shared<output_request>(x), complete, fail);
   };
   find_task(x.id, with_task, fail);
 }

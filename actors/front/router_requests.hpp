@@ -21,6 +21,10 @@ struct any_request {
   newer_feature feature{};
 };
 
+template <class Request>
+uint32_t needed_protocol(const Request&) {
+  return first_protocol<Request>::value;
+}
 inline uint32_t needed_protocol(const any_request& x) { return x.protocol; }
 inline newer_feature feature_of(const any_request& x) { return x.feature; }
 

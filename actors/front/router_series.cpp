@@ -15,7 +15,6 @@ constexpr milliseconds series_node_timeout{3'000};
 /// The responses to one series request.
 struct series_responses {
   std::map<uint64_t, series_part> sources;     ///< the most complete copy of each
-  std::vector<series_reply> replies;           ///< from nodes older than `series_protocol`
   std::map<std::string, std::string> failures; ///< the reason, by node
   size_t pending = 0;
 
@@ -25,17 +24,13 @@ struct series_responses {
         best = std::move(part);
   }
 
-  void add(series_reply& x) { replies.push_back(std::move(x)); }
-
   series_reply merge() {
-    for (auto& [source, part] : sources)
-      add(part.series);
     series_reply all;
-    for (auto& one : replies)
-      if (all.points.empty() && (all.unit.empty() || !one.points.empty()))
-        all = std::move(one);
+    for (auto& [source, part] : sources)
+      if (all.points.empty() && (all.unit.empty() || !part.series.points.empty()))
+        all = std::move(part.series);
       else
-        add_points(all, std::move(one));
+        add_points(all, std::move(part.series));
     return all;
   }
 };
@@ -58,14 +53,14 @@ caf::result<series_reply> router_state::series(const series_request& x) {
       }
     promise.deliver(responses->merge());
   };
-  auto ask = [&](const std::string& node, uint32_t protocol) {
+  auto ask = [&](const std::string& node) {
     auto to = gateway_of(node, control_partition);
     if (!to) {
       responses->failures[node] = "the node is starting";
       return;
     }
     ++responses->pending;
-    auto add = [responses, count_down](auto& reply) mutable {
+    auto add = [responses, count_down](series_parts_reply& reply) mutable {
       responses->add(reply);
       count_down();
     };
@@ -75,16 +70,13 @@ caf::result<series_reply> router_state::series(const series_request& x) {
     };
     auto limit =
       node == options_.node ? options_.request_timeout : std::min(options_.request_timeout, series_node_timeout);
-    if (protocol >= series_protocol)
-      self_->request(to, limit, series_parts_request{x}).then([add](series_parts_reply& y) mutable { add(y); }, failed);
-    else
-      self_->request(to, limit, x).then([add](series_reply& y) mutable { add(y); }, failed);
+    self_->request(to, limit, series_parts_request{x}).then(add, failed);
   };
   responses->pending = 1;
-  ask(options_.node, protocol_version);
+  ask(options_.node);
   for (const auto& [node, peer] : peers_)
-    if (peer.up && peer.protocol >= health_protocol)
-      ask(node, peer.protocol);
+    if (peer.up)
+      ask(node);
   count_down();
   return promise;
 }

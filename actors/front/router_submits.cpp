@@ -182,23 +182,14 @@ caf::result<task_statuses_reply> router_state::statuses(const task_statuses_requ
     if (*missing > 0 && --*missing == 0)
       promise.deliver(std::move(*all));
   };
-  auto add_receipts = [add](submit_reply& one) mutable {
-    task_statuses_reply converted{std::move(one.receipts), {}};
-    add(converted);
-  };
   auto fail = [promise, missing](caf::error why) mutable {
     if (std::exchange(*missing, 0) > 0)
       promise.deliver(std::move(why));
   };
   for (auto& [partition, ids] : parts)
-    if (format_ >= held_format)
-      ask_leader<task_statuses_reply>(operation_of(partition, effect::none),
-                                      std::make_shared<task_statuses_request>(task_statuses_request{std::move(ids)}),
-                                      add, fail);
-    else // the leader may not know the newer request, and no task can be held yet
-      ask_leader<submit_reply>(operation_of(partition, effect::none),
-                               std::make_shared<receipts_request>(receipts_request{partition, std::move(ids)}),
-                               add_receipts, fail);
+    ask_leader<task_statuses_reply>(operation_of(partition, effect::none),
+                                    std::make_shared<task_statuses_request>(task_statuses_request{std::move(ids)}), add,
+                                    fail);
   return promise;
 }
 

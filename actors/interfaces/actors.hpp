@@ -142,10 +142,7 @@ struct attempts_done {
 struct leader_in_sight {
   partition_id partition = 0;
   caf::strong_actor_ptr scheduler; ///< null: none
-  bool knows_subsystems = true;    ///< false: it is of an older protocol
-  bool allows_starts = true;       ///< likewise; asked right before them
-  bool takes_output = true;        ///< likewise; it knows `output_batch`
-  bool knows_failover = true;      ///< likewise; it knows `worker_report` and `worker_offer`
+  bool knows_failover = true;      ///< always: every accepted protocol has `worker_report`
 };
 
 /// The workers of one task type on one node.

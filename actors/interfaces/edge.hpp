@@ -42,7 +42,6 @@ typename Inspector::result_type inspect(Inspector& f, edge_delivery& x) {
 
 /// Commits one document of the kind `edge`, or fails with `conflict` if its version is not the expected one.
 struct put_edge_document_request {
-  static constexpr uint32_t since_protocol = edge_protocol;
   std::string name;
   std::string value;
   std::optional<uint64_t> expected; ///< 0: it does not exist; none: any
@@ -64,7 +63,6 @@ typename Inspector::result_type inspect(Inspector& f, edge_receipt& x) {
 /// A finished task that the node started itself, for a schedule or as a repair, and its output. Idempotent. Output that
 /// does not fit into one request follows in further ones, without the task.
 struct edge_run_request {
-  static constexpr uint32_t since_protocol = edge_protocol;
   std::string node;
   std::optional<task_record> task; ///< its id names the control partition
   std::vector<output_command> output;
@@ -86,7 +84,6 @@ typename Inspector::result_type inspect(Inspector& f, edge_slots& x) {
 
 /// To the generator. It states the present, so it may be repeated. Answered once it is committed.
 struct edge_slots_request {
-  static constexpr uint32_t since_protocol = node_history_protocol;
   std::string node;
   std::vector<edge_slots> schedules;
 };

@@ -40,7 +40,6 @@ typename Inspector::result_type inspect(Inspector& f, edge_status_change& x) {
 /// From the session of an edge node to the health manager, at least every 30 s. Answered with the node's orders, after
 /// the effects of `changes` are committed.
 struct edge_watch_request {
-  static constexpr uint32_t since_protocol = edge_protocol;
   std::string node;                          ///< from its credential
   uint64_t orders = 0;                       ///< the version that the node has; 0: none
   std::vector<edge_status_change> changes{}; ///< oldest first

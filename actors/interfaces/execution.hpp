@@ -71,7 +71,7 @@ typename Inspector::result_type inspect(Inspector& f, pool_offer& x) {
   return f(x.task_type, x.node, x.slots, x.live, x.name, x.number, x.heard, x.held, x.shared);
 }
 
-/// The offer of a pool that takes only tasks of some subsystems. Since protocol 3.
+/// The offer of a pool that takes only tasks of some subsystems.
 struct subsystem_offer {
   pool_offer offer;
   std::vector<std::string> subsystems; ///< at least one
@@ -81,7 +81,7 @@ typename Inspector::result_type inspect(Inspector& f, subsystem_offer& x) {
   return f(x.offer, x.subsystems);
 }
 
-/// The offer of an attached worker that has its own labels or resources. Since protocol 6.
+/// The offer of an attached worker that has its own labels or resources.
 struct worker_offer {
   subsystem_offer offer; ///< may have no subsystems
   worker_capacity capacity;
@@ -124,7 +124,7 @@ typename Inspector::result_type inspect(Inspector& f, outcome_batch& x) {
 }
 
 /// Output for the Raft log, and outcomes whose last chunk is among it: they commit together. Sent again until it is
-/// answered; chunks and outcomes count once. Since protocol 6.
+/// answered; chunks and outcomes count once.
 struct output_batch {
   std::vector<output_command> chunks;
   outcome_batch ended{};
@@ -178,7 +178,6 @@ typename Inspector::result_type inspect(Inspector& f, progress_batch& x) {
 }
 
 /// May these attempts go on? Asked for all that must not run twice at a time; again before the answer has run out.
-/// Schedulers of protocol 2 are also asked this of attempts that have not begun.
 struct lease_request {
   partition_id partition = 0;
   int64_t sent_at = 0; ///< microseconds on a clock of the pool
@@ -190,7 +189,7 @@ typename Inspector::result_type inspect(Inspector& f, lease_request& x) {
 }
 
 /// May these attempts begin now? Asked right before they do, for all that have a lease or gates: a gate that closed
-/// since they were assigned keeps them from it. Answered as a `lease_request`. Since protocol 3.
+/// since they were assigned keeps them from it. Answered as a `lease_request`.
 struct start_request {
   lease_request asked;
 };
@@ -202,7 +201,7 @@ typename Inspector::result_type inspect(Inspector& f, start_request& x) {
 // -- from worker sessions ------------------------------------------------------
 
 /// Heartbeats and outcomes of attempts that no session of the sending node holds, because their worker failed over.
-/// Sent to the leader of every partition; each acts on the attempts that it runs. Since protocol 6.
+/// Sent to the leader of every partition; each acts on the attempts that it runs.
 struct worker_report {
   /// It reaches only the attempts of its own access key. If none of those listed runs, the reply has the type of any
   /// other attempt of this worker. Nodes up to 0.5.0 may leave it empty.

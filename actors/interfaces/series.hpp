@@ -9,8 +9,6 @@
 /// Node-to-node messages for metric history.
 namespace overwatch {
 
-inline constexpr uint32_t series_protocol = 6;
-
 /// Asks a node for everything it has of a metric: its own points and its replicas of other nodes' points.
 /// A plain `series_request` to a gateway returns only the node's own points.
 struct series_parts_request {
@@ -31,7 +29,6 @@ typename Inspector::result_type inspect(Inspector& f, series_parts_reply& x) {
 
 /// Asks the leader of the control partition to commit metric history. Idempotent.
 struct store_series_request {
-  static constexpr uint32_t since_protocol = series_protocol;
   series_command changes;
 };
 template <class Inspector>

@@ -34,26 +34,15 @@
 ///   `format` that has it (`format.hpp`): a node stops at a log entry that it cannot read.
 namespace overwatch {
 
-/// The newest version of what is said here, and the oldest that this program still understands.
-/// 3: pools may name subsystems (`subsystem_offer`, `subsystems_request`), and ask right before a start
-/// (`start_request`).
-/// 4: monitors and alerts (`health_requests`, `series_request`), access keys (`access_requests`).
-/// 5: clients drive tasks (`drive_request`), and bring those of other systems (`import_request`).
-/// 6: task output and metric history are replicated; attached workers fail over (`worker_report`, `sync_request`).
-/// 7: durable steps and signals; linked retries and failure groups.
-/// 8: edge nodes (`edge.hpp`).
-/// 9: rollouts (`rollout.hpp`) and fleet tokens.
+/// The newest version of the protocol between servers, and the oldest that this program accepts from a peer. Attached
+/// programs and edge nodes send no `hello`, so neither number limits them. When `oldest_protocol` is raised, delete the
+/// code for the peers below it. Code for an older store format stays, because stores of every release still open.
 /// 10: the requests of version 0.4.0, each of which names this number as its `since_protocol`.
 /// 11: the requests of version 0.5.0, likewise.
 /// 12: the requests of version 0.6.0, likewise; `hello::contents`.
 inline constexpr uint32_t protocol_version = 12;
-inline constexpr uint32_t subsystem_protocol = 3;
-inline constexpr uint32_t start_protocol = 3;
-inline constexpr uint32_t health_protocol = 4;
-inline constexpr uint32_t output_protocol = 6;
-inline constexpr uint32_t failover_protocol = 6;
 inline constexpr uint32_t contents_protocol = 12;
-inline constexpr uint32_t oldest_protocol = 2;
+inline constexpr uint32_t oldest_protocol = 10;
 
 /// The newest version of what is in the log and the store that this program understands.
 inline constexpr uint32_t format_version = newest_format;

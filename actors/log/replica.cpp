@@ -241,7 +241,6 @@ void recover(replica_pointer self, const log_maker& make_log) {
   state.machine = std::make_unique<partition_state>(db, x.partition, x.partitions);
   state.founds = founds_cluster(state);
   auto log = make_log({x.partition, x.self, x.initial_members, make_entry_reader(db, x.partition),
-                       [self](member_id id) { return replica_group::lacks_pre_vote(self, id); },
                        [self] { return replica_group::avoids_leadership(self); }});
   state.log = std::make_unique<log_driver>(x.partition, std::move(log), make_hooks(self));
   state.recovering = true;

@@ -13,9 +13,6 @@ namespace overwatch::replica_group {
 
 namespace {
 
-// The first protocol whose nodes answer pre-vote requests and read disk notices.
-constexpr uint32_t pre_vote_protocol = 6;
-
 const log_member* find_member(const log_configuration& x, member_id id) {
   auto i = std::find_if(x.members.begin(), x.members.end(), [id](const auto& one) { return one.id == id; });
   return i == x.members.end() ? nullptr : &*i;
@@ -57,15 +54,13 @@ void send_disk_notice(replica_pointer self) {
   auto& state = self->state;
   if (auto notice = state.group.disks.notice_due(state.options.self, steady_now(self)))
     for (const auto& [node, peer] : state.group.peers)
-      if (peer.protocol >= pre_vote_protocol)
-        send(self, {peer.member, *notice});
+      send(self, {peer.member, *notice});
 }
 
 void report_snapshot_failure(replica_pointer self) {
   const auto& state = self->state;
   for (const auto& [node, peer] : state.group.peers)
-    if (peer.protocol >= snapshot_failures::since_protocol)
-      send(self, {peer.member, state.group.failures.notice(state.options.self)});
+    send(self, {peer.member, state.group.failures.notice(state.options.self)});
   tell_roster(self);
 }
 
@@ -169,11 +164,6 @@ void peer_changed(replica_pointer self, const peer_report& x) {
   if (group.arriving && group.arriving->offer.from == x.member && !group.arriving->installing)
     self->send(group.arriving->receiver, caf::update_atom::value, x.up ? x.handles.shipper : nullptr);
   keep_looking(self);
-}
-
-bool lacks_pre_vote(replica_pointer self, member_id id) {
-  const auto* peer = find_peer(self, id);
-  return peer && peer->up && peer->protocol < pre_vote_protocol;
 }
 
 bool avoids_leadership(replica_pointer self) {

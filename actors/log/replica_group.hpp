@@ -15,7 +15,6 @@ void send(replica_pointer self, log_message&& x);
 void peer_changed(replica_pointer self, const peer_report& x);
 
 /// For `log_setup`.
-bool lacks_pre_vote(replica_pointer self, member_id id);
 bool avoids_leadership(replica_pointer self);
 
 void disk_changed(replica_pointer self, disk_state x);

@@ -13,7 +13,6 @@ namespace overwatch {
 /// each failure and when it has caught up. The notice travels like a Raft message. Not thread-safe.
 class snapshot_failures {
 public:
-  static constexpr uint32_t since_protocol = 10;
   static constexpr log_time first_pause{1'000};
   static constexpr log_time longest_pause{60'000};
 

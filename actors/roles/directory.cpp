@@ -48,10 +48,6 @@ struct directory_state {
       const auto& peer = found->second;
       if (peer.up && number < peer.handles.schedulers.size())
         x.scheduler = peer.handles.schedulers[number];
-      x.knows_subsystems = peer.protocol >= subsystem_protocol;
-      x.allows_starts = peer.protocol >= start_protocol;
-      x.takes_output = peer.protocol >= output_protocol;
-      x.knows_failover = peer.protocol >= failover_protocol;
     }
     if (std::exchange(one.scheduler, x.scheduler) != x.scheduler)
       broadcast(x);

@@ -16,8 +16,6 @@ struct log_setup {
   /// Entries that are durable here: `first` to `last`, or the beginning of that, as many as fit `max_bytes`, but one at
   /// least if it is there.
   std::function<std::vector<log_append>(uint64_t first, uint64_t last, size_t max_bytes)> read_entries;
-  /// True for a reachable member whose release does not answer pre-vote requests. It counts as granting them.
-  std::function<bool(member_id)> lacks_pre_vote{};
   /// True while another member should lead. This node then ignores leadership transfers and campaigns late.
   std::function<bool()> avoids_leadership{};
 };

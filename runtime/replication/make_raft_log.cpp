@@ -12,7 +12,6 @@ std::unique_ptr<replicated_log> make_raft_log(log_setup x) {
   options.initial_members = std::move(x.initial_members);
   options.seed = std::random_device{}();
   options.read_entries = std::move(x.read_entries);
-  options.lacks_pre_vote = std::move(x.lacks_pre_vote);
   options.avoids_leadership = std::move(x.avoids_leadership);
   options.election_timeout = log_time{600}; // fail-over takes two of them at most, and a request or two
   options.heartbeat = log_time{200};        // what an idle partition costs; two of them may be late

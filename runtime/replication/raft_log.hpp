@@ -35,8 +35,7 @@ struct raft_log_options {
   /// Entries from the store: `first` to `last` or the beginning of that, as many as fit `max_bytes`, but one at least.
   /// Asked only for entries that are durable here. What it does not find is sent later.
   std::function<std::vector<log_append>(uint64_t first, uint64_t last, size_t max_bytes)> read_entries;
-  std::function<bool(member_id)> lacks_pre_vote; ///< see `log_setup`; may be empty
-  std::function<bool()> avoids_leadership;       ///< likewise
+  std::function<bool()> avoids_leadership; ///< see `log_setup`; may be empty
 };
 
 /// The log of a partition whose replicas agree by Raft. The algorithm is C-Raft's, stepped through `raft_core.h`; what
@@ -233,7 +232,6 @@ private:
   std::map<member_id, loss> losses_; ///< of others
   std::optional<log_time> elect_at_; ///< before the library would
   std::optional<std::string> vote_to_come_; ///< a candidate's message, until the promise to the leader is kept
-  std::pair<member_id, uint64_t> brief_;    ///< a leader whose leases are short, and its term
   struct {
     log_time timeout{-1}; ///< that was noticed too late
     log_time until{0};    ///< a leader has to be heard, else it counts

@@ -7,12 +7,8 @@ namespace overwatch {
 
 bool raft_log::is_follower() const { return core_role_of(core_.get()) == core_follower; }
 
-// So long after the last append this node elects nobody: leases of leaders count on it. Leaders of older programs have
-// longer ones, and do not say that theirs are short.
-log_time raft_log::promise() const {
-  auto is_brief = brief_ == std::pair{heard_.leader, heard_.term};
-  return leader_lost_ && is_brief ? short_promise() : options_.election_timeout;
-}
+// So long after the last append this node elects nobody: leases of leaders count on it.
+log_time raft_log::promise() const { return leader_lost_ ? short_promise() : options_.election_timeout; }
 
 // This process itself stood still for a while, and has not read yet what came meanwhile: the leader may be well.
 bool raft_log::is_late() {
@@ -22,6 +18,7 @@ bool raft_log::is_late() {
   return late_.timeout == timeout && now_ < late_.until;
 }
 
+// Without this message, followers of 0.4.0 and 0.5.0 wait a full election timeout after they lose the leader.
 void raft_log::tell_lease(member_id to, log_update& out) {
   if (!told_lease_.insert(to).second)
     return;

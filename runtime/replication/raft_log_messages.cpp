@@ -84,9 +84,7 @@ log_update raft_log::receive(log_time now, std::string_view message) {
   case core_agreed_quiet:
     receive_agreement(x);
     return out;
-  case core_short_lease:
-    if (x.content.term >= brief_.second)
-      brief_ = {x.from, x.content.term};
+  case core_short_lease: // all leases are short
     return out;
   case core_lost_leader:
     receive_loss(x);

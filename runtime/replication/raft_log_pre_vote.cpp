@@ -41,10 +41,7 @@ void raft_log::begin_pre_vote(log_update& out) {
     if (!member.voter || member.id == options_.id)
       continue;
     x.to = member.id;
-    if (options_.lacks_pre_vote && options_.lacks_pre_vote(member.id))
-      pre_vote_->granted.insert(member.id);
-    else
-      out.messages.push_back({member.id, encode_message(x)});
+    out.messages.push_back({member.id, encode_message(x)});
   }
   count_pre_votes(out);
 }

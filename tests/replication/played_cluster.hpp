@@ -19,8 +19,7 @@ struct played_cluster {
   log_time now{0};
 
   struct member_traits {
-    std::set<member_id> without_pre_vote; ///< as the others see them
-    std::set<member_id> avoiding;         ///< leadership
+    std::set<member_id> avoiding; ///< leadership
   };
   std::shared_ptr<member_traits> traits = std::make_shared<member_traits>();
 
@@ -36,7 +35,6 @@ struct played_cluster {
     options.id = id;
     options.initial_members = std::move(members);
     options.seed = static_cast<unsigned>(id);
-    options.lacks_pre_vote = [all = traits](member_id other) { return all->without_pre_vote.count(other) > 0; };
     options.avoids_leadership = [all = traits, id] { return all->avoiding.count(id) > 0; };
     auto& x = nodes[id];
     x = std::make_unique<played_replica>(nullptr);

@@ -127,18 +127,6 @@ TEST_F(LossTest, NobodyLeadsBesideALease) {
   EXPECT_TRUE(another_leads());
 }
 
-// Its leases last for three quarters of an election timeout, and it does not say that they are short.
-TEST_F(LossTest, APromiseToALeaderOfAnOlderProgramIsKept) {
-  cluster = played_cluster{3};
-  cluster.is_lost = [](member_id, const log_message& x) { return kind_of(x) == core_short_lease; };
-  begin();
-  kill_leader();
-  auto took = until_another_leads();
-  EXPECT_GE(took, election_timeout - log_time{110});
-  EXPECT_LE(took, election_timeout + log_time{20});
-}
-
-// One of the two that are left is of an older program: nobody knows that it lost the leader, too.
 TEST_F(LossTest, WithoutAMajorityThatKnowsOfLossesSilenceDecides) {
   cluster.is_lost = [](member_id, const log_message& x) { return kind_of(x) == core_lost_leader; };
   kill_leader();

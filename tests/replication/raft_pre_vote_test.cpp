@@ -95,16 +95,6 @@ TEST_F(PreVoteTest, TheBestLogWinsAlthoughAnotherMemberHasAHigherTerm) {
   EXPECT_EQ(cluster.leader(), follower);
 }
 
-TEST_F(PreVoteTest, AMemberOfAnEarlierReleaseCountsAsGranting) {
-  cluster.is_lost = [](member_id, const log_message& x) { return envelope_of(x).content.kind >= core_pre_vote; };
-  cluster.down.insert(leader);
-  cluster.pass(5 * election_timeout);
-  ASSERT_EQ(cluster.leader(), 0U);
-  cluster.traits->without_pre_vote = {other};
-  cluster.pass(5 * election_timeout);
-  EXPECT_EQ(cluster.leader(), follower);
-}
-
 TEST_F(PreVoteTest, AMemberThatAvoidsLeadershipIgnoresATransfer) {
   cluster.traits->avoiding = {follower};
   EXPECT_EQ(cluster.ask(cluster[leader], &replicated_log::transfer, follower), log_answer::accepted);

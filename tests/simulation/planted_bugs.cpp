@@ -148,7 +148,6 @@ std::unique_ptr<replicated_log> make_small_log(log_setup x, unsigned seed, mutat
   options.initial_members = std::move(x.initial_members);
   options.seed = seed;
   options.read_entries = std::move(x.read_entries);
-  options.lacks_pre_vote = std::move(x.lacks_pre_vote);
   options.avoids_leadership = std::move(x.avoids_leadership);
   options.election_timeout = log_time{600}; // as `make_raft_log` has it
   options.max_inflight = 32;

@@ -68,10 +68,18 @@ TEST(PeerRulesTest, WhoDoesNotKnowTheFormatOfTheClusterIsRefused) {
   EXPECT_EQ(why_refused(x, view), "");
 }
 
-TEST(PeerRulesTest, OlderThanUnderstoodIsRefused) {
+TEST(PeerRulesTest, AServerBefore040IsRefusedWithTheFix) {
   auto x = hello_of_b();
-  x.protocol = x.oldest = oldest_protocol - 1;
-  EXPECT_THAT(why_refused(x, view_of_a()), HasSubstr("\"b\" is too old; upgrade it"));
+  x.oldest = 2;
+  x.protocol = 10;
+  EXPECT_EQ(why_refused(x, view_of_a()), "");
+  x.version = "0.3.0";
+  x.protocol = 9;
+  EXPECT_EQ(
+    why_refused(x, view_of_a()),
+    "\"b\" (Overwatch 0.3.0) supports versions 2 to 9 of the cluster protocol, \"a\" versions 10 to " +
+      std::to_string(protocol_version) +
+      ": \"b\" is too old; upgrade it. Only adjacent releases are compatible, so upgrade one release at a time");
 }
 
 TEST(PeerRulesTest, OtherClusterIsRefused) {

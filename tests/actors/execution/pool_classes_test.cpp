@@ -172,22 +172,18 @@ TEST_F(LeaderViewTest, OffersNameTheNewestAcceptedMessage) {
   EXPECT_FALSE(subject.repeat_at());
 }
 
-TEST_F(LeaderViewTest, ALeaderThatCannotReadARestrictionIsAskedForNoWork) {
+TEST_F(LeaderViewTest, AnOfferCarriesItsRestrictions) {
   const worker_capacity capacity{{}, 512};
   EXPECT_TRUE(std::get<worker_offer>(subject.offer({}, {}, capacity, start)).offer.offer.live);
   EXPECT_TRUE(std::get<subsystem_offer>(subject.offer({}, {"a"}, {}, start)).offer.live);
-  subject.change({0, nullptr, false, false, false, false}, true, start);
-  EXPECT_FALSE(std::get<pool_offer>(subject.offer({}, {}, capacity, start)).live);
-  EXPECT_FALSE(std::get<pool_offer>(subject.offer({}, {"a"}, {}, start)).live);
   EXPECT_TRUE(std::get<pool_offer>(subject.offer({}, {}, {}, start)).live);
 }
 
 TEST_F(LeaderViewTest, RenewalIsDueAfterAQuarterOfALeaseOrWithANewLeader) {
   subject.set_lease(2s);
   subject.renewed(true, start, 1s);
-  subject.change({}, false, start + 100ms);
   EXPECT_EQ(subject.renew_at(), start + 500ms);
-  subject.change({}, true, start + 200ms);
+  subject.take_new_leader(start + 200ms);
   EXPECT_EQ(subject.renew_at(), start + 200ms);
   subject.renewed(false, start + 200ms, 1s);
   EXPECT_FALSE(subject.renew_at());

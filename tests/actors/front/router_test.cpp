@@ -388,41 +388,14 @@ TEST_F(RouterTest, LeaderThatIsTooOldForARequestIsNamed) {
   peer_report older;
   older.node = "older";
   older.up = true;
-  older.protocol = 4;
+  older.protocol = oldest_protocol;
   older.handles.gateways = {caf::actor_cast<caf::strong_actor_ptr>(keep(play_silent_gateway(system_)))};
   caf::anon_send(router_, std::move(older));
   leader("older");
-  auto refused = [](const auto& answer) {
-    return *answer && !**answer && describe((**answer).error()).code == ec::unavailable &&
-           describe((**answer).error()).message.find("older") != std::string::npos;
-  };
-  EXPECT_TRUE(refused(send<task_record>(drive_request{{1, 1}, drive_step::start, "ann", {}, {}, {}, {}})));
-  import_request import;
-  import.tasks.emplace_back();
-  EXPECT_TRUE(refused(send<import_reply>(import)));
+  const auto answer = send<paused_tenants_reply>(pause_tenant_request{"acme"});
+  ASSERT_TRUE(*answer && !**answer);
+  EXPECT_EQ(describe((**answer).error()).message, std::string{"node older"} + leader_too_old);
   EXPECT_FALSE(*send<task_record>(cancel_request{{1, 1}, {}})) << "this one it knows";
-}
-
-TEST_F(RouterTest, OlderLeaderGetsTheReleasedRetryAndNoCompensatingTask) {
-  auto released = keep(system_.spawn([]() -> caf::behavior {
-    return {[](const retry_request& x) { return submit_receipt{x.id, task_status::queued, false, {}}; }};
-  }));
-  peer_report older;
-  older.node = "older";
-  older.up = true;
-  older.protocol = retry_task_request::since_protocol - 1;
-  older.handles.gateways = {caf::actor_cast<caf::strong_actor_ptr>(released)};
-  caf::anon_send(router_, std::move(older));
-  leader("older");
-  auto retried = send<submit_receipt>(retry_task_request{{1, 1}});
-  ASSERT_TRUE(*retried && **retried);
-  EXPECT_EQ((**retried)->id, (task_id{1, 1}));
-  auto step = one_task().tasks.front();
-  auto spec = std::make_shared<task_spec>(*step.spec);
-  spec->further.set(compensating_task, step);
-  auto stored = send<workflow_record>(submit_workflow_request{{}, "w", true, {{"a", {spec, step.payload}, {}}}});
-  ASSERT_TRUE(*stored && !**stored);
-  EXPECT_EQ(describe((**stored).error()).code, ec::unavailable);
 }
 
 TEST_F(RouterTest, EveryRequestThatCarriesANewerTaskIsRefusedWithTheOlderNodes) {
@@ -481,11 +454,11 @@ TEST_F(RouterTest, ARefusalUntilNodesAreUpgradedIsNotRetried) {
   EXPECT_EQ(describe((**answer).error()).message, upgrade_first({"c"}));
 }
 
-TEST_F(RouterTest, OnlyTheTasksThatAskForAHoldAreRefusedWhileANodeIsOlder) {
+TEST_F(RouterTest, OnlyTheTasksWithANewerOptionAreRefusedWhileANodeIsOlder) {
   peer_report older;
   older.node = "older";
   older.up = true;
-  older.protocol = held_protocol - 1;
+  older.protocol = settlement_protocol - 1;
   older.handles.gateways = {caf::actor_cast<caf::strong_actor_ptr>(keep(system_.spawn([]() -> caf::behavior {
     return {[](const submit_request& x) { return submit_reply{std::vector<submit_receipt>(x.tasks.size())}; }};
   })))};
@@ -493,7 +466,7 @@ TEST_F(RouterTest, OnlyTheTasksThatAskForAHoldAreRefusedWhileANodeIsOlder) {
   leader("older");
   auto request = one_task();
   auto spec = std::make_shared<task_spec>(*request.tasks.front().spec);
-  spec->further.set(on_exhausted, exhaustion_policy::hold);
+  spec->further.set(keep_locks, true);
   request.tasks.insert(request.tasks.begin(), {spec, request.tasks.front().payload});
   auto reply = send<submit_reply>(request);
   ASSERT_TRUE(*reply && **reply);
@@ -509,8 +482,7 @@ protected:
 
   gateway_actor gateway_with(const std::vector<series_part>& parts) {
     return caf::actor_cast<gateway_actor>(keep(system_.spawn([=](caf::event_based_actor*) -> caf::behavior {
-      return {[=](const series_parts_request&) { return series_parts_reply{parts}; },
-              [](const series_request&) { return reply_with(1000); }};
+      return {[=](const series_parts_request&) { return series_parts_reply{parts}; }};
     })));
   }
 
@@ -533,16 +505,6 @@ TEST_F(RouterSeriesTest, CountsTheMostCompleteCopyOfEachSourceOnce) {
   EXPECT_EQ(count(), 221u);
   peer("second", false, {});
   EXPECT_EQ(count(), 111u);
-}
-
-TEST_F(RouterSeriesTest, AsksOlderNodesWithTheRequestTheyKnow) {
-  peer_report older;
-  older.node = "older";
-  older.up = true;
-  older.protocol = series_protocol - 1;
-  older.handles.gateways = {caf::actor_cast<caf::strong_actor_ptr>(gateway_with({}))};
-  caf::anon_send(router_, std::move(older));
-  EXPECT_EQ(count(), 1111u);
 }
 
 TEST_F(RouterSeriesTest, FailsWhenANodeIsUpAndDoesNotRespond) {

@@ -89,8 +89,8 @@ TEST_F(WireTest, HelloOfANewerNodeIsReadAsFarAsItIsKnown) {
 
 TEST_F(WireTest, HelloOfAReleasedNodeIsRead) {
   hello sent;
-  sent.protocol = 2;
-  sent.oldest = 1;
+  sent.protocol = 10;
+  sent.oldest = 2;
   sent.member = 7;
   sent.roster = {{"b", "b:7000"}};
   auto x = crossed(sent);
