@@ -154,9 +154,6 @@ void worker_sessions_state::send_report(worker_report x, report_taker then) {
 void worker_sessions_state::pursue(const report_ptr& x) {
   if (!x->then)
     return;
-  for (const auto& [partition, leader] : leaders_)
-    if (leader.scheduler && !leader.knows_failover) // it keeps no attempt whose pool is gone
-      x->answered.insert(partition);
   const auto& merged = x->merged;
   auto listed = x->report.running.attempts.size() + x->report.output.ended.outcomes.size();
   auto complete = x->answered.size() >= std::max<size_t>({1, leaders_.size(), merged.partitions});

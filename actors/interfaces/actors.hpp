@@ -142,10 +142,6 @@ struct attempts_done {
 struct leader_in_sight {
   partition_id partition = 0;
   caf::strong_actor_ptr scheduler; ///< null: none
-  bool knows_subsystems = true;    ///< false: it is of an older protocol
-  bool allows_starts = true;       ///< likewise; asked right before them
-  bool takes_output = true;        ///< likewise; it knows `output_batch`
-  bool knows_failover = true;      ///< likewise; it knows `worker_report` and `worker_offer`
   bool knows_concurrency = true;   ///< false: it is below `concurrency_protocol`, and cannot read a `bounded_offer`
 };
 
