@@ -149,6 +149,13 @@ class Proxy(http.server.ThreadingHTTPServer):
         self.server_close()
 
 
+def without_field(name):
+    """A fault for `Proxy`: it refuses a registration with this field, as a node does that is older than the field."""
+    errors = [{"field": f"/{name}", "message": "unknown field"}]
+    refusal = {"error": {"code": "invalid", "message": "invalid", "errors": errors}}
+    return lambda _method, path, body: refusal if path == "/workers" and name in json.loads(body) else None
+
+
 class _ProxyHandler(http.server.BaseHTTPRequestHandler):
     protocol_version = "HTTP/1.1"
     disable_nagle_algorithm = True

@@ -6,9 +6,11 @@ import unittest
 from collections import Counter
 from types import SimpleNamespace
 
-from support import WAIT, NodeTestCase, Proxy, overwatch
+from support import WAIT, NodeTestCase, Proxy, eventually, overwatch, without_field
 
-from overwatch._slots import Slots  # isort: skip
+from overwatch._slots import Claim, Slots  # isort: skip
+from overwatch._standing_claims import StandingClaims  # isort: skip
+from overwatch._turns import TurnTakingSlots  # isort: skip
 
 
 class FakeAttempt(SimpleNamespace):
@@ -18,16 +20,17 @@ class FakeAttempt(SimpleNamespace):
 def respond(slots, claim, *task_types, limit=1800):
     """Ends the claim with one attempt of each of these types, and returns the types of those that start."""
     for task_type in task_types:
-        slots.add(FakeAttempt(fields={"task_type": task_type, "limit": limit}), 0)
+        slots.add(FakeAttempt(fields={"task_type": task_type, "limit": limit}), claim, 0)
     claim.brought = len(task_types)
     started = slots.start(0)
-    slots.end_claim(claim)
+    if claim.kind != "standing":
+        slots.end_claim(claim)
     return [x.fields["task_type"] for x in started]
 
 
 class SlotsTest(unittest.TestCase):
     def after_a_burst(self, task_types, concurrency):
-        slots = Slots(dict.fromkeys(task_types, concurrency), concurrency)
+        slots = TurnTakingSlots(dict.fromkeys(task_types, concurrency), concurrency)
         started = respond(slots, slots.claim_idle(0), *task_types)
         self.assertEqual(len(started), concurrency)
         for attempt in slots.overdue(1):
@@ -74,9 +77,42 @@ class SlotsTest(unittest.TestCase):
             self.assertEqual(slots.claim_busy(1).counts, expected)
 
     def test_an_attempt_with_a_short_timeout_does_not_wait_for_a_slot(self):
-        slots = Slots({"a": 1, "b": 1}, 1)
+        slots = TurnTakingSlots({"a": 1, "b": 1}, 1)
         self.assertEqual(respond(slots, slots.claim_idle(0), "a", "b", limit=1), ["a"])
         self.assertEqual(len(slots.overdue(0)), 1)
+
+    def test_prefetched_attempts_start_in_the_order_of_their_arrival(self):
+        slots, order = Slots({"a": 1, "b": 1}, 1), ""
+        for now, task_type in enumerate("aba"):
+            slots.add(FakeAttempt(fields={"task_type": task_type}), Claim(), now)
+        while started := slots.start(0):
+            order += started[0].fields["task_type"]
+            slots.free(order[-1])
+        self.assertEqual(order, "aba")
+
+
+class StandingClaimsTest(unittest.TestCase):
+    def test_every_type_has_one_claim_and_a_response_renews_only_its_group(self):
+        types = {f"t{i}": 4 for i in range(200)}
+        standing = StandingClaims(Slots(types, 4), types)
+        claims = standing.renew(1)
+        self.assertEqual(sum((Counter(x.counts) for x in claims), Counter()), dict.fromkeys(types, 5))
+        self.assertEqual(standing.renew(1), [])
+        standing.end(claims[-1])
+        self.assertEqual([len(x.counts) for x in standing.renew(1)], [8])
+
+    def test_types_in_child_processes_are_claimed_in_full_only_while_all_children_serve(self):
+        types = {"a": 2, "b": 2}
+        standing = StandingClaims(slots := Slots(types, 2, types), types, types)
+        self.assertEqual(standing.renew(0), [])
+        slots.idle_children = 1
+        [claim] = standing.renew(0)
+        self.assertEqual(claim.counts, {"a": 1, "b": 1})
+        respond(slots, claim, "a")  # the second child is ready by now
+        standing.end(claim)
+        self.assertEqual(([x.counts for x in standing.renew(0)], standing.outlast_a_child), ([types], False))
+        slots.free("a")  # its child does not become idle
+        self.assertTrue(standing.outlast_a_child)
 
 
 class WorkerTest(NodeTestCase):
@@ -85,6 +121,33 @@ class WorkerTest(NodeTestCase):
         return [self.app.task(f"{prefix}.{i}")(handler) for i in range(count)]
 
     def test_all_types_share_the_concurrency_and_use_all_of_it(self):
+        self.run_three_at_a_time()
+
+    def test_an_older_node_gets_turns_within_the_concurrency(self):
+        self.app.configure(self.enter(Proxy(self.node.url, without_field("concurrency"))).url, timeout=WAIT)
+        self.run_three_at_a_time()
+
+    def test_critical_tasks_of_an_idle_type_take_the_next_free_slots(self):
+        started, may_end = [], threading.Semaphore(0)
+
+        def handler(ctx):
+            started.append(ctx.task_type)
+            may_end.acquire(timeout=WAIT)
+
+        busy, *_, idle = self.define(100, handler)
+        self.start_worker(self.app, concurrency=1)
+        self.addCleanup(may_end.release, 20)
+        may_end.release()
+        idle.submit().result(WAIT)  # its group has been claimed
+        self.app.client.submit_many([overwatch.TaskSpec(busy.task_type, priority="background")] * 10)
+        eventually(lambda: len(started) == 2)
+        urgent = self.app.client.submit_many([overwatch.TaskSpec(idle.task_type, priority="critical")] * 3)
+        may_end.release(3)
+        eventually(lambda: len(started) == 5)
+        self.assertEqual(started[1:], [busy.task_type, *[idle.task_type] * 3])
+        self.assertEqual({x.info()["attempt"] for x in urgent}, {1})
+
+    def run_three_at_a_time(self):
         free, together = threading.Semaphore(3), threading.Barrier(3)
 
         def handler(ctx):

@@ -3,7 +3,7 @@
 import json
 import threading
 
-from support import WAIT, NodeTestCase, Proxy, eventually, overwatch
+from support import WAIT, NodeTestCase, Proxy, eventually, overwatch, without_field
 
 
 def released(proxy):
@@ -66,9 +66,7 @@ class PrefetchTest(NodeTestCase):
         self.assertEqual(self.runs, [running.id])
 
     def test_a_node_that_does_not_know_it_serves_the_worker_without(self):
-        errors = [{"field": "/prefetch", "message": "unknown field"}]
-        refusal = {"error": {"code": "invalid", "message": "invalid", "errors": errors}}
-        self.proxy.fault = lambda _method, _path, body: refusal if b'"prefetch"' in body else None
+        self.proxy.fault = without_field("prefetch")
         task = self.define("older-node")
         with self.assertLogs("overwatch.worker", "WARNING") as logs:
             self.start_worker(self.app, prefetch=4)

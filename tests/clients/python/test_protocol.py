@@ -5,7 +5,7 @@ import json
 import time
 from unittest import mock
 
-from support import WAIT, NodeTestCase, Proxy, overwatch
+from support import WAIT, NodeTestCase, Proxy, overwatch, without_field
 
 from overwatch import _protocol  # isort: skip
 from overwatch._transport import Settings  # isort: skip
@@ -40,8 +40,9 @@ class SessionTest(NodeTestCase):
 
     async def open_session(self, *task_types, slots=9, concurrency=None):
         identity = {"name": "test", "types": dict.fromkeys(task_types, slots), "lease": 100}
+        identity |= {"concurrency": concurrency} if concurrency else {}
         settings = Settings.resolve(self.proxy.url, None, None, WAIT)
-        session = _protocol.Session(settings, identity, self, asyncio.create_task, concurrency)
+        session = _protocol.Session(settings, identity, self, asyncio.create_task)
         self.running = asyncio.create_task(session.run())
         await until(lambda: self.registrations)
         return session
@@ -103,7 +104,25 @@ class SessionTest(NodeTestCase):
 
         asyncio.run(run())
 
-    def test_a_worker_that_stays_full_withdraws_its_claims(self):
+    def test_an_attempt_of_an_earlier_registration_keeps_its_share_of_the_concurrency(self):
+        async def run():
+            session = await self.open_session("before", "after", concurrency=1)
+            self.client.submit("before")
+            await until(lambda: self.attempts)
+            self.client.request("DELETE", f"/workers/{self.registrations[0]}")
+            await until(lambda: len(self.registrations) == 2)
+            handle = self.client.submit("after")
+            beats = sum(b'"heartbeat"' in body for body in self.proxy.bodies)
+            await until(lambda: sum(b'"heartbeat"' in body for body in self.proxy.bodies) > beats + 1)
+            self.assertEqual(handle.info()["attempt"], 0)
+            session.finish(self.attempts["before"], True, b'"result":null')
+            session.free_slot("before")
+            await until(lambda: "after" in self.attempts)
+
+        asyncio.run(run())
+
+    def test_a_worker_that_stays_full_withdraws_its_claims_from_an_older_node(self):
+        self.proxy.fault = without_field("concurrency")
         self.enter(mock.patch.object(_protocol, "_CLAIM_WAIT_SECONDS", 30))
 
         async def run():

@@ -46,10 +46,10 @@ function manual() {
 }
 
 describe('concurrency', { concurrency: 8 }, () => {
-  for (const concurrency of [1, 5]) {
-    test(`${concurrency} bounds the attempts of 20 types, and none fails for lack of a slot`, async (t) => {
+  for (const [concurrency, unknownField] of [[1], [5], [5, 'concurrency']]) {
+    test(`${concurrency} bounds the attempts of 20 types${unknownField ? ' at an older node' : ''}, and none fails for lack of a slot`, async (t) => {
       let [running, most] = [0, 0];
-      const { tasks, start } = await define(t, `bound-${concurrency}`, 20, async (type) => {
+      const { front, tasks, start } = await define(t, `bound-${concurrency}-${Boolean(unknownField)}`, 20, async (type) => {
         most = Math.max(most, ++running);
         await until(() => most >= concurrency);
         await sleep(5);
@@ -57,10 +57,12 @@ describe('concurrency', { concurrency: 8 }, () => {
         return type;
       });
       const submits = range(60).map((index) => tasks[index % 20].submit());
-      await Promise.all(submits);
+      const handles = await Promise.all(submits);
+      front.unknownField = unknownField;
       await start({ concurrency });
       assert.deepEqual(await results(submits), range(60).map((index) => index % 20));
       assert.equal(most, concurrency);
+      if (!unknownField) assert.ok(!handles.some((handle) => hasReleased(front, handle)));
     });
   }
 
@@ -77,9 +79,36 @@ describe('concurrency', { concurrency: 8 }, () => {
     assert.deepEqual(started.map(({ type }) => type), ['narrow', 'narrow', ...Array(14).fill(0)]);
   });
 
-  test('types with a backlog take turns, and one that was idle joins them', async (t) => {
+  test('a critical task of an idle type stays queued while the worker is full, and takes the next free slot', async (t) => {
+    const { handler, nth } = manual();
+    const { app, front, tasks, start } = await define(t, 'chore', 100, handler);
+    const urgent = app.task('urgent', { priority: 'critical' }, () => handler('urgent'));
+    await Promise.all(range(10).map(() => tasks[0].submit()));
+    await start({ concurrency: 1 });
+    const first = await nth(0);
+    const waiting = await urgent.submit();
+    await heartbeats(front);
+    assert.equal((await waiting.info()).attempt, 0);
+    first.end();
+    assert.equal((await nth(1)).type, 'urgent');
+  });
+
+  test('prefetched attempts of one type leave the other slots to other types', async (t) => {
+    const { started, handler, nth } = manual();
+    const { app, tasks, start } = await define(t, 'beside', 1, handler);
+    const single = app.task('single', { slots: 1 }, () => handler('single'));
+    await Promise.all(range(20).map(() => single.submit()));
+    await start({ concurrency: 2, prefetch: 8 });
+    await nth(0);
+    const other = await tasks[0].submit();
+    await nth(1);
+    assert.deepEqual([started.map(({ type }) => type), (await other.info()).attempt], [['single', 0], 1]);
+  });
+
+  test('at an older node, types with a backlog take turns, and one that was idle joins them', async (t) => {
     const { started, handler, nth } = manual();
     const { front, tasks, start } = await define(t, 'turns', 3, handler);
+    front.unknownField = 'concurrency';
     const handles = await Promise.all(range(40).map((index) => tasks[index % 2].submit()));
     await start({ concurrency: 1 });
     await until(() => handles.some((handle) => hasReleased(front, handle)));
@@ -92,9 +121,10 @@ describe('concurrency', { concurrency: 8 }, () => {
     }
   });
 
-  test('a full worker leaves new tasks to the others', async (t) => {
+  test('at an older node, a full worker leaves new tasks to the others', async (t) => {
     const { handler, nth } = manual();
     const { front, tasks, start } = await define(t, 'full', 2, handler);
+    front.unknownField = 'concurrency';
     await start({ concurrency: 1 });
     await tasks[0].submit();
     const first = await nth(0);
@@ -106,9 +136,10 @@ describe('concurrency', { concurrency: 8 }, () => {
     assert.equal((await nth(1)).type, 1);
   });
 
-  test('a type whose starts use up a rate does not starve behind long tasks', async (t) => {
+  test('at an older node, a type whose starts use up a rate does not starve behind long tasks', async (t) => {
     const { started, handler, nth } = manual();
-    const { app, tasks, start } = await define(t, 'long', 1, handler);
+    const { app, front, tasks, start } = await define(t, 'long', 1, handler);
+    front.unknownField = 'concurrency';
     const limited = app.task('limited', { rate: { key: 'limited', limit: 1, per: '2500ms' } }, () => handler('limited'));
     await Promise.all(range(20).map(() => tasks[0].submit()));
     await start({ concurrency: 1 });

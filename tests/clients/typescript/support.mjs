@@ -59,12 +59,17 @@ export async function serve(t, listener) {
  * its connection is closed instead. While `frozen` is set, requests get no response, nor do those for which `ignore` returns true.
  */
 export async function proxy(t, target) {
-  const state = { served: [], lose: () => false, ignore: () => false, frozen: false };
+  const state = { served: [], lose: () => false, ignore: () => false, unknownField: undefined, frozen: false };
   const server = await serve(t, async (incoming, outgoing) => {
     const body = Buffer.concat(await collect(incoming).catch(() => []));
     if (state.frozen || state.ignore(incoming)) return;
     const { method, url, headers } = incoming;
     const request = { method, url, body: body.toString() };
+    if (state.unknownField && url.endsWith('/workers') && state.unknownField in JSON.parse(request.body)) {
+      const errors = [{ field: `/${state.unknownField}`, message: 'unknown field' }]; // as an older node responds
+      outgoing.writeHead(422).end(JSON.stringify({ error: { code: 'invalid', message: 'invalid', errors } }));
+      return;
+    }
     const forwarded = http.request(target + url, { method, headers, agent: false }, (response) => {
       state.served.push(request);
       response.on('error', () => outgoing.destroy());

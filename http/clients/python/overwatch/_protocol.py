@@ -13,12 +13,13 @@ from urllib.parse import quote
 from ._attempt import Attempt, failure, key_of
 from ._errors import ApiError, InvalidRequestError, OutcomeUnknownError, OverwatchError, UnavailableError
 from ._slots import Claim, Slots
+from ._standing_claims import StandingClaims
 from ._text import encode
 from ._transport import Settings, Transport
+from ._turns import TurnTakingSlots
 
 _CLAIM_WAIT_SECONDS = 5.0
 _MOST_CLAIMS = 32  # in flight; then they are withdrawn and made again as one
-_FULL_SECONDS = 0.25  # a worker without a free slot for this long withdraws its claims
 _WITHDRAW_SECONDS = 0.1  # for the responses to withdrawn claims
 _LINGER_SECONDS = 0.002  # the longest that outcomes wait for an earlier request with outcomes, whose claim may be idle
 _HEARTBEAT_SECONDS = 1.0
@@ -29,6 +30,7 @@ _RETRY_SECONDS = 0.25
 _LEASE_MARGIN = 0.8  # the share of its lease after which an unconfirmed exclusive attempt is stopped
 _REQUEST_BYTES = 400_000  # a request is closed after this, to fit the default limit of nginx
 _TOO_OLD = "the node is too old for this library: it has no POST /workers/sync; upgrade Overwatch"
+_OPTIONAL_FIELDS = ("concurrency", "prefetch")  # of a registration: nodes know them since 0.6.0 and 0.3.0
 _OLD_TYPE_LIMIT = 64
 _TOO_MANY_TYPES = "a node before 0.5.0 accepts no more; upgrade it, or divide the types among workers with --task-type"
 _NO_PREFETCH = "running without prefetch: it needs a cluster with one partition and 0.3.0 or later on every node"
@@ -61,7 +63,6 @@ class Session:
         identity: Mapping[str, Any],
         listener: Listener,
         start: Callable[[Coroutine[Any, Any, Any]], asyncio.Task[Any]],
-        concurrency: int | None = None,
         process_types: Collection[str] = (),
     ) -> None:
         self.attempts: dict[str, Attempt] = {}
@@ -70,12 +71,17 @@ class Session:
         self._identity = identity
         self._listener = listener
         self._start = start
-        self._slots = Slots(identity["types"], concurrency, process_types)
+        types, concurrency = identity["types"], identity.get("concurrency")
+        self._slots = (
+            TurnTakingSlots(types, concurrency, process_types) if concurrency else Slots(types, None, process_types)
+        )
+        self._standing = StandingClaims(self._slots, types, process_types)
         self._unsent: dict[Attempt, None] = {}  # attempts whose outcome is in no request, in order
         self._claims: set[asyncio.Task[None]] = set()
         # The node does not know that attempts of earlier registrations occupy slots, so they rule out prefetching.
         self._inherited: set[Attempt] = set()
         self._prefetch = 0  # what the node has granted
+        self._node_has_concurrency = False
         self._id = ""
         self._registered = False
         self._leaving = False
@@ -151,8 +157,13 @@ class Session:
         """Hands back the attempts that have found no slot in time, and ends the claims that would bring more."""
         for attempt in self._slots.overdue(now):
             self._release(attempt)
-        if now > self._slots.full_since + _FULL_SECONDS:
+        if self._slots.should_withdraw(now) and not self._node_enforces_concurrency:
             self._withdraw_claims()
+
+    @property
+    def _node_enforces_concurrency(self) -> bool:
+        """The node must know each attempt that holds a slot. A hung handler can hold one after its attempt's end."""
+        return self._node_has_concurrency and not self._inherited and self._slots.unfinished <= len(self.attempts)
 
     def _release(self, attempt: Attempt) -> None:
         self._slots.remove(attempt)
@@ -208,6 +219,7 @@ class Session:
                 continue
             self._id, self.lease, self._registered = registration["id"], float(registration["lease"]), True
             self._prefetch = registration.get("prefetch", 0)
+            self._node_has_concurrency = bool(registration.get("concurrency"))
             self._inherited = set(self.attempts.values())
             if self._identity.get("prefetch") and not self._prefetch:
                 self._warn(_NO_PREFETCH)
@@ -226,9 +238,9 @@ class Session:
                 raise InvalidRequestError(f"{error}: {_TOO_MANY_TYPES}", error.code, error.errors) from None
             if not any(x["message"].startswith("unknown field") for x in error.errors):
                 raise
-            if "prefetch" not in identity:
+            if not (newest := next((x for x in _OPTIONAL_FIELDS if x in identity), None)):
                 raise ApiError(_TOO_OLD, "unsupported") from error
-            return await self._request_registration({k: v for k, v in identity.items() if k != "prefetch"})  # 0.2.0
+            return await self._request_registration({k: v for k, v in identity.items() if k != newest})
         if not response.body.get("sync"):
             await self._unregister(response.body["id"])
             raise ApiError(_TOO_OLD, "unsupported")
@@ -276,14 +288,17 @@ class Session:
                 size += len(finished[attempt])
         may_claim = self._registered and not (self._leaving or self._withdrawing)
         ahead = 0 if self._inherited else self._prefetch
-        # Outcomes take the claim for the busy types along. Idle types wait in a request of their own.
-        claim = self._slots.claim_busy(ahead) if may_claim else Claim()
+        is_standing = self._node_enforces_concurrency
+        # Outcomes take the claim for the busy types along. Other claims wait in requests of their own.
+        claim = self._slots.claim_busy(ahead) if may_claim and not is_standing else Claim()
         if claim.counts or (finished and not self._sending_outcomes):
             self._start_exchange(finished, claim)
             if size > _REQUEST_BYTES:
                 self._flush_soon()
-        if may_claim and (idle := self._slots.claim_idle(ahead)).counts:
-            self._start_exchange({}, idle)
+        if may_claim:
+            for other in self._standing.renew(ahead) if is_standing else [self._slots.claim_idle(ahead)]:
+                if other.counts:
+                    self._start_exchange({}, other)
         if len(self._claims) >= _MOST_CLAIMS:
             self._withdraw_claims()
 
@@ -307,7 +322,10 @@ class Session:
         def on_done(task: asyncio.Task[None]) -> None:
             if unconfirmed := [attempt for attempt in finished if attempt.key in self.attempts]:
                 asyncio.get_running_loop().call_later(_RETRY_SECONDS, self._send_again, unconfirmed)
-            self._slots.end_claim(claim)
+            if claim.kind == "standing":
+                self._standing.end(claim)
+            else:
+                self._slots.end_claim(claim)
             self._claims.discard(task)
             self._reports -= bool(finished)
             if not claim.counts:
@@ -347,12 +365,14 @@ class Session:
             await asyncio.sleep(_RETRY_SECONDS)
 
     async def _finish_and_claim(self, finished: Sequence[tuple[Attempt, bytes]], claim: Claim) -> None:
-        wait = min(_CLAIM_WAIT_SECONDS, self.lease / 3) if claim.counts and not claim.is_turn else 0
+        wait = min(_CLAIM_WAIT_SECONDS, self.lease / 3) if claim.counts and claim.kind != "turn" else 0
         outcomes = b',"finish":[%s]' % b",".join([report for _, report in finished]) if finished else b""
         claims = b',"claim":%s,"wait":%.3f' % (encode(claim.counts), wait) if claim.counts else b""
+        # The node would refill the slot of an outcome at once, although the slot's child is being replaced.
+        withdrawal = b',"withdraw":true' if finished and self._standing.outlast_a_child else b""
         sent_at = time.monotonic()
         try:
-            reply = await self._sync(outcomes + claims, wait)
+            reply = await self._sync(outcomes + withdrawal + claims, wait)
         except InvalidRequestError as error:
             # A proxy, or a node with a low http.max-body-mb, refuses a whole request for its size.
             if not finished:
@@ -367,7 +387,7 @@ class Session:
             if attempt := self.attempts.get(key_of(receipt)):
                 self._apply_receipt(attempt, receipt["error"])
         claim.brought = len(reply["attempts"])
-        self._accept(reply["attempts"], sent_at)
+        self._accept(reply["attempts"], claim, sent_at)
         self._apply_stops(reply["stop"])
 
     def _apply_receipt(self, attempt: Attempt, error: Mapping[str, str] | None) -> None:
@@ -390,13 +410,13 @@ class Session:
             attempt.has_failed = True
             self._listener.on_unseen_failure(attempt, message)
 
-    def _accept(self, claimed: Sequence[Mapping[str, Any]], sent_at: float) -> None:
+    def _accept(self, claimed: Sequence[Mapping[str, Any]], claim: Claim, sent_at: float) -> None:
         """The lease counts from the request, because the response may have been delayed."""
         now = time.monotonic()
         for fields in claimed:
             attempt = Attempt(fields, sent_at)
             self.attempts[attempt.key] = attempt
-            self._slots.add(attempt, now)
+            self._slots.add(attempt, claim, now)
             if self._leaving or self._may_be_reassigned(attempt):
                 self._release(attempt)
         if claimed:

@@ -3,9 +3,7 @@
 A task type is busy from one of its attempts until its claims bring nothing, and otherwise idle. The two kinds are
 claimed in separate requests, so the work for an attempt does not grow with the number of idle types.
 
-A claim has a limit for each type, but none for their sum. With a `concurrency`, the busy types therefore take turns for
-the free slots, and every idle type is asked for one attempt. Only the latter can bring more attempts than there are
-slots. Those wait like prefetched ones, and their types are busy from then on.
+These claims suit a worker whose types do not compete for a concurrency. Otherwise see `_standing_claims` and `_turns`.
 
 A type whose handlers run in child processes is asked for no more attempts than there are idle children.
 """
@@ -13,17 +11,16 @@ A type whose handlers run in child processes is asked for no more attempts than 
 from __future__ import annotations
 
 import itertools
-import math
 import sys
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field
+from typing import Literal
 
 from ._attempt import Attempt
 
-_CLAIM_LIMIT = 1000
+CLAIM_LIMIT = 1000
 _CLAIMS_PER_TYPE = 2  # in flight: the node serves one while handlers run the attempts of the other
 _WAIT_SECONDS = 1.0  # then an attempt without a slot is released; a node allows a prefetched one 2 s
-_SHORT_TIMEOUT_SECONDS = 20.0  # the wait counts against the timeout of an attempt that was not prefetched
 _MISSES_UNTIL_IDLE = 50
 
 
@@ -41,7 +38,7 @@ class _Lane:
 @dataclass
 class Claim:
     counts: dict[str, int] = field(default_factory=dict)  # by task type
-    is_turn: bool = False  # it holds slots of the concurrency, so it must not wait
+    kind: Literal["plain", "standing", "turn"] = "plain"  # a turn holds slots of the concurrency, so it must not wait
     brought: int | None = None  # the number of attempts, once a node has responded
 
 
@@ -51,40 +48,39 @@ class Slots:
     def __init__(self, types: Mapping[str, int], concurrency: int | None, process_types: Collection[str] = ()) -> None:
         self.idle_children = 0
         self.unfinished = 0  # attempts that hold a slot or wait for one
-        self.full_since = math.inf  # when the last slot of the concurrency was taken
         self._process_types = frozenset(process_types)
-        self._is_shared = concurrency is not None
         self._limit = concurrency or sys.maxsize
         self._lanes = {task_type: _Lane(slots, slots) for task_type, slots in types.items()}
-        self._busy: dict[str, None] = {}  # in the order of their turns
+        self._busy: dict[str, None] = {}  # ordered, for `_turns`
         self._unclaimed_idle = dict.fromkeys(types)
         self._waiting: dict[str, dict[Attempt, float]] = {}  # by type, oldest first, and when each is released
         self._running = 0
-        self._in_turns = 0
-        self._skipped_turns = 0  # of the next types, if another turn brings nothing
+        self._running_in_children = 0
+        self._most_children = min(sum(types[x] for x in process_types), self._limit)
+
+    @property
+    def has_all_children(self) -> bool:
+        """Whether each slot that could run a handler in a child process has one."""
+        return self.idle_children + self._running_in_children >= self._most_children
 
     # Claims. `ahead` is the number of attempts per type to prefetch.
 
+    def should_withdraw(self, now: float) -> bool:
+        """Whether the waiting claims could only bring attempts without a slot."""
+        return False
+
     def claim_busy(self, ahead: int) -> Claim:
-        claim, room = Claim(is_turn=self._is_shared), self._limit - self.unfinished - self._in_turns
-        claimable = (x for x in self._busy if self._wanted(x, ahead))
-        chosen = list(itertools.islice(claimable, max(room, 0)))
-        for index, task_type in enumerate(chosen):
-            share = math.ceil(room / (len(chosen) - index))
-            room -= self._reserve(claim, task_type, min(self._wanted(task_type, ahead), share))
-            self._busy[task_type] = self._busy.pop(task_type)
+        claim = Claim()
+        for task_type in self._busy:
+            self._reserve(claim, task_type, self._wanted(task_type, ahead))
         return claim
 
     def claim_idle(self, ahead: int) -> Claim:
         claim = Claim()
-        if self.unfinished < self._limit:
-            for task_type in self._unclaimed_idle:
-                if (wanted := self._wanted(task_type, ahead)) and not self._is_shared:
-                    self._reserve(claim, task_type, wanted)
-                elif wanted and not self._lanes[task_type].claims:
-                    self._reserve(claim, task_type, 1)
-            waits_for_child = () if self.idle_children else self._process_types
-            self._unclaimed_idle = {x: None for x in self._unclaimed_idle if x in waits_for_child}
+        for task_type in self._unclaimed_idle:
+            self._reserve(claim, task_type, self._wanted_while_idle(task_type, ahead))
+        waits_for_child = () if self.idle_children else self._process_types
+        self._unclaimed_idle = {x: None for x in self._unclaimed_idle if x in waits_for_child}
         return claim
 
     def end_claim(self, claim: Claim) -> None:
@@ -93,27 +89,23 @@ class Slots:
             lane.free += count
             lane.claims -= 1
             lane.misses += 1
-            self._in_turns -= count * claim.is_turn
             if claim.brought == 0 or lane.misses > _MISSES_UNTIL_IDLE or task_type not in self._busy:
                 self._set_idle(task_type)
-        if claim.is_turn and claim.counts:
-            # A node takes 0.2 s to end an empty turn. After a burst of many types, one turn each would take minutes.
-            for task_type in list(itertools.islice(self._busy, self._skipped_turns if claim.brought == 0 else 0)):
-                self._set_idle(task_type)
-            self._skipped_turns = min(2 * self._skipped_turns + 1, len(self._busy)) if claim.brought == 0 else 0
 
     def _wanted(self, task_type: str, ahead: int) -> int:
         lane = self._lanes[task_type]
         lacking = lane.slots - lane.running - self.idle_children if task_type in self._process_types else 0
         wanted = lane.free - lacking if lacking > 0 else lane.free + ahead  # a prefetched attempt needs a child too
-        return max(min(wanted, _CLAIM_LIMIT), 0) if lane.claims < _CLAIMS_PER_TYPE else 0
+        return max(min(wanted, CLAIM_LIMIT), 0) if lane.claims < _CLAIMS_PER_TYPE else 0
 
-    def _reserve(self, claim: Claim, task_type: str, count: int) -> int:
-        claim.counts[task_type] = count
-        self._lanes[task_type].free -= count
-        self._lanes[task_type].claims += 1
-        self._in_turns += count * claim.is_turn
-        return count
+    def _wanted_while_idle(self, task_type: str, ahead: int) -> int:
+        return self._wanted(task_type, ahead)
+
+    def _reserve(self, claim: Claim, task_type: str, count: int) -> None:
+        if count:
+            claim.counts[task_type] = count
+            self._lanes[task_type].free -= count
+            self._lanes[task_type].claims += 1
 
     def _set_idle(self, task_type: str) -> None:
         self._busy.pop(task_type, None)
@@ -126,10 +118,9 @@ class Slots:
 
     # Attempts. Each is added, and then either removed, or started and freed.
 
-    def add(self, attempt: Attempt, now: float) -> None:
+    def add(self, attempt: Attempt, claim: Claim, now: float) -> None:
         task_type = attempt.fields["task_type"]
-        may_wait = not self._is_shared or attempt.fields["limit"] >= _SHORT_TIMEOUT_SECONDS
-        self._waiting.setdefault(task_type, {})[attempt] = now + _WAIT_SECONDS * may_wait
+        self._waiting.setdefault(task_type, {})[attempt] = now + _WAIT_SECONDS * self._may_wait(attempt, claim)
         self._lanes[task_type].free -= 1
         self.unfinished += 1
         self._set_busy(task_type)
@@ -145,9 +136,9 @@ class Slots:
         self._give_back(attempt.fields["task_type"])
 
     def start(self, now: float) -> list[Attempt]:
-        """Returns the waiting attempts that get a slot."""
+        """Returns the waiting attempts that get a slot. The type whose attempt has waited longest goes first."""
         started: list[Attempt] = []
-        for task_type, waiting in self._waiting.items():
+        for task_type, waiting in sorted(self._waiting.items(), key=lambda x: next(iter(x[1].values()))):
             if self._running == self._limit:
                 break
             lane = self._lanes[task_type]
@@ -155,18 +146,20 @@ class Slots:
             chosen = list(itertools.islice(in_time, min(lane.slots - lane.running, self._limit - self._running)))
             lane.running += len(chosen)
             self._running += len(chosen)
+            self._running_in_children += len(chosen) * (task_type in self._process_types)
             started += chosen
         for attempt in started:
             self._stop_waiting(attempt)
-        if self._running == self._limit:
-            self.full_since = min(self.full_since, now)
         return started
 
     def free(self, task_type: str) -> None:
         self._lanes[task_type].running -= 1
         self._running -= 1
-        self.full_since = math.inf
+        self._running_in_children -= task_type in self._process_types
         self._give_back(task_type)
+
+    def _may_wait(self, attempt: Attempt, claim: Claim) -> bool:
+        return True
 
     def _stop_waiting(self, attempt: Attempt) -> None:
         del self._waiting[task_type := attempt.fields["task_type"]][attempt]

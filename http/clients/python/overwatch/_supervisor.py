@@ -65,9 +65,7 @@ class Supervisor:
         self._config = config
         self._main = main
         settings = Settings(**config["settings"])
-        self._session = Session(
-            settings, config["identity"], self, self._start, config["concurrency"], config["process_types"]
-        )
+        self._session = Session(settings, config["identity"], self, self._start, config["process_types"])
         self._transport = Transport(settings)
         self._assignments: dict[str, _Assignment] = {}
         self._replaced: Counter[str] = Counter()  # hung handlers whose slots are reused, by task type

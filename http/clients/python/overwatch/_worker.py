@@ -8,6 +8,7 @@ import logging
 import os
 import signal
 import socket
+import sys
 import threading
 from collections.abc import Callable, Collection, Mapping, Sequence
 from concurrent.futures import Future
@@ -40,7 +41,7 @@ class Worker:
     `slots` (1 to 10,000) is the number of concurrent attempts of each task type that does not set its own.
     `concurrency` (1 to 10,000) bounds the attempts of all types together. `slots` defaults to it, or else to 10.
     With `process`, every handler runs in a child process. A child is replaced after `max_tasks_per_child` attempts.
-    `prefetch` (0 to 1,000) claims so many more of each type, which speeds up tasks that take milliseconds.
+    `prefetch` (0 to 1,000) claims so many attempts beyond both bounds, for tasks that take milliseconds.
     `task_types` and `subsystems` restrict what the worker takes. After `stop()`, running attempts have
     `drain_timeout` seconds to finish. After `lease` seconds without a heartbeat (1 to 3,600; default: the cluster's
     `workers.lease`), the cluster runs the worker's attempts elsewhere. `labels` replace those of the node for the
@@ -105,9 +106,12 @@ class Worker:
         if isolated and not isinstance(app, str):
             raise ValueError(f"{_names(isolated)} has process=True, so pass an import string: Worker('shop:app')")
         self._client = self._app.async_client
+        most_slots = concurrency or sys.maxsize
+        types = {x: min(how.slots or slots, most_slots) for x, how in self._types.items()}
         identity = {
             "name": name or f"{socket.gethostname()}-{os.getpid()}",
-            "types": {x: how.slots or slots for x, how in self._types.items()},
+            "types": types,
+            "concurrency": concurrency if concurrency and sum(types.values()) > concurrency else None,
             "subsystems": list(subsystems),
             "prefetch": prefetch or None,
             "lease": lease,

@@ -9,7 +9,9 @@ import type { DirectEnd, DirectTerms } from './direct';
 import { ApiError, InvalidRequestError, messageOf, OutcomeUnknownError, UnavailableError } from './errors';
 import { encode } from './json';
 import { type Claim, noClaim, Slots } from './slots';
+import { StandingClaims } from './standing-claims';
 import { type Settings, Transport } from './transport';
+import { TurnTakingSlots } from './turns';
 
 const CLAIM_WAIT_MS = 5000;
 const LINGER_MS = 1; // the longest that outcomes wait for an earlier request with outcomes, whose claim may be idle
@@ -37,6 +39,8 @@ export interface Identity {
   labels: Record<string, string> | undefined;
   resources: { memory_mb: number } | undefined;
   prefetch: number | undefined;
+  /** Undefined unless the task types compete for it. */
+  concurrency: number | undefined;
 }
 
 export interface SessionListener {
@@ -54,6 +58,7 @@ interface Registration {
   lease: number;
   sync?: boolean;
   prefetch?: number;
+  concurrency?: number;
 }
 
 /** What one request reports and claims. */
@@ -71,6 +76,7 @@ const halves = <T>(items: T[]) => [items.slice(0, items.length >> 1), items.slic
 export class Session {
   readonly #transport: Transport;
   readonly #slots: Slots;
+  readonly #standing: StandingClaims;
   readonly #attempts = new Map<string, Attempt>();
   /** Attempts whose outcome is in no request. */
   readonly #unsent = new Set<Attempt>();
@@ -80,6 +86,7 @@ export class Session {
   /** The request that the event loop has in flight. */
   #direct: (Exchange & { sentAt: number; overdue: boolean }) | undefined;
   #prefetch = 0; // what the node has granted
+  #nodeHasConcurrency = false;
   #id = '';
   #leaseMs = 0;
   #registered = false;
@@ -95,11 +102,11 @@ export class Session {
   constructor(
     settings: Settings,
     private readonly identity: Identity,
-    concurrency: number | undefined,
     private readonly listener: SessionListener,
   ) {
     this.#transport = new Transport(settings);
-    this.#slots = new Slots(identity.types, concurrency);
+    this.#slots = identity.concurrency ? new TurnTakingSlots(identity.types, identity.concurrency) : new Slots(identity.types);
+    this.#standing = new StandingClaims(identity.types);
     setMaxListeners(0, this.#abortClaims.signal);
   }
 
@@ -122,7 +129,7 @@ export class Session {
     this.#releaseWaiting(Number.POSITIVE_INFINITY);
     // This ends the waiting claims. Their responses may still bring attempts.
     if (this.#id && !(await this.#unregister(this.#id))) this.#abortClaims.abort();
-    while (this.#slots.claims || this.#attempts.size) await sleep(5);
+    while (this.#slots.claims || this.#standing.claims || this.#attempts.size) await sleep(5);
   }
 
   log(attempt: Attempt, entries: string[]): void {
@@ -173,9 +180,10 @@ export class Session {
       await sleep(pauseMs);
       if (this.#leaving) return;
       try {
-        const { id, lease, prefetch = 0 } = await this.#requestRegistration();
+        const { id, lease, prefetch = 0, concurrency } = await this.#requestRegistration();
         if (this.identity.prefetch && !prefetch) this.#warn(NO_PREFETCH);
         this.#prefetch = prefetch;
+        this.#nodeHasConcurrency = Boolean(concurrency);
         this.#inherited = new Set(this.#attempts.values());
         this.#id = id;
         this.#leaseMs = lease * 1000;
@@ -202,6 +210,7 @@ export class Session {
         throw new ApiError(`${error.message}; ${TOO_MANY_TYPES}`, error.code, error.errors);
       }
       if (!error.errors.some(({ message }) => message.startsWith('unknown field'))) throw error;
+      if (identity.concurrency) return this.#requestRegistration({ ...identity, concurrency: undefined }); // a node before 0.6.0
       if (identity.prefetch) return this.#requestRegistration({ ...identity, prefetch: undefined }); // a node of 0.2.0
       throw new ApiError(TOO_OLD, 'unsupported');
     }
@@ -261,13 +270,15 @@ export class Session {
     this.#checkClaims();
     const mayClaim = this.#registered && !this.#leaving && !this.#withdrawing;
     const ahead = this.#inherited.size ? 0 : this.#prefetch;
-    const claim = mayClaim ? this.#slots.claimAfter(finished, ahead) : noClaim();
+    const isStanding = this.#nodeHasConcurrency && !this.#inherited.size; // the node must know each attempt that holds a slot
+    const claim = mayClaim && !isStanding ? this.#slots.claimAfter(finished, ahead) : noClaim();
     if (claim.counts.size || (finished.length && !this.#sendingOutcomes)) {
       void this.#exchange(finished, claim);
       if (bytes > REQUEST_BYTES) this.#flushSoon();
     }
     if (!mayClaim) return;
-    for (let other = this.#slots.claimOthers(ahead); other; other = this.#slots.claimOthers(ahead)) void this.#exchange([], other);
+    if (isStanding) for (const standing of this.#standing.renew(ahead)) void this.#exchange([], standing);
+    else for (let other = this.#slots.claimOthers(ahead); other; other = this.#slots.claimOthers(ahead)) void this.#exchange([], other);
   }
 
   #checkClaims(): void {
@@ -317,7 +328,8 @@ export class Session {
   #endExchange({ finished, claim }: Exchange): void {
     const unconfirmed = finished.filter((attempt) => !attempt.forgotten);
     if (unconfirmed.length) setTimeout(() => this.#sendAgain(unconfirmed), RETRY_MS);
-    this.#slots.endClaim(claim);
+    if (claim.kind === 'standing') this.#standing.end(claim);
+    else this.#slots.endClaim(claim);
     if (!claim.counts.size) this.#sendingOutcomes = false;
     if (finished.length) this.#reports--;
     this.#flushSoon();
@@ -425,7 +437,7 @@ export class Session {
   // Requests of the event loop; see `DirectPath`
 
   get directTerms(): DirectTerms | undefined {
-    if (!this.#registered || this.#leaving || this.#prefetch || this.#slots.isShared) return undefined;
+    if (!this.#registered || this.#leaving || this.#prefetch || this.identity.concurrency) return undefined;
     return { url: this.#transport.url, worker: this.#id, leaseMs: this.#leaseMs };
   }
 

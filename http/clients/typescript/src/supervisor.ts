@@ -23,7 +23,6 @@ export interface SupervisorConfig {
   results: SharedArrayBuffer;
   settings: Settings;
   identity: Identity;
-  concurrency: number | undefined;
   processTypes: string[];
   module: string;
   execArgv: string[];
@@ -55,7 +54,7 @@ class Supervisor implements SessionListener {
 
   constructor(private readonly config: SupervisorConfig) {
     this.#processTypes = new Set(config.processTypes);
-    this.#session = new Session(config.settings, config.identity, config.concurrency, this);
+    this.#session = new Session(config.settings, config.identity, this);
     this.#processes = new ProcessPool(config.module, config.execArgv, config.settings, (x) => this.#receive(x));
     this.#results = new SharedResults(config.results);
     this.#schedules = config.declared && new ScheduleKeeper(config.settings, config.declared, (x) => this.onWarning(x));

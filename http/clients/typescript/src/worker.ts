@@ -19,11 +19,11 @@ import type { Duration } from './types';
 export interface WorkerOptions {
   /** Concurrent attempts of each task type that does not set its own, 1 to 10,000. Default: `concurrency`, or 10. */
   slots?: number;
-  /** Concurrent attempts of all task types together, 1 to 10,000. Types with waiting tasks take turns. Default: no limit. */
+  /** Concurrent attempts of all task types together, 1 to 10,000. The start order decides among the types. Default: no limit. */
   concurrency?: number;
   /**
-   * How many attempts of each task type to claim beyond its slots, 0 to 1,000. It speeds up tasks that take milliseconds.
-   * An attempt that finds no free slot within 1 s is handed back. Default: 0.
+   * How many attempts of each task type to claim beyond its slots, and in all beyond the concurrency, 0 to 1,000.
+   * It speeds up tasks that take milliseconds. An attempt that finds no free slot within 1 s is handed back. Default: 0.
    */
   prefetch?: number;
   /** The task types to run. Default: all of the app. */
@@ -89,14 +89,15 @@ export class Worker {
     const resources = memoryMb === undefined ? undefined : { memory_mb: memoryMb };
     const slotsOf = (type: string) => Math.min(app.types.get(type)?.slots ?? slots, concurrency ?? Number.POSITIVE_INFINITY);
     const types = Object.fromEntries(taskTypes.map((type) => [type, slotsOf(type)]));
+    const allSlots = Object.values(types).reduce((sum, count) => sum + count, 0);
+    const sharedBound = concurrency !== undefined && allSlots > concurrency ? concurrency : undefined;
     const name = options.name ?? `${hostname()}-${process.pid}`;
     this.#app = app;
     this.#client = app.client;
     this.#onError = app.client.connection.onError;
     this.#config = {
       settings: app.client.connection.settings,
-      identity: { name, types, subsystems, lease, labels, resources, prefetch: prefetch || undefined },
-      concurrency,
+      identity: { name, types, subsystems, lease, labels, resources, prefetch: prefetch || undefined, concurrency: sharedBound },
       processTypes,
       module: module ? moduleUrl(module) : '',
       execArgv: childExecArgv(),
