@@ -6,11 +6,15 @@ namespace overwatch {
 
 namespace {
 
+const ready_limit* find_ready_limit(const ready_key& x, uint64_t name) {
+  const auto found = std::find_if(x.limits.begin(), x.limits.end(), [&](const auto& y) { return y.name == name; });
+  return found != x.limits.end() ? &*found : nullptr;
+}
+
 bool shares_serial_limit(const ready_key& x, const ready_key& y) {
   return std::any_of(x.limits.begin(), x.limits.end(), [&](const ready_limit& own) {
-    return own.is_serial && std::any_of(y.limits.begin(), y.limits.end(), [&](const ready_limit& other) {
-             return other.is_serial && other.name == own.name;
-           });
+    const auto* other = find_ready_limit(y, own.name);
+    return own.is_serial && other != nullptr && other->is_serial;
   });
 }
 
@@ -80,6 +84,21 @@ contenders::level::iterator contenders::prefer_older(level& all, level::iterator
   return oldest;
 }
 
+// The priorities that wait for one of the aged task's limits. Nothing if it has had its share of such a limit.
+std::optional<passed_priorities> contenders::pass_under_limits(const queue& aged, timestamp now) {
+  passed_priorities result;
+  for (const auto& limit : aged.lanes->next()->limits)
+    for (size_t higher = 0; higher < static_cast<size_t>(aged.lanes->id().importance); ++higher) {
+      auto has_limit = [&](const queue& x) { return find_ready_limit(*x.lanes->next(), limit.name) != nullptr; };
+      if (std::none_of(levels_[higher].begin(), levels_[higher].end(), has_limit))
+        continue;
+      if (!races_.lets_aged_pass(limit, static_cast<priority>(higher), now))
+        return std::nullopt;
+      result.set(higher);
+    }
+  return result;
+}
+
 std::optional<contenders::choice> contenders::take(timestamp now) {
   level* from = nullptr;
   level::iterator chosen;
@@ -89,8 +108,10 @@ std::optional<contenders::choice> contenders::take(timestamp now) {
       if (from == nullptr)
         return true;
       const auto* pool = x.risen <= chosen->risen ? pool_for(x) : nullptr;
-      return pool != nullptr && nodes_.competes(*chosen->task_type, *chosen->lanes->next(), *pool,
-                                                x.lanes->next()->demand.takes_resources());
+      return pool != nullptr &&
+             nodes_.competes(*chosen->task_type, *chosen->lanes->next(), *pool,
+                             x.lanes->next()->demand.takes_resources()) &&
+             pass_under_limits(x, now);
     });
     if (rival == all.end())
       continue;
@@ -105,7 +126,8 @@ std::optional<contenders::choice> contenders::take(timestamp now) {
   }
   if (from == nullptr)
     return std::nullopt;
-  return choice{from->extract(prefer_older(*from, chosen)).value(), passed};
+  const auto own = from->extract(prefer_older(*from, chosen)).value();
+  return choice{own, passed, pass_under_limits(own, now).value_or(passed_priorities{})};
 }
 
 } // namespace overwatch

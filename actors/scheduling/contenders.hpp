@@ -1,6 +1,6 @@
 #pragma once
 
-#include "actors/scheduling/start_turns.hpp"
+#include "actors/scheduling/limit_races.hpp"
 
 #include <array>
 #include <functional>
@@ -29,13 +29,14 @@ public:
   struct choice {
     queue from;
     passed_priorities passed{};
+    passed_priorities passed_under_limits{}; ///< those that wait for one of its limits, too
   };
 
   /// The pool that could take the task now, at least by prefetching it; null if there is none.
   using find_pool = std::function<fleet::pool*(const std::string& task_type, const ready_key&)>;
 
-  contenders(fleet& nodes, const start_turns& turns, find_pool pool_for)
-    : nodes_{nodes}, turns_{turns}, pool_for_{std::move(pool_for)} {}
+  contenders(fleet& nodes, const start_turns& turns, limit_races& races, find_pool pool_for)
+    : nodes_{nodes}, turns_{turns}, races_{races}, pool_for_{std::move(pool_for)} {}
 
   /// Ignores a queue without a task in memory. While it is added, only this class may change it.
   void add(const queue& x);
@@ -52,11 +53,13 @@ private:
   template <class Predicate>
   level::iterator find(level& all, Predicate is_wanted);
   level::iterator prefer_older(level& all, level::iterator chosen);
+  std::optional<passed_priorities> pass_under_limits(const queue& aged, timestamp now);
   bool waits_for_its_type(const queue& x) const;
   fleet::pool* pool_for(const queue& x) const { return pool_for_(*x.task_type, *x.lanes->next()); }
 
   fleet& nodes_;
   const start_turns& turns_;
+  limit_races& races_;
   find_pool pool_for_;
   std::array<level, priority_names.size()> levels_;
 };

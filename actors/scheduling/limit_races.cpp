@@ -49,6 +49,9 @@ void limit_races::put_in_order(const std::vector<entrant>& all, command_batch& e
     commands.push_back(std::move(entry.commands[x.position]));
   for (size_t i = 0; i < all.size(); ++i)
     entry.commands[position[i]] = std::move(commands[i]);
+  counted_.clear();
+  if (shares_.size() >= max_limit_shares)
+    shares_.clear();
 }
 
 // A tenant's second task comes in the second round. The turn is that of its oldest one.
@@ -74,14 +77,17 @@ void limit_races::sort_by_turn(entrants& all, const ready_limit& limit) {
   });
 }
 
-// The starts of a rate are divided, however long its tasks run.
-priority_counts limit_races::holders_of(const ready_limit& limit) const {
-  priority_counts result{};
-  for (const auto& id : limit.is_rate ? std::vector<task_id>{} : running_.ids())
+// A rate has no holders: its starts are divided, however long its tasks run.
+const aged_share& limit_races::share_of(const ready_limit& limit) {
+  auto& share = shares_[limit.name];
+  if (limit.is_rate || !counted_.insert(limit.name).second)
+    return share;
+  share.held = {};
+  for (const auto& id : running_.ids())
     if (const auto& attempt = *running_.find(id); !attempt.finishing)
       for (const auto& own : ready_limits_of(*attempt.spec))
-        result[static_cast<size_t>(attempt.spec->importance)] += own.name == limit.name ? 1 : 0;
-  return result;
+        share.held[static_cast<size_t>(attempt.spec->importance)] += own.name == limit.name ? 1 : 0;
+  return share;
 }
 
 limit_races::entrants limit_races::merge_priorities(const entrants& sorted, const ready_limit& limit, timestamp now) {
@@ -98,10 +104,7 @@ limit_races::entrants limit_races::merge_priorities(const entrants& sorted, cons
         continue;
       if (chosen != nullptr) {
         if (!share) {
-          if (shares_.size() >= max_limit_shares)
-            shares_.clear();
-          share = shares_[limit.name];
-          share->held = holders_of(limit);
+          share = share_of(limit);
           for (const auto* x : result)
             ++share->held[static_cast<size_t>(x->queue.importance)];
         }
@@ -116,7 +119,8 @@ limit_races::entrants limit_races::merge_priorities(const entrants& sorted, cons
     result.push_back(chosen);
     if (share)
       ++share->held[level];
-    proposed_.emplace(chosen->task.id, proposed_share{limit.name, chosen->queue.importance, passed, now});
+    proposed_.emplace(chosen->task.id,
+                      proposed_share{limit.name, chosen->queue.importance, passed | chosen->passed, now});
   }
   return result;
 }

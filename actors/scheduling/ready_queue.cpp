@@ -123,7 +123,7 @@ void ready_queue::insert(const task_spec& spec, const task_state& state, uint64_
 
 void ready_queue::erase(const task_spec& spec, uint64_t order, bool started) {
   const auto own = types_.find(spec.task_type);
-  if (own == types_.end())
+  if (own == types_.end() || order == 0)
     return;
   const auto position = ready_position_of(spec, order);
   if (const auto queue = own->second.all.find(position.queue); queue != own->second.all.end()) {

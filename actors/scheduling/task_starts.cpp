@@ -97,7 +97,8 @@ void task_starts::start_queued(const std::vector<std::string>& types, command_ba
   if (queues.empty())
     return;
   const auto has_rivals = queues.size() > 1 || queues.front().lanes->tenants() > 1;
-  contenders all{nodes_, turns_, [&](const auto& task_type, const auto& x) { return pool_for(task_type, x, now); }};
+  contenders all{nodes_, turns_, races_,
+                 [&](const auto& task_type, const auto& x) { return pool_for(task_type, x, now); }};
   for (const auto& x : queues)
     all.add(x);
   std::vector<limit_races::entrant> limited;
@@ -122,7 +123,8 @@ void task_starts::start_queued(const std::vector<std::string>& types, command_ba
       suspects_.erase(task.id);
       start(task, *pool, chosen->passed, now, entry);
       if (!task.limits.empty())
-        limited.push_back({entry.commands.size() - 1, &task_type, candidate.queue, std::move(task), from.risen});
+        limited.push_back({entry.commands.size() - 1, &task_type, candidate.queue, std::move(task), from.risen,
+                           chosen->passed_under_limits});
     }
     all.add(from);
   }

@@ -24,9 +24,8 @@ typename Inspector::result_type inspect(Inspector& f, ready_index_record& x) {
   return f(x.applied, x.counts);
 }
 
-ready_index_record read_ready_record(const store_reader& db, partition_id partition) {
-  return read_stored<ready_index_record>(db, keys::prefix(partition, ready_index_kind), "the ready index is readable")
-    .value_or(ready_index_record{});
+std::optional<ready_index_record> read_ready_record(const store_reader& db, partition_id partition) {
+  return read_stored<ready_index_record>(db, keys::prefix(partition, ready_index_kind), "the ready index is readable");
 }
 
 std::string ready_key_of_entry(partition_id partition, const ready_index::entry& x) {
@@ -80,13 +79,14 @@ ready_position position_in_ready_key(std::string_view key) {
 }
 
 std::map<std::string, uint64_t> read_ready_counts(const store_reader& db, partition_id partition) {
-  return read_ready_record(db, partition).counts;
+  return read_ready_record(db, partition).value_or(ready_index_record{}).counts;
 }
 
 ready_index::ready_index(partition_context& context) : context_{context} {
-  if (auto stored = read_ready_record(context.base, context.partition); stored.applied == context.totals.applied)
-    counts_ = std::move(stored.counts);
-  else
+  auto stored = read_ready_record(context.base, context.partition);
+  if (stored && stored->applied == context.totals.applied)
+    counts_ = std::move(stored->counts);
+  else if (stored || !context.totals.counts.empty())
     rebuild();
   for (const auto kind : older_ready_kinds)
     has_older_keys_ = has_older_keys_ || context.has_keys(keys::prefix(context.partition, kind));
