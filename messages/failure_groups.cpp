@@ -1,5 +1,6 @@
 #include "messages/failure_groups.hpp"
 
+#include "messages/fnv1a.hpp"
 #include "messages/front_bytes.hpp"
 #include "messages/retry.hpp"
 
@@ -84,11 +85,8 @@ std::string_view significant_line(std::string_view message) {
   return message.substr(0, message.find_first_of("\r\n"));
 }
 
-// FNV-1a.
 void append_group_hash(std::string& out, std::string_view text, uint8_t salt, size_t count) {
-  uint64_t hash = 14695981039346656037ULL ^ salt;
-  for (auto c : text)
-    hash = (hash ^ static_cast<uint8_t>(c)) * 1099511628211ULL;
+  auto hash = fnv1a{fnv1a::standard_basis ^ salt}.add(text).value();
   hash ^= hash >> 32;
   for (size_t i = 0; i < count; ++i, hash >>= 4)
     out += group_id_digits[hash & 15];

@@ -2,6 +2,7 @@
 
 #include "messages/alert.hpp"
 #include "messages/codec.hpp"
+#include "messages/fnv1a.hpp"
 #include "messages/gate.hpp"
 #include "messages/monitor.hpp"
 #include "messages/requests.hpp"
@@ -27,12 +28,7 @@ inline constexpr std::string_view guard_separator = "/\xFF";
 /// The 64-bit FNV-1a hash of a definition, in decimal. Never empty.
 template <class Definition>
 std::string fingerprint_of(const Definition& x) {
-  constexpr uint64_t offset_basis = 14'695'981'039'346'656'037U;
-  constexpr uint64_t prime = 1'099'511'628'211U;
-  auto hash = offset_basis;
-  for (const char byte : encode(x))
-    hash = (hash ^ static_cast<unsigned char>(byte)) * prime;
-  return std::to_string(hash);
+  return std::to_string(fnv1a{}.add(encode(x)).value());
 }
 
 /// Of a record, only what a request can set counts. Runs, readings and history do not.

@@ -2,6 +2,7 @@
 
 #include "actors/state/log_level_setting.hpp"
 #include "config/log/log.hpp"
+#include "config/text/strings.hpp"
 
 #include <unistd.h>
 
@@ -12,13 +13,6 @@ namespace overwatch {
 namespace {
 
 constexpr const char* limit_option = "tasks.max-concurrent-tasks";
-
-std::string listed(const std::vector<std::string>& names) {
-  std::string result;
-  for (const auto& name : names)
-    result += (result.empty() ? "" : ", ") + name;
-  return result;
-}
 
 } // namespace
 
@@ -82,17 +76,17 @@ void configuration::read_again() {
   }
   if (!taken.changed.empty())
     use_(taken);
-  log_line(severity::info, "config", "configuration reloaded", {{"changed", listed(note_.changed)}});
+  log_line(severity::info, "config", "configuration reloaded", {{"changed", strings::join(note_.changed, ", ")}});
   if (!note_.need_restart.empty())
     log_line(severity::warning, "config", "some settings take effect only after a restart",
-             {{"settings", listed(note_.need_restart)}});
+             {{"settings", strings::join(note_.need_restart, ", ")}});
 }
 
 std::string describe(const cli::reload_note& x) {
   if (!x.problems.empty())
     return "keeps its previous configuration: " + x.problems.front();
   if (!x.need_restart.empty())
-    return "needs a restart for " + listed(x.need_restart);
+    return "needs a restart for " + strings::join(x.need_restart, ", ");
   return "reloaded its configuration";
 }
 

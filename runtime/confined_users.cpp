@@ -1,5 +1,7 @@
 #include "runtime/confined_users.hpp"
 
+#include "config/text/affixes.hpp"
+#include "config/text/digits.hpp"
 #include "runtime/tasks/security/lines.hpp"
 #include "runtime/platform/system/process_launch.hpp"
 #include "runtime/platform/system/procfs.hpp"
@@ -7,7 +9,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <cstdio>
 #include <cstring>
 
 namespace overwatch {
@@ -23,19 +24,13 @@ constexpr size_t remote_end_column = 2;
 constexpr size_t uid_column = 7;
 constexpr size_t inode_column = 9;
 
-std::string hex_digits(uint32_t number, int width) {
-  std::array<char, 9> text{};
-  std::snprintf(text.data(), text.size(), "%0*X", width, number);
-  return text.data();
-}
-
 // As the kernel prints it: 32-bit words in host byte order.
 std::string table_address(const ip_address& x) {
   std::string out;
   for (size_t at = 0; at < x.size(); at += sizeof(uint32_t)) {
     uint32_t word = 0;
     std::memcpy(&word, &x[at], sizeof(word));
-    out += hex_digits(word, 8);
+    out += strings::hex(word, 8);
   }
   return out;
 }
@@ -73,17 +68,17 @@ bool confined_users::own(const tcp_peer& peer) const {
 }
 
 socket_owner_kind owner_of_client(std::string_view tables, const tcp_peer& peer, const std::set<uid_t>& confined) {
-  const auto as_ip6 = table_address(peer.address) + ':' + hex_digits(peer.port, 4);
+  const auto as_ip6 = table_address(peer.address) + ':' + strings::hex(peer.port, 4);
   const auto is_ip4 = parse_ip_range("::ffff:0:0/96")->contains(peer.address);
   const auto as_ip4 = is_ip4 ? as_ip6.substr(24) : as_ip6;
-  const auto server_port = ':' + hex_digits(peer.server_port, 4);
+  const auto server_port = ':' + strings::hex(peer.server_port, 4);
   auto out = socket_owner_kind::not_listed;
   security::for_each_line(tables, [&](std::string_view line) {
     const auto row = security::words_of(line);
     if (row.size() <= inode_column || (row[local_end_column] != as_ip4 && row[local_end_column] != as_ip6) ||
-        !security::ends_with(row[remote_end_column], server_port))
+        !strings::ends_with(row[remote_end_column], server_port))
       return;
-    const auto user = security::number_of<uid_t>(row[uid_column]);
+    const auto user = strings::parse_number<uid_t>(row[uid_column]);
     if (!user || row[inode_column] == "0")
       out = std::max(out, socket_owner_kind::closed);
     else

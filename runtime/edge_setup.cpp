@@ -3,6 +3,7 @@
 #include "actors/edge/outbox.hpp"
 #include "actors/seams/notification.hpp"
 #include "config/text/json.hpp"
+#include "config/text/json_member.hpp"
 #include "messages/vehicle.hpp"
 #include "runtime/role_settings.hpp"
 
@@ -51,9 +52,7 @@ bool asks_for_reload(const attempt_context& attempt) {
   if (attempt.payload().find(reload_command_name) == std::string::npos)
     return false;
   boost::system::error_code failed;
-  const auto payload = boost::json::parse(attempt.payload(), failed);
-  const auto* command = payload.is_object() ? payload.get_object().if_contains("command") : nullptr;
-  return command != nullptr && command->is_string() && command->get_string() == std::string{reload_command_name};
+  return text_in(boost::json::parse(attempt.payload(), failed), "command") == reload_command_name;
 }
 
 // The last line is what `overwatch run` shows for the node.

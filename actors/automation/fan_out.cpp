@@ -4,6 +4,7 @@
 #include "actors/state/edge_run.hpp"
 #include "messages/codec.hpp"
 #include "messages/edge.hpp"
+#include "messages/fnv1a.hpp"
 #include "messages/front_bytes.hpp"
 
 #include <algorithm>
@@ -20,9 +21,7 @@ constexpr size_t named_skipped_nodes = 3;
 
 // FNV-1a with the finalizer of SplitMix64. Leaders of different versions must agree on it.
 uint64_t fan_out_hash(std::string_view bytes) {
-  uint64_t hash = 14'695'981'039'346'656'037U;
-  for (const char byte : bytes)
-    hash = (hash ^ static_cast<unsigned char>(byte)) * 1'099'511'628'211U;
+  auto hash = fnv1a{}.add(bytes).value();
   hash = (hash ^ (hash >> 30U)) * 0xBF58476D1CE4E5B9U;
   hash = (hash ^ (hash >> 27U)) * 0x94D049BB133111EBU;
   return hash ^ (hash >> 31U);

@@ -4,6 +4,7 @@
 #include "actors/state/task_codec.hpp"
 #include "actors/state/tenant_setting.hpp"
 #include "messages/codec.hpp"
+#include "messages/fnv1a.hpp"
 
 /// Loads and writes the state of a partition.
 namespace overwatch {
@@ -78,11 +79,7 @@ stats_reply partition_state::stats() const {
 }
 
 uint64_t partition_state::digest() const {
-  uint64_t hash = 1469598103934665603ULL; // FNV-1a
-  auto mix = [&](std::string_view bytes) {
-    for (auto c : bytes)
-      hash = (hash ^ static_cast<uint8_t>(c)) * 1099511628211ULL;
-  };
+  fnv1a hash{fnv1a::truncated_basis};
   auto first = keys::prefix(context_.partition, '\0');
   auto last = keys::prefix(context_.partition, '\x7F');
   for (auto i = context_.base.scan(key_space::state, first, last); i->valid(); i->next()) {
@@ -94,20 +91,20 @@ uint64_t partition_state::digest() const {
     if (kind == 's' || kind == 'P' || kind == 'k' || kind == 'O' || kind == 'B' || kind == 'E' || kind == 'F' ||
         (kind == 'n' && admission_.flows().is_idle(i->key(), i->value())))
       continue;
-    mix(i->key());
+    hash.add(i->key());
     if (kind == 'q' || kind == 'Q')
       continue;
     if (kind != 't') {
-      mix(i->value());
+      hash.add(i->value());
       continue;
     }
     task_spec spec;
     task_state state;
     invariant(read_task(context_.base, context_.partition, keys::id_of(i->key()), spec, state, nullptr),
               "a task that has a state has a spec");
-    mix(encode_task(state, spec, read_payload(context_.base, context_.partition, spec.id)));
+    hash.add(encode_task(state, spec, read_payload(context_.base, context_.partition, spec.id)));
   }
-  return hash;
+  return hash.value();
 }
 
 } // namespace overwatch

@@ -1,5 +1,6 @@
 #include "actors/state/task_outline.hpp"
 
+#include "messages/fnv1a.hpp"
 #include "messages/held_tasks.hpp"
 
 #include <algorithm>
@@ -26,14 +27,7 @@ enum class marked : char { tag = 't', assigned_to = 'a', context = 'c', workflow
 
 // 35 bits of a hash (FNV-1a) in five bytes above those of ASCII.
 std::string mark(marked what, std::string_view text, std::string_view more = {}) {
-  uint64_t hash = 1469598103934665603ULL;
-  auto mix = [&](char c) { hash = (hash ^ static_cast<uint8_t>(c)) * 1099511628211ULL; };
-  mix(static_cast<char>(what));
-  for (auto c : text)
-    mix(c);
-  mix('\0');
-  for (auto c : more)
-    mix(c);
+  auto hash = fnv1a{fnv1a::truncated_basis}.add(static_cast<char>(what)).add(text).add('\0').add(more).value();
   hash ^= hash >> 35;
   std::string result;
   for (int i = 0; i < 5; ++i, hash >>= 7)

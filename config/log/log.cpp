@@ -4,6 +4,7 @@
 #include "config/log/log_format.hpp"
 #include "config/log/log_journal.hpp"
 #include "config/settings/settings.hpp"
+#include "config/text/strings.hpp"
 
 #include <spdlog/async_logger.h>
 #include <spdlog/details/thread_pool.h>
@@ -14,7 +15,6 @@
 
 #include <algorithm>
 #include <atomic>
-#include <cctype>
 #include <cstdio>
 #include <cstdlib>
 #include <future>
@@ -144,8 +144,7 @@ bool log_enabled(severity level) { return level >= least.load(std::memory_order_
 void set_log_level(severity level) { least.store(level, std::memory_order_relaxed); }
 
 std::optional<severity> parse_severity(std::string_view text) {
-  std::string lower{text};
-  std::transform(lower.begin(), lower.end(), lower.begin(), [](unsigned char c) { return std::tolower(c); });
+  const auto lower = strings::lower(text);
   for (auto level : {severity::trace, severity::debug, severity::info, severity::warning, severity::error})
     if (lower == to_string(level))
       return level;

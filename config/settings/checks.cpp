@@ -1,5 +1,6 @@
 #include "config/settings/checks.hpp"
 
+#include "config/text/strings.hpp"
 #include "config/tls/certificates.hpp"
 #include "config/settings/cluster_nodes.hpp"
 #include "config/settings/env_file.hpp"
@@ -211,12 +212,7 @@ std::optional<bool> is_loopback(const std::string& address) {
   return std::nullopt;
 }
 
-std::string maintenance_action_list() {
-  std::string result;
-  for (auto action : maintenance_actions)
-    result += (result.empty() ? "" : ", ") + std::string{action};
-  return result;
-}
+std::string maintenance_action_list() { return strings::join(maintenance_actions, ", "); }
 
 std::string resolved_address(const std::string& address) { return address == "localhost" ? "127.0.0.1" : address; }
 

@@ -1,3 +1,4 @@
+#include "config/text/strings.hpp"
 #include "config/tls/certificates.hpp"
 #include "config/settings/checks.hpp"
 #include "config/settings/cluster_nodes.hpp"
@@ -52,9 +53,7 @@ void check_own_node(const settings& values, const std::vector<cluster_node>& nod
   auto name = node_name(values);
   auto own = std::find_if(nodes.begin(), nodes.end(), [&](const auto& x) { return x.name == name; });
   if (own == nodes.end()) {
-    std::string all;
-    for (const auto& x : nodes)
-      all += (all.empty() ? "" : ", ") + x.name;
+    const auto all = strings::join(nodes, ", ", [](const auto& x) { return x.name; });
     result.push_back({"cluster.nodes", "does not list this node, \"" + name + "\" (node.name), only " + all});
     return;
   }

@@ -1,8 +1,8 @@
 #include "config/settings/cluster_nodes.hpp"
 
-#include <unistd.h>
+#include "config/text/digits.hpp"
 
-#include <charconv>
+#include <unistd.h>
 
 namespace overwatch {
 
@@ -32,10 +32,8 @@ std::optional<cluster_node> read_node_address(const std::string& text) {
     x.host = x.host.substr(1, x.host.size() - 2);
   else if (x.host.find_first_of("[]:") != std::string::npos)
     return std::nullopt; // IPv6 without brackets: nobody knows where its port begins
-  const auto* end = text.data() + text.size();
-  auto [rest, fault] = std::from_chars(text.data() + colon + 1, end, x.port);
-  if (x.host.empty() || x.host.find_first_of(" \t,=") != std::string::npos || fault != std::errc{} || rest != end ||
-      x.port == 0)
+  x.port = strings::parse_number<uint16_t>(text.substr(colon + 1)).value_or(0);
+  if (x.host.empty() || x.host.find_first_of(" \t,=") != std::string::npos || x.port == 0)
     return std::nullopt;
   return x;
 }

@@ -10,6 +10,7 @@
 #include "config/settings/replaced_variables.hpp"
 #include "config/text/address.hpp"
 #include "config/text/encoding.hpp"
+#include "config/text/strings.hpp"
 #include "config/text/text_file.hpp"
 
 #include <unistd.h>
@@ -183,9 +184,7 @@ private:
       for (auto& one : options())
         if (auto dot = one.name.find('.'); one.name.substr(dot + 1) == dashed(name))
           return "`" + name + "` is outside any section; did you mean `" + std::string{one.name} + "`?";
-    std::string all;
-    for (auto& known : section_names())
-      all += (all.empty() ? "" : ", ") + known;
+    const auto all = strings::join(section_names(), ", ");
     return or_nearest("`" + name + "` is not a section: expected one of " + all, name, section_names());
   }
 

@@ -1,18 +1,13 @@
 #include "config/settings/replaced_variables.hpp"
 
 #include "config/settings/env_file.hpp"
+#include "config/text/affixes.hpp"
 
 namespace overwatch {
 
 namespace {
 
 using variables = std::map<std::string, std::string>;
-
-bool has_prefix(std::string_view text, std::string_view begin) { return text.substr(0, begin.size()) == begin; }
-
-bool has_suffix(std::string_view text, std::string_view end) {
-  return text.size() > end.size() && text.substr(text.size() - end.size()) == end;
-}
 
 const std::string* find_text(const variables& environment, const std::string& name) {
   auto found = environment.find(name);
@@ -28,10 +23,10 @@ std::optional<int64_t> whole_number(const std::string& text) {
 
 /// In the units of the option. Nothing: it says nothing to it.
 std::optional<std::string> in_own_units(const std::string& name, const std::string& text) {
-  if (has_suffix(name, "_ENABLED")) // of an interval that 0 turns off; all but "false" is on
+  if (strings::ends_with(name, "_ENABLED")) // of an interval that 0 turns off; all but "false" is on
     return text == "false" ? std::optional<std::string>{"0"} : std::nullopt;
   auto number = whole_number(text);
-  if (number && has_suffix(name, "_MS"))
+  if (number && strings::ends_with(name, "_MS"))
     return std::to_string((*number + 999) / 1000); // rounded up, so that a short time does not become none
   return text;
 }
@@ -54,7 +49,7 @@ std::optional<replaced_variable> find_replaced_variable(const option& which, con
       continue;
     auto most = which.rules.maximum;
     auto number = whole_number(*text);
-    if (has_prefix(name, "OVERWATCH_") || most == 0 || !number || *number <= most)
+    if (strings::starts_with(name, "OVERWATCH_") || most == 0 || !number || *number <= most)
       return replaced_variable{name, *text, {}};
     settings largest;
     set_option(which, largest, std::to_string(most));
@@ -71,7 +66,7 @@ std::optional<std::string> find_heady_port(const variables& environment) {
     return std::nullopt;
   for (const auto& one : options())
     for (const auto& name : seed_variables(one))
-      if (has_prefix(name, "HC_") && find_text(environment, name) != nullptr)
+      if (strings::starts_with(name, "HC_") && find_text(environment, name) != nullptr)
         return std::string{without_env_syntax(*port)};
   return std::nullopt;
 }

@@ -27,13 +27,6 @@ std::string in_quotes(std::string_view value) {
 
 std::string trimmed(std::string_view text) { return std::string{trim_whitespace(text)}; }
 
-std::string join(const std::vector<std::string_view>& words) {
-  std::string result;
-  for (auto word : words)
-    result += (result.empty() ? "" : ", ") + std::string{word};
-  return result;
-}
-
 /// What a value is, for "must be a number, not ...".
 std::string kind_text(const config_value& value) {
   struct {
@@ -317,7 +310,7 @@ std::string describe_values(value_ref place, const value_rules& rules) {
     const value_rules& rules;
     std::string range() const { return std::to_string(rules.minimum) + " to " + std::to_string(rules.maximum); }
     std::string operator()(std::string*) const {
-      return rules.allowed.empty() ? "text" : "one of " + join(rules.allowed);
+      return rules.allowed.empty() ? "text" : "one of " + strings::join(rules.allowed, ", ");
     }
     std::string operator()(uint16_t*) const { return "an integer from " + range(); }
     std::string operator()(uint32_t*) const { return "an integer from " + range(); }

@@ -1,5 +1,7 @@
 #include "config/text/address.hpp"
 
+#include "config/text/strings.hpp"
+
 #include <algorithm>
 #include <array>
 #include <cctype>
@@ -60,8 +62,7 @@ void hide_secret_values(std::string& address) {
 bool names_a_secret(std::string_view text) {
   static constexpr std::array<std::string_view, 8> signs{"pass", "pwd",  "secret", "token",
                                                          "key",  "auth", "sig",    "credential"};
-  std::string lower{text};
-  std::transform(lower.begin(), lower.end(), lower.begin(), [](unsigned char c) { return std::tolower(c); });
+  const auto lower = strings::lower(text);
   return std::any_of(signs.begin(), signs.end(), [&lower](auto x) { return lower.find(x) != std::string::npos; });
 }
 

@@ -1,5 +1,7 @@
 #include "config/text/encoding.hpp"
 
+#include "config/text/affixes.hpp"
+
 #include <algorithm>
 #include <cstdint>
 #include <cstdio>
@@ -16,8 +18,6 @@ constexpr std::string_view big_endian_mark = "\xFE\xFF";
 constexpr std::string_view gzip_mark = "\x1F\x8B";
 
 constexpr char32_t first_surrogate = 0xD800, second_surrogate = 0xDC00, after_surrogates = 0xE000;
-
-bool begins_with(std::string_view text, std::string_view start) { return text.substr(0, start.size()) == start; }
 
 void append_character(std::string& out, char32_t c) {
   auto add = [&out](char32_t byte) { out += static_cast<char>(byte); };
@@ -107,13 +107,14 @@ size_t character_size(std::string_view text) {
 bool is_utf8(std::string_view text) { return utf8_size(text) == text.size(); }
 
 std::string_view without_mark(std::string_view text) {
-  return begins_with(text, utf8_mark) ? text.substr(utf8_mark.size()) : text;
+  return strings::starts_with(text, utf8_mark) ? text.substr(utf8_mark.size()) : text;
 }
 
 std::string why_not_utf8(std::string_view text) {
-  if (begins_with(text, little_endian_mark) || begins_with(text, big_endian_mark) || looks_like_utf16(text))
+  if (strings::starts_with(text, little_endian_mark) || strings::starts_with(text, big_endian_mark) ||
+      looks_like_utf16(text))
     return "this is UTF-16, and UTF-8 is expected";
-  if (begins_with(text, gzip_mark))
+  if (strings::starts_with(text, gzip_mark))
     return "this is gzip data: decompress it first, or set Content-Encoding if it is a request body";
   auto good = utf8_size(text);
   if (good == text.size())
@@ -130,15 +131,15 @@ std::string why_not_utf8(std::string_view text) {
 }
 
 std::string make_utf8(std::string& text) {
-  auto little_endian = begins_with(text, little_endian_mark);
-  if (little_endian || begins_with(text, big_endian_mark)) {
+  auto little_endian = strings::starts_with(text, little_endian_mark);
+  if (little_endian || strings::starts_with(text, big_endian_mark)) {
     auto converted = from_utf16(std::string_view{text}.substr(little_endian_mark.size()), little_endian);
     if (!converted)
       return "this is UTF-16 with an invalid character: save it as UTF-8";
     text = std::move(*converted);
     return {};
   }
-  if (begins_with(text, utf8_mark))
+  if (strings::starts_with(text, utf8_mark))
     text.erase(0, utf8_mark.size());
   return why_not_utf8(text);
 }

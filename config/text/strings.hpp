@@ -19,8 +19,14 @@ std::string join(const Range& entries, std::string_view separator, ToText to_tex
   return result;
 }
 
-inline std::string join(const std::vector<std::string>& entries, std::string_view separator) {
-  return join(entries, separator, [](const std::string& entry) { return std::string_view{entry}; });
+template <class Range = std::vector<std::string>>
+std::string join(const Range& entries, std::string_view separator) {
+  return join(entries, separator, [](std::string_view entry) { return entry; });
+}
+
+template <class Map>
+std::string join_keys(const Map& entries, std::string_view separator) {
+  return join(entries, separator, [](const auto& entry) { return std::string_view{entry.first}; });
 }
 
 /// The parts between any of the characters in `separators`, including empty parts. There is always at least one.

@@ -1,10 +1,10 @@
 #include "config/text/vehicle_adapter.hpp"
 
+#include "config/text/digits.hpp"
 #include "config/text/strings.hpp"
 
 #include <algorithm>
 #include <cctype>
-#include <charconv>
 #include <string_view>
 
 namespace overwatch::vehicles {
@@ -23,11 +23,10 @@ constexpr uint32_t last_protocol = 9;
 
 template <class Number>
 bool read_number(std::string_view text, Number least, Number most, Number& out) {
-  Number x{};
-  auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), x);
-  if (text.empty() || error != std::errc{} || end != text.data() + text.size() || x < least || x > most)
+  const auto x = strings::parse_number<Number>(text);
+  if (!x || *x < least || *x > most)
     return false;
-  out = x;
+  out = *x;
   return true;
 }
 

@@ -1,6 +1,7 @@
 #include "runtime/snapshots/manifest.hpp"
 
 #include "messages/codec.hpp"
+#include "messages/fnv1a.hpp"
 #include "runtime/snapshots/trouble.hpp"
 
 #include <string_view>
@@ -14,9 +15,7 @@ constexpr size_t checksum_bytes = 8;
 
 /// FNV-1a with 64 bits, little-endian: finds damage, not malice.
 std::string checksum(std::string_view bytes) {
-  uint64_t hash = 0xCBF29CE484222325ULL;
-  for (auto byte : bytes)
-    hash = (hash ^ static_cast<uint8_t>(byte)) * 0x100000001B3ULL;
+  const auto hash = fnv1a{}.add(bytes).value();
   std::string result;
   for (size_t i = 0; i < checksum_bytes; ++i)
     result.push_back(static_cast<char>(hash >> 8 * i));

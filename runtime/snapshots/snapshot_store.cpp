@@ -1,6 +1,7 @@
 #include "runtime/snapshots/snapshot_store.hpp"
 
 #include "config/fs/directories.hpp"
+#include "config/text/affixes.hpp"
 #include "runtime/snapshots/capture.hpp"
 #include "runtime/snapshots/metadata.hpp"
 #include "runtime/snapshots/restore.hpp"
@@ -30,10 +31,6 @@ constexpr std::string_view partial = ".partial";
 constexpr std::string_view dropped = ".dropped";
 constexpr size_t max_name_bytes = 128;
 
-bool ends_with(std::string_view text, std::string_view end) {
-  return text.size() >= end.size() && text.substr(text.size() - end.size()) == end;
-}
-
 /// True when a directory has nothing but what a capture makes: whoever names a directory in `snapshots.directory` may
 /// have things of his own there, which may end like ours.
 bool is_capture(int store, const std::string& name) {
@@ -42,7 +39,7 @@ bool is_capture(int store, const std::string& name) {
     return false;
   auto all = names_in(inside.get(), name);
   return std::all_of(all.begin(), all.end(), [](const std::string& x) {
-    auto plain = ends_with(x, ".new") ? x.substr(0, x.size() - 4) : x;
+    auto plain = strings::ends_with(x, ".new") ? x.substr(0, x.size() - 4) : x;
     return plain == staged_name || plain == manifest_name || plain == pack_name || plain == keep_name ||
            x.compare(0, 8, "content-") == 0;
   });

@@ -139,6 +139,7 @@ overwatch_test(actors
     state/submission_rules_test.cpp
     state/task_codec_test.cpp
     state/task_filter_test.cpp
+    state/stored_hashes_test.cpp
     state/task_outline_test.cpp
     state/task_history_test.cpp
     state/unwanted_run_test.cpp

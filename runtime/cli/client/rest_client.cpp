@@ -1,5 +1,6 @@
 #include "runtime/cli/client/rest_client.hpp"
 
+#include "config/text/affixes.hpp"
 #include "config/text/pem.hpp"
 #include "runtime/cli/render/json_fields.hpp"
 #include "runtime/cli/render/text.hpp"
@@ -28,8 +29,6 @@ struct sink {
   bool ended_here = false;
 };
 
-bool begins_with(std::string_view text, std::string_view front) { return text.substr(0, front.size()) == front; }
-
 size_t take_body(char* data, size_t size, size_t count, void* context) {
   auto& into = *static_cast<sink*>(context);
   const std::string_view piece{data, size * count};
@@ -49,7 +48,7 @@ size_t take_body(char* data, size_t size, size_t count, void* context) {
 size_t take_header(char* data, size_t size, size_t count, void* context) {
   auto& reply = *static_cast<sink*>(context)->reply;
   std::string_view line{data, size * count};
-  if (begins_with(line, "HTTP/")) {
+  if (strings::starts_with(line, "HTTP/")) {
     reply.headers.clear();
     const auto space = line.find(' ');
     reply.status =

@@ -1,6 +1,6 @@
 #include "runtime/cli/client/sse_parser.hpp"
 
-#include <charconv>
+#include "config/text/digits.hpp"
 
 namespace overwatch::cli {
 
@@ -15,10 +15,8 @@ void sse_parser::take_line(std::string_view line) {
   } else if (field == "event") {
     event_.name = value;
   } else if (field == "retry") {
-    uint32_t number = 0;
-    const auto* end = value.data() + value.size();
-    if (const auto read = std::from_chars(value.data(), end, number); read.ec == std::errc{} && read.ptr == end)
-      pause_ = milliseconds{number};
+    if (const auto number = strings::parse_number<uint32_t>(value))
+      pause_ = milliseconds{*number};
   } else if (field == "data") {
     if (event_.data.size() + value.size() > max_bytes_) {
       too_long_ = true;

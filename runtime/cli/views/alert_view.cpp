@@ -1,5 +1,6 @@
 #include "runtime/cli/views/alert_view.hpp"
 
+#include "runtime/cli/render/field_text.hpp"
 #include "runtime/cli/render/json_fields.hpp"
 #include "runtime/cli/views/monitor_view.hpp"
 #include "runtime/cli/client/short_ids.hpp"
@@ -21,10 +22,7 @@ constexpr size_t step_width = 12; // of the longest step
 constexpr const char* indent = "                         ";
 
 std::string lasted(const boost::json::value& alert, timestamp now) {
-  const auto started = parse_api_time(text_of(alert, "started_at"));
-  const auto ended = parse_api_time(text_of(alert, "resolved_at")).value_or(now);
-  return started ? format_duration(std::max(0.0, std::chrono::duration<double>(ended - *started).count()))
-                 : std::string{};
+  return time_since_field(alert, "started_at", parse_api_time(text_of(alert, "resolved_at")).value_or(now));
 }
 
 // Where it stands: `open`, `acknowledged by ann`, `open, silenced by upgrade`.

@@ -1,5 +1,6 @@
 #include "runtime/cli/views/backup_view.hpp"
 
+#include "runtime/cli/render/field_text.hpp"
 #include "runtime/cli/render/json_fields.hpp"
 #include "runtime/cli/render/table.hpp"
 #include "runtime/cli/render/text.hpp"
@@ -15,10 +16,6 @@ namespace json = boost::json;
 
 constexpr size_t problems_shown = 20;
 constexpr size_t plans_shown = 100; // of a dry run
-
-std::string bytes_of(const json::value& value, std::string_view name) {
-  return format_bytes(number_of(value, name).value_or(0));
-}
 
 std::string flaws_of(const json::value& backup) {
   std::string result;
@@ -57,8 +54,8 @@ void print_backups(const console& console, const json::value& result) {
               short_time(text_of(backup, "started")),
               is_true(backup, "damaged") ? "" : format_duration(number_of(backup, "duration_s").value_or(0)),
               text_of(backup, "files"),
-              bytes_of(backup, "bytes"),
-              bytes_of(backup, "stored_bytes"),
+              bytes_field(backup, "bytes"),
+              bytes_field(backup, "stored_bytes"),
               sources_of(backup),
               {flaws_of(backup), colour_of_flaws(backup)}});
   if (rows.empty())
@@ -66,7 +63,7 @@ void print_backups(const console& console, const json::value& result) {
   else
     rows.print(console);
   if (find_field(result, "repository_bytes") != nullptr)
-    console.out << format_count(count_of(result, "total")) << " total, " << bytes_of(result, "repository_bytes")
+    console.out << format_count(count_of(result, "total")) << " total, " << bytes_field(result, "repository_bytes")
                 << " stored\n";
 }
 
@@ -79,7 +76,7 @@ void print_entries(const console& console, const json::value& result) {
               {"KIND", false, true, 1},
               {"PATH"}}};
   for (const auto& x : list_of(result, "entries"))
-    rows.add({text_of(x, "mode"), text_of(x, "owner"), text_of(x, "group"), bytes_of(x, "size"),
+    rows.add({text_of(x, "mode"), text_of(x, "owner"), text_of(x, "group"), bytes_field(x, "size"),
               short_time(text_of(x, "modified")), text_of(x, "kind"), text_of(x, "path")});
   rows.print(console);
   console.out << format_count(count_of(result, "total")) << " in backup " << printable(text_of(result, "backup"))
@@ -96,8 +93,8 @@ std::string files_of(const json::value& result) {
 }
 
 void add_created(fact_list& facts, const json::value& result) {
-  facts.add("size", bytes_of(result, "bytes"));
-  facts.add("new", bytes_of(result, "new_bytes") + ", stored in " + bytes_of(result, "stored_bytes"));
+  facts.add("size", bytes_field(result, "bytes"));
+  facts.add("new", bytes_field(result, "new_bytes") + ", stored in " + bytes_field(result, "stored_bytes"));
   facts.add("verified", is_true(result, "verified") ? "all checksums match" : "");
 }
 
@@ -115,7 +112,7 @@ void add_verified(fact_list& facts, const json::value& result) {
   if (const auto incomplete = count_of(result, "incomplete_backups"); incomplete > 0)
     facts.add("incomplete", format_count(incomplete) + " backups lack a whole source or dump", colour::red);
   if (find_field(result, "bytes") != nullptr)
-    facts.add("read", bytes_of(result, "bytes"));
+    facts.add("read", bytes_field(result, "bytes"));
 }
 
 void add_pruned(fact_list& facts, const json::value& result) {
@@ -123,8 +120,8 @@ void add_pruned(fact_list& facts, const json::value& result) {
   if (pruned == nullptr)
     return;
   const bool dry_run = is_true(result, "dry_run");
-  facts.add(dry_run ? "would remove" : "removed",
-            format_count(count_of(*pruned, "removed_backups")) + " old backups, " + bytes_of(*pruned, "freed_bytes"));
+  facts.add(dry_run ? "would remove" : "removed", format_count(count_of(*pruned, "removed_backups")) +
+                                                    " old backups, " + bytes_field(*pruned, "freed_bytes"));
   facts.add("kept", format_count(count_of(*pruned, "kept_backups")) + " backups");
 }
 
@@ -185,7 +182,7 @@ bool print_backup(const console& console, const json::value& result) {
   if (action == "create")
     add_created(facts, result);
   else if (action == "restore")
-    facts.add("size", bytes_of(result, "bytes"));
+    facts.add("size", bytes_field(result, "bytes"));
   add_pruned(facts, result);
   facts.print(console);
   if (const auto* pruned = find_field(result, "pruned"); pruned != nullptr && is_true(result, "dry_run"))

@@ -1,5 +1,6 @@
 #include "runtime/cli/views/edge_view.hpp"
 
+#include "runtime/cli/render/field_text.hpp"
 #include "runtime/cli/render/json_fields.hpp"
 #include "runtime/cli/render/table.hpp"
 #include "runtime/cli/render/text.hpp"
@@ -68,19 +69,11 @@ void print_join_tokens(const console& console, const boost::json::array& tokens)
   table rows{{{"ID", false, true}, {"JOINED", false, true}, {"EXPIRES", false, true}, {"NODE"}, {"LABELS"}}};
   for (const auto& x : tokens)
     rows.add({text_of(x, "id"), text_of(x, "used") + (is_true(x, "fleet") ? " (fleet)" : " of " + text_of(x, "uses")),
-              short_time(text_of(x, "expires_at")), text_of(x, "node"), labels_text(x, "labels")});
+              short_time(text_of(x, "expires_at")), text_of(x, "node"), joined_field(x, "labels")});
   if (rows.empty())
     console.out << "no join tokens; `overwatch cluster join-token` creates one\n";
   else
     rows.print(console);
-}
-
-std::string labels_text(const boost::json::value& value, std::string_view name) {
-  std::string result;
-  if (const auto* labels = find_field(value, name); labels != nullptr && labels->is_object())
-    for (const auto& label : labels->get_object())
-      result += (result.empty() ? "" : ", ") + std::string{label.key()} + '=' + text_of(label.value());
-  return result;
 }
 
 void print_edges(const console& console, const boost::json::array& edges, bool all) {
@@ -107,7 +100,7 @@ void print_edges(const console& console, const boost::json::array& edges, bool a
   for (const auto* edge : shown)
     rows.add({text_of(*edge, "name"), edge_status_cell(*edge), short_time(text_of(*edge, "since")),
               text_of(*edge, "server"), text_of(*edge, "version"), text_of(*edge, "running"),
-              dropped_entries_text(*edge), labels_text(*edge, "labels")});
+              dropped_entries_text(*edge), joined_field(*edge, "labels")});
   if (!rows.empty())
     rows.print(console);
   if (shown.size() < edges.size())
@@ -121,7 +114,7 @@ void print_edge(const console& console, const boost::json::value& edge) {
   facts.add("status", status.text + " since " + short_time(text_of(edge, "since")), status.shade);
   facts.add("server", text_of(edge, "server"));
   facts.add("version", text_of(edge, "version"));
-  facts.add("labels", labels_text(edge, "labels"));
+  facts.add("labels", joined_field(edge, "labels"));
   facts.add("offline allowance", format_duration(number_of(edge, "offline").value_or(0)));
   facts.add("accepts", is_true(edge, "any_work") ? "any task" : "tasks placed on it by name or label");
   facts.add("running", text_of(edge, "running"));

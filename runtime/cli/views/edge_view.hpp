@@ -9,9 +9,6 @@
 /// Prints edge nodes, as `GET /edges` returns them.
 namespace overwatch::cli {
 
-/// `role=web, zone=a` of the member `name`; empty if it is not an object.
-std::string labels_text(const boost::json::value& value, std::string_view name);
-
 /// Prints the counts by status and a table. Of more than 20 nodes, unless `all`, the table has only the first 20 that
 /// are overdue, are offline or have dropped entries, in this order.
 void print_edges(const console& console, const boost::json::array& edges, bool all);

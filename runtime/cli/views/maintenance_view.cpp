@@ -1,5 +1,6 @@
 #include "runtime/cli/views/maintenance_view.hpp"
 
+#include "runtime/cli/render/field_text.hpp"
 #include "runtime/cli/render/json_fields.hpp"
 #include "runtime/cli/render/table.hpp"
 #include "runtime/cli/render/text.hpp"
@@ -13,10 +14,6 @@ namespace {
 
 namespace json = boost::json;
 
-std::string size_of(const json::value& value, std::string_view name) {
-  return format_bytes(number_of(value, name).value_or(0));
-}
-
 // What an action says beside its numbers.
 std::string remark_on(const json::value& action) {
   const auto* details = find_field(action, "details");
@@ -24,9 +21,9 @@ std::string remark_on(const json::value& action) {
     return {};
   const auto name = text_of(action, "action");
   if (name == "compact" && find_field(*details, "after_bytes") != nullptr)
-    return "store " + size_of(*details, "before_bytes") + ", now " + size_of(*details, "after_bytes");
+    return "store " + bytes_field(*details, "before_bytes") + ", now " + bytes_field(*details, "after_bytes");
   if (name == "compact" && find_field(*details, "before_bytes") != nullptr)
-    return "store " + size_of(*details, "before_bytes");
+    return "store " + bytes_field(*details, "before_bytes");
   if (name == "updates" && find_field(*details, "upgradable") != nullptr)
     return text_of(*details, "upgradable") + " packages, " + text_of(*details, "security") +
            " security updates; package lists " + format_duration(number_of(*details, "lists_age_s").value_or(0)) +
@@ -36,7 +33,7 @@ std::string remark_on(const json::value& action) {
            " with problems";
   if (name == "trim" && find_field(*details, "file_systems") != nullptr)
     return std::to_string(list_of(*details, "file_systems").size()) + " file systems, " +
-           size_of(*details, "trimmed_bytes") + " trimmed";
+           bytes_field(*details, "trimmed_bytes") + " trimmed";
   if (const auto* tasks = find_field(*details, "tasks"))
     return text_of(*tasks, "finished") + " finished tasks, " + text_of(*tasks, "overdue") + " overdue";
   if (const auto rules = list_of(*details, "rules").size(); rules > 0)
@@ -90,7 +87,7 @@ bool print_maintenance(const console& console, const json::value& result) {
     rows.add({text_of(action, "action"),
               {status, shade_of(status)},
               text_of(action, "removed"),
-              size_of(action, "freed_bytes"),
+              bytes_field(action, "freed_bytes"),
               text_of(action, "left_count"),
               remark_on(action)});
   }

@@ -1,10 +1,10 @@
 #include "runtime/cli/views/monitor_view.hpp"
 
 #include "config/text/number.hpp"
+#include "runtime/cli/render/field_text.hpp"
 #include "runtime/cli/render/json_fields.hpp"
 #include "runtime/cli/render/table.hpp"
 #include "runtime/cli/render/text.hpp"
-#include "runtime/cli/views/edge_view.hpp"
 #include "runtime/cli/views/receiver_view.hpp"
 #include "runtime/cli/views/window_text.hpp"
 
@@ -67,22 +67,6 @@ std::string repair_text(const boost::json::value& monitor) {
   return (command.empty() ? "task " + text_of(*task, "name") : command) + ", at most " +
          text_of(*repair, "most_per_hour") + " per hour, checked after " +
          format_duration(number_of(*repair, "check_after").value_or(0));
-}
-
-std::string options_text(const boost::json::value& monitor) {
-  std::string result;
-  const auto* options = find_field(monitor, "options");
-  if (options != nullptr && options->is_object())
-    for (const auto& member : options->get_object())
-      result += (result.empty() ? "" : ", ") + std::string{member.key()} + "=" + text_of(member.value());
-  return result;
-}
-
-std::string names_text(const boost::json::array& names) {
-  std::string result;
-  for (const auto& name : names)
-    result += (result.empty() ? "" : ", ") + text_of(name);
-  return result;
 }
 
 std::string status_text(const boost::json::value& x) {
@@ -213,11 +197,11 @@ void print_monitor(const console& console, const boost::json::value& monitor, co
   if (const auto path = text_of(monitor, "ping_path"); !path.empty())
     facts.add("ping URL", node_url + path);
   facts.add("notifies", notified_text(monitor));
-  facts.add("options", options_text(monitor));
+  facts.add("options", joined_field(monitor, "options"));
   facts.add("node", text_of(monitor, "node"));
-  facts.add("nodes with", labels_text(monitor, "node_labels"));
+  facts.add("nodes with", joined_field(monitor, "node_labels"));
   add_thresholds(facts, monitor);
-  facts.add("depends on", names_text(list_of(monitor, "depends_on")));
+  facts.add("depends on", joined_field(monitor, "depends_on"));
   facts.add("repair", repair_text(monitor));
   facts.add("by", text_of(monitor, "by"));
   facts.add("created", short_time(text_of(monitor, "created_at")));

@@ -2,6 +2,7 @@
 
 #include "config/text/json.hpp"
 #include "runtime/cli/client/command.hpp"
+#include "runtime/cli/render/field_text.hpp"
 #include "runtime/cli/render/json_fields.hpp"
 #include "runtime/cli/render/table.hpp"
 #include "runtime/cli/render/text.hpp"
@@ -17,14 +18,6 @@ namespace {
 
 constexpr uint64_t steps_at_each_end = 25;
 constexpr size_t step_detail_columns = 100;
-
-std::string step_duration(const boost::json::value& step) {
-  const auto started = parse_api_time(text_of(step, "started_at"));
-  const auto finished = parse_api_time(text_of(step, "finished_at"));
-  if (!started || !finished)
-    return {};
-  return format_duration(std::max(0.0, std::chrono::duration<double>(*finished - *started).count()));
-}
 
 std::string step_details(const boost::json::value& step) {
   std::string details;
@@ -63,7 +56,7 @@ void add_step_row(table& rows, const boost::json::value& step) {
             {status, colour_of_status(status)},
             count_of(step, "attempt") == 0 ? std::string{} : text_of(step, "attempt"),
             short_time(text_of(step, "started_at")),
-            step_duration(step),
+            time_since_field(step, "started_at", parse_api_time(text_of(step, "finished_at"))),
             step_details(step)});
 }
 

@@ -1,6 +1,7 @@
 #include "runtime/cli/views/task_view.hpp"
 
 #include "messages/task_fields.hpp"
+#include "runtime/cli/render/field_text.hpp"
 #include "runtime/cli/views/backup_view.hpp"
 #include "runtime/cli/render/json_fields.hpp"
 #include "runtime/cli/views/maintenance_view.hpp"
@@ -25,31 +26,6 @@ using steady = std::chrono::steady_clock;
 
 constexpr std::chrono::seconds longest_wait{30}; // of one request; the node allows 60
 constexpr std::chrono::seconds follow_step{1};   // how late a followed line may come
-
-std::string age_of(const boost::json::value& task, timestamp now) {
-  const auto created = parse_api_time(text_of(task, "created_at"));
-  if (!created)
-    return {};
-  return format_duration(std::max(0.0, std::chrono::duration<double>(now - *created).count()));
-}
-
-std::string took(const boost::json::value& task) {
-  const auto seconds = number_of(task, "execution_time");
-  return seconds ? format_duration(*seconds) : std::string{};
-}
-
-std::string joined(const boost::json::value& task, std::string_view field) {
-  std::string result;
-  if (const auto* value = find_field(task, field); value != nullptr) {
-    if (const auto* list = value->if_array())
-      for (const auto& entry : *list)
-        result += (result.empty() ? "" : ", ") + text_of(entry);
-    if (const auto* object = value->if_object())
-      for (const auto& member : *object)
-        result += (result.empty() ? "" : ", ") + std::string{member.key()} + "=" + text_of(member.value());
-  }
-  return result;
-}
 
 std::string error_of(const boost::json::value& task) {
   const auto* error = find_field(task, "error");
@@ -103,7 +79,7 @@ std::string asked_of(const boost::json::value& task) {
     add(format_bytes(static_cast<double>(memory) * 1024 * 1024) + " memory");
   if (const auto io = number_of(*asked, "io").value_or(0); io > 0)
     add(text_of(*asked, "io") + " of I/O capacity");
-  if (const auto names = joined(*asked, "exclusive"); !names.empty())
+  if (const auto names = joined_field(*asked, "exclusive"); !names.empty())
     add("exclusive " + names);
   return result;
 }
@@ -124,8 +100,8 @@ std::string scope_of(const boost::json::value& task) {
   const auto* scope = find_field(task, "snapshot");
   if (scope == nullptr || !scope->is_object())
     return {};
-  const auto keys = joined(*scope, "keys");
-  const auto files = joined(*scope, "files");
+  const auto keys = joined_field(*scope, "keys");
+  const auto files = joined_field(*scope, "files");
   return (keys.empty() ? "" : "keys " + keys) + (keys.empty() || files.empty() ? "" : "; ") +
          (files.empty() ? "" : "files " + files);
 }
@@ -180,7 +156,7 @@ void add_option_facts(fact_list& facts, const boost::json::value& task) {
 }
 
 void add_control_facts(fact_list& facts, const boost::json::value& task) {
-  facts.add("gates", joined(task, "required_gates"));
+  facts.add("gates", joined_field(task, "required_gates"));
   for (const auto& approval : list_of(task, "approvals"))
     facts.add("approved", text_of(approval, "gate") + " by " + text_of(approval, "by") + ": " +
                             text_of(approval, "reason") + " (" + short_time(text_of(approval, "time")) + ")");
@@ -191,7 +167,7 @@ void add_control_facts(fact_list& facts, const boost::json::value& task) {
   facts.add("replaced by", text_of(task, "replaced_by"));
   facts.add("compensates", text_of(task, "compensates"));
   facts.add("undone by", text_of(task, "compensated_by"));
-  facts.add("depends on", joined(task, "depends_on"));
+  facts.add("depends on", joined_field(task, "depends_on"));
   facts.add("parents left", unless(text_of(task, "parents_left"), "0"));
   facts.add("unique key", text_of(task, "unique_key"));
   facts.add("concurrency", limited(task, "concurrency", "limit"));
@@ -244,7 +220,8 @@ void print_attempts(const console& console, const boost::json::value& task) {
   for (const auto& attempt : attempts)
     tried.add(
       {text_of(attempt, "attempt"), text_of(attempt, "node"), text_of(attempt, "worker"),
-       short_time(text_of(attempt, "started_at")), took(attempt), text_of(attempt, "log_lines"),
+       short_time(text_of(attempt, "started_at")), duration_field(attempt, "execution_time"),
+       text_of(attempt, "log_lines"),
        was_suspended(task, attempt) ? table::cell{"(suspended)"} : table::cell{error_of(attempt), colour::red}});
   console.out << paint(console, colour::bold, "attempts") << '\n';
   tried.print(console);
@@ -335,8 +312,8 @@ void print_tasks(const console& console, const boost::json::array& tasks, timest
                                    text_of(task, "priority"),
                                    text_of(task, "task_type"),
                                    text_of(task, "name"),
-                                   age_of(task, now),
-                                   took(task)};
+                                   time_since_field(task, "created_at", now),
+                                   duration_field(task, "execution_time")};
     if (has_subjects)
       cells.emplace_back(subject_of(task));
     if (noted)
@@ -363,20 +340,20 @@ void print_task(const console& console, const boost::json::value& task) {
   facts.add("waits for", held ? "" : text_of(task, "waits_for"), colour::yellow);
   facts.add("rollback", rollback_of(task), text_of(task, "rollback") == "failed" ? colour::red : colour::plain);
   add_unsettled_facts(facts, task);
-  facts.add("skipped undos", joined(task, "skipped_undos"), colour::red);
-  facts.add("unreached steps", joined(task, "unreached_steps"), colour::yellow);
+  facts.add("skipped undos", joined_field(task, "skipped_undos"), colour::red);
+  facts.add("unreached steps", joined_field(task, "unreached_steps"), colour::yellow);
   facts.add("progress", progress_of(task));
   facts.add("type", text_of(task, "task_type"));
   facts.add("priority", text_of(task, "priority"));
   facts.add("subsystem", unless(text_of(task, "subsystem"), "core"));
-  facts.add("tags", joined(task, "tags"));
-  facts.add("context", joined(task, "context"));
+  facts.add("tags", joined_field(task, "tags"));
+  facts.add("context", joined_field(task, "context"));
   facts.add("assigned to", text_of(task, "assigned_to"));
   add_control_facts(facts, task);
   add_option_facts(facts, task);
   facts.add("parent", text_of(task, "parent"));
   facts.add("rollback of", text_of(task, "rollback_of"));
-  facts.add("origin", unless(joined(task, "origin"), "kind=api, id="));
+  facts.add("origin", unless(joined_field(task, "origin"), "kind=api, id="));
   facts.add("attempt", unless(text_of(task, "attempt"), "0"));
   facts.add("failed attempts", count_of(task, "attempt") > 1 ? text_of(task, "failed_attempts") : "");
   facts.add("created", short_time(text_of(task, "created_at")));
@@ -385,7 +362,7 @@ void print_task(const console& console, const boost::json::value& task) {
   facts.add("queued", short_time(text_of(task, "queued_at")));
   facts.add("started", short_time(text_of(task, "started_at")));
   facts.add("finished", short_time(text_of(task, "finished_at")));
-  facts.add("took", took(task));
+  facts.add("took", duration_field(task, "execution_time"));
   facts.add("node", text_of(task, "node"));
   facts.add("worker", text_of(task, "worker"));
   facts.add("requested", asked_of(task));

@@ -1,5 +1,6 @@
 #include "runtime/cli/views/watch_view.hpp"
 
+#include "runtime/cli/render/field_text.hpp"
 #include "runtime/cli/render/json_fields.hpp"
 #include "runtime/cli/render/local_time.hpp"
 #include "runtime/cli/render/text.hpp"
@@ -52,18 +53,14 @@ std::string dispatch_text(const watch_sample& sample) {
 
 std::string clock_text(timestamp time) { return local_time(time).substr(11); }
 
-std::string time_in_state(const boost::json::value& task, timestamp now) {
-  const auto started = parse_api_time(text_of(task, "started_at"));
-  return started ? format_duration(std::max(0.0, std::chrono::duration<double>(now - *started).count())) : "";
-}
-
 std::string running_line(const boost::json::value& task, timestamp now, size_t width) {
   const auto* progress = find_field(task, "progress");
   const auto percent = progress == nullptr ? 0.0 : number_of(*progress, "percent").value_or(0);
   const auto message = progress == nullptr ? std::string{} : text_of(*progress, "message");
   auto line = pad(cut(printable(text_of(task, "task_type")), type_width), type_width) + "  " +
               progress_bar(percent, bar_width) + " " + pad(std::to_string(std::lround(percent)), 3, true) + " %  " +
-              pad(time_in_state(task, now), duration_width, true) + "  " + printable(text_of(task, "name"));
+              pad(time_since_field(task, "started_at", now), duration_width, true) + "  " +
+              printable(text_of(task, "name"));
   if (!message.empty())
     line += ": " + printable(message);
   return cut(line, width);

@@ -1,5 +1,6 @@
 #include "runtime/cli/views/window_text.hpp"
 
+#include "config/text/strings.hpp"
 #include "runtime/cli/client/arguments.hpp"
 #include "runtime/cli/render/json_fields.hpp"
 #include "runtime/cli/render/text.hpp"
@@ -23,17 +24,12 @@ boost::json::object window_value(const std::string& text, const char* flag) {
 }
 
 std::string window_text(const boost::json::value& window) {
-  std::string days;
-  for (const auto& day : list_of(window, "days"))
-    days += (days.empty() ? "" : ",") + text_of(day);
+  const auto days = strings::join(list_of(window, "days"), ",", [](const auto& day) { return text_of(day); });
   return days + " " + text_of(window, "from") + "-" + text_of(window, "to");
 }
 
 std::string windows_text(const boost::json::value& value, std::string_view name) {
-  std::string result;
-  for (const auto& window : list_of(value, name))
-    result += (result.empty() ? "" : ", ") + window_text(window);
-  return result;
+  return strings::join(list_of(value, name), ", ", window_text);
 }
 
 } // namespace overwatch::cli

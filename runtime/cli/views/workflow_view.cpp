@@ -1,6 +1,7 @@
 #include "runtime/cli/views/workflow_view.hpp"
 
 #include "runtime/cli/client/interrupt.hpp"
+#include "runtime/cli/render/field_text.hpp"
 #include "runtime/cli/render/json_fields.hpp"
 #include "runtime/cli/client/short_ids.hpp"
 #include "runtime/cli/render/table.hpp"
@@ -78,13 +79,6 @@ struct pending_line {
   std::string below;  // of the lines of its children
 };
 
-std::string names_in(const json::value& value, std::string_view field) {
-  std::string result;
-  for (const auto& name : list_of(value, field))
-    result += (result.empty() ? "" : ", ") + text_of(name);
-  return result;
-}
-
 colour colour_of_rollback(std::string_view state) {
   return state == "failed" ? colour::red : state == "none" ? colour::dim : colour::yellow;
 }
@@ -105,7 +99,7 @@ void print_members(const console& console, const json::array& tasks) {
     std::vector<table::cell> cells{line.branches + text_of(task, "name"), {status, colour_of_status(status)}};
     if (undone)
       cells.emplace_back(rollback, colour_of_rollback(rollback));
-    cells.insert(cells.end(), {ids[line.task], names_in(task, "depends_on")});
+    cells.insert(cells.end(), {ids[line.task], joined_field(task, "depends_on")});
     result.add(std::move(cells));
   }
   result.print(console);

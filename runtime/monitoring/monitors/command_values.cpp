@@ -2,6 +2,7 @@
 
 #include "config/text/encoding.hpp"
 #include "config/text/json.hpp"
+#include "config/text/json_member.hpp"
 
 #include <boost/json.hpp>
 
@@ -27,11 +28,6 @@ std::optional<double> value_of(const json::value& x) {
   return x.is_bool() ? std::optional{x.get_bool() ? 1.0 : 0.0} : number_of(x);
 }
 
-std::string text_of(const json::object& object, std::string_view name) {
-  const auto* value = object.if_contains(name);
-  return std::string{value == nullptr ? std::string_view{} : if_text(*value).value_or(std::string_view{})};
-}
-
 probe_finding* known_finding(std::vector<probe_finding>& found, const std::string& resource_id) {
   auto known = std::find_if(found.begin(), found.end(), [&](const auto& x) { return x.resource_id == resource_id; });
   return known == found.end() ? nullptr : &*known;
@@ -49,7 +45,7 @@ std::string read_list(const json::value& list, const std::string& resource_id, s
   if (!list.is_array())
     return "metrics must be a list";
   for (const auto& entry : list.get_array()) {
-    auto name = entry.is_object() ? text_of(entry.get_object(), "name") : std::string{};
+    auto name = entry.is_object() ? text_in(entry.get_object(), "name") : std::string{};
     if (name.empty())
       return "each entry of metrics must be an object with a name";
     const auto& object = entry.get_object();
@@ -57,15 +53,15 @@ std::string read_list(const json::value& list, const std::string& resource_id, s
     auto number = value == nullptr ? std::nullopt : value_of(*value);
     if (!number && value != nullptr && !value->is_null())
       return "the value of " + name + " must be a number";
-    auto resource = text_of(object, "resource");
+    auto resource = text_in(object, "resource");
     if (resource.empty())
       resource = resource_id;
-    auto note = text_of(object, "note");
+    auto note = text_in(object, "note");
     if (!number && note.empty())
       note = "the command reported no value";
     // One more than there may be says that there are too many.
     if (found.size() <= max_resources_of_monitor || known_finding(found, resource) != nullptr)
-      finding_for(found, resource).values.push_back({name, number, text_of(object, "unit"), std::move(note)});
+      finding_for(found, resource).values.push_back({name, number, text_in(object, "unit"), std::move(note)});
   }
   return {};
 }
@@ -85,7 +81,7 @@ std::string read_command_values(std::string_view output, const std::string& reso
   for (const auto& [name, value] : object)
     if (auto number = value_of(value); number && name != "metrics")
       finding_for(found, resource_id).values.push_back({std::string{name}, number, {}, {}});
-  if (auto problem = text_of(object, "problem"); !problem.empty())
+  if (auto problem = text_in(object, "problem"); !problem.empty())
     finding_for(found, resource_id).problem = problem;
   for (auto& x : found)
     x.values.resize(std::min(x.values.size(), max_metrics_of_resource));

@@ -1,3 +1,4 @@
+#include "config/text/strings.hpp"
 #include "runtime/monitoring/monitors/command_values.hpp"
 #include "runtime/monitoring/monitors/kinds.hpp"
 #include "runtime/monitoring/monitors/nagios_output.hpp"
@@ -66,9 +67,7 @@ public:
 };
 
 std::string names_of(const std::map<std::string, named_command>& commands) {
-  std::string result;
-  for (const auto& entry : commands)
-    result += (result.empty() ? "" : ", ") + entry.first;
+  const auto result = strings::join_keys(commands, ", ");
   return result.empty() ? "none is configured" : "configured: " + result;
 }
 

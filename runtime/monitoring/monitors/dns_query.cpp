@@ -6,11 +6,11 @@
 #include <arpa/inet.h>
 #include <poll.h>
 
+#include "config/text/digits.hpp"
 #include "runtime/handlers/output_lines.hpp"
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <map>
 #include <memory>
 #include <string_view>
@@ -227,9 +227,8 @@ std::optional<dns_server> parse_dns_server(const std::string& text) {
     return std::nullopt;
   const auto has_brackets = text.front() == '[' && text[colon - 1] == ']';
   dns_server result{plain_address(has_brackets ? text.substr(1, colon - 2) : text.substr(0, colon))};
-  const auto* last = text.data() + text.size();
-  const auto [end, error] = std::from_chars(text.data() + colon + 1, last, result.port);
-  if (result.address.empty() || error != std::errc{} || end != last || result.port == 0)
+  result.port = strings::parse_number<uint16_t>(text.substr(colon + 1)).value_or(0);
+  if (result.address.empty() || result.port == 0)
     return std::nullopt;
   return result;
 }

@@ -1,5 +1,6 @@
 #include "runtime/monitoring/monitors/git_repository.hpp"
 
+#include "config/text/affixes.hpp"
 #include "runtime/platform/system/procfs.hpp"
 
 #include <sys/stat.h>
@@ -44,8 +45,6 @@ bool is_object_id(std::string_view text) {
          std::all_of(text.begin(), text.end(), [](unsigned char c) { return std::isxdigit(c) != 0; });
 }
 
-bool begins_with(std::string_view text, std::string_view front) { return text.substr(0, front.size()) == front; }
-
 } // namespace
 
 bool has_git_repository(const std::string& directory) {
@@ -61,7 +60,7 @@ std::string git_fault(const std::string& directory) {
   if (!is_directory(own)) { // a worktree or a submodule: the file says where it is
     constexpr std::string_view key = "gitdir: ";
     auto line = read_line(own);
-    if (!line || !begins_with(*line, key))
+    if (!line || !strings::starts_with(*line, key))
       return own + " has no valid gitdir line";
     own = from_folder(directory, line->substr(key.size()));
     if (!is_directory(own))
@@ -78,11 +77,11 @@ std::string git_fault(const std::string& directory) {
     return own + "/HEAD does not exist";
   if (is_object_id(*head))
     return {};
-  if (!begins_with(*head, reference))
+  if (!strings::starts_with(*head, reference))
     return own + "/HEAD is corrupt";
   // A branch without a file is a packed one, or has no commit yet.
   auto branch = shared + "/" + head->substr(reference.size());
-  if (auto tip = read_line(branch); tip && !is_object_id(*tip) && !begins_with(*tip, reference))
+  if (auto tip = read_line(branch); tip && !is_object_id(*tip) && !strings::starts_with(*tip, reference))
     return branch + " is corrupt";
   return {};
 }

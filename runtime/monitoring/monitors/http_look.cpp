@@ -1,5 +1,6 @@
 #include "runtime/monitoring/monitors/http_look.hpp"
 
+#include "config/text/digits.hpp"
 #include "config/text/monitor_options.hpp"
 #include "runtime/handlers/output_lines.hpp"
 #include "runtime/monitoring/monitors/paths.hpp"
@@ -13,7 +14,6 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
-#include <charconv>
 #include <chrono>
 #include <cstring>
 #include <sstream>
@@ -298,15 +298,9 @@ std::optional<status_ranges> parse_statuses(const std::string& text) {
   status_ranges result;
   std::istringstream in{text};
   for (std::string part; std::getline(in, part, ',');) {
-    auto read = [&part](size_t begin, size_t end) -> std::optional<long> {
-      long x = 0;
-      const auto* last = part.data() + end;
-      auto read_to = std::from_chars(part.data() + begin, last, x);
-      return read_to.ec == std::errc{} && read_to.ptr == last ? std::optional{x} : std::nullopt;
-    };
     auto dash = part.find('-');
-    auto low = read(0, std::min(dash, part.size()));
-    auto high = dash == std::string::npos ? low : read(dash + 1, part.size());
+    auto low = strings::parse_number<long>(part.substr(0, dash));
+    auto high = dash == std::string::npos ? low : strings::parse_number<long>(part.substr(dash + 1));
     if (!low || !high || *low < first_status || *high > last_status || *low > *high)
       return std::nullopt;
     result.emplace_back(*low, *high);

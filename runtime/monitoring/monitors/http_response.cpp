@@ -1,8 +1,10 @@
 #include "runtime/monitoring/monitors/http_response.hpp"
 
+#include "config/text/digits.hpp"
 #include "config/text/encoding.hpp"
 #include "config/text/json.hpp"
 #include "config/text/monitor_options.hpp"
+#include "config/text/strings.hpp"
 #include "runtime/handlers/output_lines.hpp"
 
 #include <boost/json.hpp>
@@ -10,7 +12,6 @@
 
 #include <algorithm>
 #include <array>
-#include <cctype>
 #include <cerrno>
 #include <charconv>
 #include <cmath>
@@ -35,7 +36,7 @@ std::optional<std::string> response_header(const http_look& response, const char
 
 // The lower-case label after the first `key` that follows `start`.
 std::string charset_label(std::string text, std::string_view start, std::string_view key) {
-  std::transform(text.begin(), text.end(), text.begin(), [](unsigned char c) { return std::tolower(c); });
+  text = strings::lower(text);
   auto at = text.find(key, text.find(start));
   if (at == std::string::npos)
     return {};
@@ -150,10 +151,8 @@ std::optional<double> json_number_or_numeral(const boost::json::value& x) {
   const auto text = if_text(x);
   if (!text)
     return number_of(x);
-  double result = 0;
-  const auto [end, error] = std::from_chars(text->data(), text->data() + text->size(), result);
-  return error == std::errc{} && end == text->data() + text->size() && std::isfinite(result) ? std::optional{result}
-                                                                                             : std::nullopt;
+  const auto result = strings::parse_number<double>(*text);
+  return result && std::isfinite(*result) ? result : std::nullopt;
 }
 
 probe_finding::value json_metric(const boost::json::value& root, const std::string& name, const std::string& path,

@@ -1,4 +1,5 @@
 #include "config/text/address.hpp"
+#include "config/text/strings.hpp"
 #include "messages/front_bytes.hpp"
 #include "runtime/monitoring/monitors/dns_look.hpp"
 #include "runtime/monitoring/monitors/kinds.hpp"
@@ -91,9 +92,7 @@ private:
       result.problem = "expected a record that contains \"" + text + '"';
     else
       return;
-    std::string all;
-    for (const auto& record : found)
-      all += (all.empty() ? "" : ", ") + record;
+    const auto all = strings::join(found, ", ");
     constexpr size_t max_shown_bytes = 500;
     result.problem.append(", but the name resolves to ").append(front_bytes(all, max_shown_bytes));
   }

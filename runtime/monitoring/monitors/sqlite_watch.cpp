@@ -1,5 +1,6 @@
 #include "runtime/monitoring/monitors/sqlite_watch.hpp"
 
+#include "config/text/digits.hpp"
 #include "runtime/monitoring/monitors/metrics.hpp"
 #include "runtime/monitoring/monitors/paths.hpp"
 #include "runtime/platform/system/low_priority.hpp"
@@ -37,13 +38,12 @@ bool is_past(void* until) { return std::chrono::steady_clock::now() >= *static_c
 
 // SQLite's way to read a file as if nobody could change it: without locks, and without files beside it.
 std::string quiet_address(const std::string& path) {
-  constexpr const char* digits = "0123456789ABCDEF";
   std::string result = "file:";
   for (unsigned char c : path)
     if (std::isalnum(c) != 0 || std::strchr("/._-~", c) != nullptr)
       result.push_back(static_cast<char>(c));
     else
-      result += {'%', digits[c / 16], digits[c % 16]};
+      result += '%' + strings::hex(c, 2);
   return result + "?immutable=1";
 }
 

@@ -1,4 +1,5 @@
 #include "config/text/json_member.hpp"
+#include "config/text/strings.hpp"
 #include "messages/error_code.hpp"
 #include "runtime/monitoring/monitors/kinds.hpp"
 #include "runtime/monitoring/monitors/metrics.hpp"
@@ -167,9 +168,7 @@ made_probe make_vehicle_probe(const monitor_definition& x, const vehicle_access&
       return wrong_option(x, "values",
                           "a comma-separated list of names from `overwatch vehicles values`: " + name + " is unknown");
   if (access.are_all && access.vehicles.count(x.target) == 0 && !(x.target.empty() && !access.vehicles.empty())) {
-    std::string names;
-    for (const auto& entry : access.vehicles)
-      names += (names.empty() ? "" : ", ") + entry.first;
+    const auto names = strings::join_keys(access.vehicles, ", ");
     return wrong_target(x, names.empty()
                              ? "a configured vehicle, but there are none; add one, as in vehicles { van { adapter "
                                "= \"tcp:192.168.0.10:35000\" } }"

@@ -3,6 +3,7 @@
 #include "actors/health/alerts/alert_text.hpp"
 #include "actors/health/alerts/schedule_alerts.hpp"
 #include "config/text/json.hpp"
+#include "config/text/json_member.hpp"
 #include "runtime/handlers/json_text.hpp"
 #include "runtime/monitoring/notify/sentences.hpp"
 
@@ -88,27 +89,11 @@ json::object object_of(const alert_record& x) {
 
 // -- reading -------------------------------------------------------------------
 
-std::string text_at(const json::object& object, std::string_view key) {
-  const auto* value = object.if_contains({key.data(), key.size()});
-  const auto* text = value == nullptr ? nullptr : value->if_string();
-  return text == nullptr ? std::string{} : std::string{text->data(), text->size()};
-}
-
-std::optional<double> number_at(const json::object& object, std::string_view key) {
-  const auto* value = object.if_contains({key.data(), key.size()});
-  return value == nullptr ? std::nullopt : number_of(*value);
-}
-
-bool is_true_at(const json::object& object, std::string_view key) {
-  const auto* value = object.if_contains({key.data(), key.size()});
-  return value != nullptr && value->is_bool() && value->get_bool();
-}
-
 /// What `iso_time` wrote.
 std::optional<timestamp> time_at(const json::object& object, std::string_view key) {
   std::tm parts{};
   int micros = 0;
-  if (std::sscanf(text_at(object, key).c_str(), "%d-%d-%dT%d:%d:%d.%6dZ", &parts.tm_year, &parts.tm_mon,
+  if (std::sscanf(text_in(object, key).c_str(), "%d-%d-%dT%d:%d:%d.%6dZ", &parts.tm_year, &parts.tm_mon,
                   &parts.tm_mday, // NOLINT(cert-err34-c): what does not fit is a missing time
                   &parts.tm_hour, &parts.tm_min, &parts.tm_sec, &micros) != 7)
     return std::nullopt;
@@ -120,60 +105,54 @@ std::optional<timestamp> time_at(const json::object& object, std::string_view ke
 template <class Enum, size_t N>
 Enum name_at(const json::object& object, std::string_view key, const std::array<std::string_view, N>& names,
              Enum otherwise) {
-  auto found = std::find(names.begin(), names.end(), text_at(object, key));
+  auto found = std::find(names.begin(), names.end(), text_in(object, key));
   return found == names.end() ? otherwise : static_cast<Enum>(found - names.begin());
-}
-
-const json::array& array_at(const json::object& object, std::string_view key) {
-  static const json::array none;
-  const auto* value = object.if_contains({key.data(), key.size()});
-  return value != nullptr && value->is_array() ? value->get_array() : none;
 }
 
 alert_record alert_of(const json::object& x) {
   alert_record result;
-  result.id = parse_task_id(text_at(x, "id")).value_or(task_id{});
-  result.monitor = text_at(x, "monitor");
-  result.resource_type = text_at(x, "resource_type");
-  result.resource_id = text_at(x, "resource_id");
-  result.metric = text_at(x, "metric");
-  result.node = text_at(x, "node");
+  result.id = parse_task_id(text_in(x, "id")).value_or(task_id{});
+  result.monitor = text_in(x, "monitor");
+  result.resource_type = text_in(x, "resource_type");
+  result.resource_id = text_in(x, "resource_id");
+  result.metric = text_in(x, "metric");
+  result.node = text_in(x, "node");
   result.severity = name_at(x, "severity", health_status_names, health_status::degraded);
   result.state = name_at(x, "state", alert_state_names, alert_state::open);
-  result.message = text_at(x, "message");
+  result.message = text_in(x, "message");
   result.reading.metric = result.metric;
-  result.reading.value = number_at(x, "value");
-  result.reading.unit = text_at(x, "unit");
-  result.reading.limits.side = text_at(x, "bad_when") == "low" ? comparison::below : comparison::above;
-  result.reading.limits.warning = number_at(x, "warning");
-  result.reading.limits.critical = number_at(x, "critical");
-  result.no_data = is_true_at(x, "no_data");
-  result.flapping = is_true_at(x, "flapping");
+  result.reading.value = number_in(x, "value");
+  result.reading.unit = text_in(x, "unit");
+  result.reading.limits.side = text_in(x, "bad_when") == "low" ? comparison::below : comparison::above;
+  result.reading.limits.warning = number_in(x, "warning");
+  result.reading.limits.critical = number_in(x, "critical");
+  result.no_data = is_true_in(x, "no_data");
+  result.flapping = is_true_in(x, "flapping");
   result.started_at = time_at(x, "started_at").value_or(timestamp{});
   result.changed_at = time_at(x, "changed_at").value_or(result.started_at);
   result.resolved_at = time_at(x, "resolved_at");
-  result.acknowledged_by = text_at(x, "acknowledged_by");
-  result.reading.note = text_at(x, "output");
-  if (auto run = parse_task_id(text_at(x, "run")))
+  result.acknowledged_by = text_in(x, "acknowledged_by");
+  result.reading.note = text_in(x, "output");
+  if (auto run = parse_task_id(text_in(x, "run")))
     result.story.push_back({result.started_at, alert_step::raised, {}, {}, *run});
-  for (const auto& entry : array_at(x, "story"))
+  for (const auto& entry : array_in(x, "story"))
     if (const auto* step = entry.if_object())
       result.story.push_back({time_at(*step, "time").value_or(timestamp{}),
                               name_at(*step, "step", alert_step_names, alert_step::raised),
-                              text_at(*step, "text"),
+                              text_in(*step, "text"),
                               {},
                               {}});
   if (x.contains("data_loss"))
-    result.story.push_back({result.changed_at, alert_step::lost_data, text_at(x, "data_loss"), {}, {}});
+    result.story.push_back({result.changed_at, alert_step::lost_data, text_in(x, "data_loss"), {}, {}});
   if (x.contains("resolution"))
     result.story.push_back(
-      {result.changed_at, alert_step::resolved, text_at(x, "resolution"), text_at(x, "resolved_by"), {}});
+      {result.changed_at, alert_step::resolved, text_in(x, "resolution"), text_in(x, "resolved_by"), {}});
   return result;
 }
 
 alert_context read_context(const json::object& x) {
-  alert_context result{text_at(x, "description")};
-  for (const auto& tag : array_at(x, "tags"))
+  alert_context result{text_in(x, "description")};
+  for (const auto& tag : array_in(x, "tags"))
     if (const auto text = if_text(tag); text && result.tags.size() < max_context_tags)
       result.tags.emplace_back(*text);
   return result;
@@ -244,12 +223,12 @@ std::string read_notification(std::string_view payload, alert_message& x) {
   json::object content;
   if (auto wrong = parse_payload(payload, content); !wrong.empty())
     return wrong;
-  x.receiver = text_at(content, "receiver");
-  x.group = text_at(content, "group");
-  x.reason = text_at(content, "reason");
-  x.destination = parse_task_id(text_at(content, "destination")).value_or(task_id{});
-  x.left_out = static_cast<uint64_t>(std::max(0.0, number_at(content, "left_out").value_or(0)));
-  for (const auto& alert : array_at(content, "alerts"))
+  x.receiver = text_in(content, "receiver");
+  x.group = text_in(content, "group");
+  x.reason = text_in(content, "reason");
+  x.destination = parse_task_id(text_in(content, "destination")).value_or(task_id{});
+  x.left_out = static_cast<uint64_t>(std::max(0.0, number_in(content, "left_out").value_or(0)));
+  for (const auto& alert : array_in(content, "alerts"))
     if (const auto* object = alert.if_object(); object != nullptr && x.alerts.size() < max_told_alerts) {
       const auto& added = x.alerts.emplace_back(alert_of(*object));
       x.contexts[added.id] = read_context(*object);
@@ -257,7 +236,7 @@ std::string read_notification(std::string_view payload, alert_message& x) {
           earlier != added.severity)
         x.earlier_severity[added.id] = earlier;
     }
-  for (const auto& address : array_at(content, "only_to"))
+  for (const auto& address : array_in(content, "only_to"))
     if (const auto* text = address.if_string())
       x.only_to.emplace_back(text->data(), text->size());
   if (x.receiver.empty())

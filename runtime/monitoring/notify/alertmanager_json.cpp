@@ -1,8 +1,10 @@
 #include "runtime/monitoring/notify/alertmanager_json.hpp"
 
+#include "config/text/digits.hpp"
 #include "config/text/json.hpp"
 #include "config/text/number.hpp"
 #include "config/text/strings.hpp"
+#include "messages/fnv1a.hpp"
 #include "runtime/handlers/json_text.hpp"
 #include "runtime/monitoring/notify/sentences.hpp"
 
@@ -11,7 +13,6 @@
 #include <algorithm>
 #include <array>
 #include <cctype>
-#include <cstdio>
 
 namespace overwatch {
 
@@ -113,20 +114,11 @@ label_map labels_of(const alert_record& x, health_status severity, label_style s
 }
 
 std::string fingerprint_of(const label_map& labels) {
-  constexpr uint64_t prime = 1'099'511'628'211ULL; // FNV-1a
-  uint64_t sum = 14'695'981'039'346'656'037ULL;
-  auto add = [&](std::string_view text) {
-    for (char c : text)
-      sum = (sum ^ static_cast<unsigned char>(c)) * prime;
-    sum = (sum ^ 0xFFU) * prime;
-  };
-  for (const auto& [name, value] : labels) {
-    add(name);
-    add(value);
-  }
-  std::array<char, 17> text{};
-  std::snprintf(text.data(), text.size(), "%016llx", static_cast<unsigned long long>(sum));
-  return text.data();
+  constexpr char separator = '\xFF';
+  fnv1a hash;
+  for (const auto& [name, value] : labels)
+    hash.add(name).add(separator).add(value).add(separator);
+  return strings::lower(strings::hex(hash.value(), 16));
 }
 
 std::string webhook_body(const alert_message& x, const std::string& api, label_style style) {

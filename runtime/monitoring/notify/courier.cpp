@@ -2,6 +2,7 @@
 
 #include "config/settings/body_template.hpp"
 #include "config/settings/http_addresses.hpp"
+#include "config/text/strings.hpp"
 #include "runtime/monitoring/notify/alertmanager_json.hpp"
 #include "runtime/monitoring/notify/apprise.hpp"
 #include "runtime/monitoring/notify/chat_json.hpp"
@@ -137,9 +138,8 @@ struct errand {
     x.text = mail_text(message, x.sender, receiver.to);
     auto reply = send_mail(x, stop);
     auto answer = secrets.hidden_in(one_line(reply.answer, max_answer_bytes));
-    std::string refused;
-    for (const auto& one : reply.refused)
-      refused += (refused.empty() ? "" : "; ") + secrets.hidden_in(one_line(one));
+    const auto refused =
+      strings::join(reply.refused, "; ", [&](const auto& one) { return secrets.hidden_in(one_line(one)); });
     if (reply.taken)
       return {true,   false,
               answer, refused.empty() ? "" : "some recipients were rejected: " + shortened(refused, max_answer_bytes),
@@ -156,9 +156,7 @@ struct errand {
 std::string courier::why_unknown(const std::string& receiver) const {
   if (options_.receivers.count(receiver) > 0)
     return {};
-  std::string known;
-  for (const auto& [name, settings] : options_.receivers)
-    known += (known.empty() ? "" : ", ") + name;
+  const auto known = strings::join_keys(options_.receivers, ", ");
   return "\"" + one_line(receiver, 100) +
          "\" is not a receiver of this node (configured: " + (known.empty() ? "none" : known) +
          "). Add it to the node's configuration file: receivers { NAME { kind = \"email\" ... } }";

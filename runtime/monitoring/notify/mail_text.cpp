@@ -1,6 +1,8 @@
 #include "runtime/monitoring/notify/mail_text.hpp"
 
+#include "config/text/digits.hpp"
 #include "config/text/encoding.hpp"
+#include "config/text/strings.hpp"
 #include "runtime/monitoring/notify/sentences.hpp"
 
 #include <algorithm>
@@ -15,11 +17,7 @@ constexpr size_t text_bytes = 64 * 1024;
 constexpr size_t subject_bytes = 300;
 constexpr size_t line_length = 76; // of quoted-printable and of encoded words
 
-std::string hex_of(char c) {
-  constexpr const char* digits = "0123456789ABCDEF";
-  auto byte = static_cast<unsigned char>(c);
-  return {'=', digits[byte >> 4], digits[byte & 15]};
-}
+std::string hex_of(char c) { return '=' + strings::hex(static_cast<unsigned char>(c), 2); }
 
 bool is_plain(char c) { return c >= ' ' && c < 127; }
 
@@ -86,19 +84,12 @@ std::string mail_date(timestamp time) {
   return result + std::string{rest, std::strftime(rest, sizeof(rest), " %Y %H:%M:%S +0000", &parts)};
 }
 
-std::string address_list(const std::vector<std::string>& addresses) {
-  std::string result;
-  for (const auto& address : addresses)
-    result += (result.empty() ? "" : ",\r\n ") + address;
-  return result;
-}
-
 } // namespace
 
 std::string mail_text(const alert_message& x, const std::string& sender, const std::vector<std::string>& recipients) {
   auto domain = sender.substr(sender.find('@') + 1);
   auto result = "Date: " + mail_date(x.time) + "\r\nFrom: Overwatch <" + sender +
-                ">\r\nTo: " + address_list(recipients) +
+                ">\r\nTo: " + strings::join(recipients, ",\r\n ") +
                 "\r\nSubject: " + header_text(shortened(title_of(x), subject_bytes)) + "\r\nMessage-ID: <" + x.id +
                 "@" + domain + ">\r\n";
   // All that is said of one alert stands together in the mailbox, whichever node says it.

@@ -1,11 +1,11 @@
 #include "runtime/platform/system/curl_setup.hpp"
 
 #include "config/settings/url_host.hpp"
+#include "config/text/strings.hpp"
 
 #include <unistd.h>
 
 #include <algorithm>
-#include <cctype>
 #include <clocale>
 #include <cstdlib>
 
@@ -64,10 +64,7 @@ std::pair<std::string, std::string> parse_header_line(std::string_view line) {
   auto colon = line.find(':');
   if (colon == std::string_view::npos)
     return {};
-  std::string name{line.substr(0, colon)};
-  std::transform(name.begin(), name.end(), name.begin(), [](unsigned char c) { return std::tolower(c); });
-  auto value = line.substr(std::min(line.find_first_not_of(" \t", colon + 1), line.size()));
-  return {name, std::string{value.substr(0, value.find_last_not_of(" \t\r\n") + 1)}};
+  return {strings::lower(line.substr(0, colon)), std::string{strings::trim(line.substr(colon + 1), " \t\r\n")}};
 }
 
 ca_locations system_ca_locations(CURL* handle, const std::string& root) {

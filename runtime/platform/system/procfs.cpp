@@ -3,6 +3,7 @@
 #include "config/fs/directories.hpp"
 #include "config/fs/durable_files.hpp"
 #include "config/fs/owned_fd.hpp"
+#include "config/text/affixes.hpp"
 
 #include <fcntl.h>
 #include <unistd.h>
@@ -53,8 +54,6 @@ std::vector<std::string_view> lines_of(std::string_view text) {
   }
   return result;
 }
-
-bool starts_with(std::string_view text, std::string_view prefix) { return text.substr(0, prefix.size()) == prefix; }
 
 bool is_digit(char c) { return c >= '0' && c <= '9'; }
 
@@ -107,7 +106,7 @@ std::optional<system_stat> parse_stat(std::string_view text) {
       for (size_t i = 0; i < std::size(fields) && i + 1 < words.size(); ++i)
         *fields[i] = number_or_zero<uint64_t>(words[i + 1]);
       found = true;
-    } else if (starts_with(words[0], "cpu") && words[0].size() > 3 && is_digit(words[0][3])) {
+    } else if (strings::starts_with(words[0], "cpu") && words[0].size() > 3 && is_digit(words[0][3])) {
       ++result.cores;
     } else if (words[0] == "intr") {
       result.interrupts = number_or_zero<uint64_t>(words[1]);
@@ -167,9 +166,9 @@ std::optional<pressure> parse_pressure(std::string_view text) {
     found = true;
     auto some = words[0] == "some";
     for (auto word : words) {
-      if (starts_with(word, "avg10="))
+      if (strings::starts_with(word, "avg10="))
         (some ? result.some_10s : result.full_10s) = number_or_zero<double>(word.substr(6));
-      else if (starts_with(word, "avg60="))
+      else if (strings::starts_with(word, "avg60="))
         (some ? result.some_60s : result.full_60s) = number_or_zero<double>(word.substr(6));
     }
   }
@@ -284,7 +283,7 @@ std::optional<uint64_t> parse_byte_limit(std::string_view text) {
 
 std::optional<uint64_t> parse_keyed(std::string_view text, std::string_view key) {
   for (auto line : lines_of(text)) {
-    if (!starts_with(line, key))
+    if (!strings::starts_with(line, key))
       continue;
     auto words = words_of(line);
     uint64_t x = 0;

@@ -3,6 +3,7 @@
 #include "config/fs/private_files.hpp"
 #include "config/text/path_text.hpp"
 #include "config/text/postgres_connection.hpp"
+#include "config/text/strings.hpp"
 #include "runtime/tasks/backup/failure.hpp"
 #include "runtime/tasks/backup/file_bytes.hpp"
 #include "runtime/handlers/json_text.hpp"
@@ -106,9 +107,7 @@ public:
   std::string error() const {
     if (!error_.empty())
       return error_;
-    std::string names;
-    for (auto name : known_)
-      names += (names.empty() ? "" : ", ") + std::string{name};
+    const auto names = strings::join(known_, ", ");
     for (const auto& field : fields_)
       if (known_.count({field.key().data(), field.key().size()}) == 0)
         return prefix_ + std::string{field.key()} + " is unknown; valid fields: " + names;
@@ -278,9 +277,7 @@ void place_guard::check(const std::string& path, std::string_view field, const s
   auto under = [&](const std::string& root) { return snapshots::is_within(path, root); };
   if (std::any_of(roots_.begin(), roots_.end(), under) || std::any_of(always.begin(), always.end(), under))
     return;
-  std::string allowed;
-  for (const auto& root : roots_)
-    allowed += (allowed.empty() ? "" : ", ") + root;
+  const auto allowed = strings::join(roots_, ", ");
   throw backup_failed{std::string{field} + " resolves to '" + path +
                       "', which is outside backup.roots (allowed: " + (allowed.empty() ? "nothing" : allowed) +
                       "): add the directory to backup.roots, for example `overwatch start --backup-roots /srv`"};

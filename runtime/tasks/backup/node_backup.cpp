@@ -2,6 +2,7 @@
 
 #include "actors/state/keys.hpp"
 #include "actors/state/partition_state.hpp"
+#include "config/text/json_member.hpp"
 #include "messages/codec.hpp"
 #include "runtime/tasks/backup/backup_request.hpp"
 #include "runtime/tasks/backup/backup_results.hpp"
@@ -306,10 +307,7 @@ private:
 
 bool is_node_backup(std::string_view payload) {
   json::object fields;
-  if (!parse_payload(payload, fields).empty())
-    return false;
-  const auto* source = fields.if_contains("source");
-  return source != nullptr && source->is_string() && source->get_string() == "node";
+  return parse_payload(payload, fields).empty() && text_in(fields, "source") == "node";
 }
 
 outcome run_node_backup(const attempt_context& ctx, const settings& config, rocks_store& store) {

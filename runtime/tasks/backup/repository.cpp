@@ -1,6 +1,7 @@
 #include "runtime/tasks/backup/repository.hpp"
 
 #include "config/fs/directories.hpp"
+#include "config/text/json_member.hpp"
 #include "runtime/tasks/backup/failure.hpp"
 #include "runtime/snapshots/places.hpp"
 
@@ -50,11 +51,6 @@ std::string settings_text(const std::optional<std::string>& secret) {
   }
   auto line = json::serialize(fields);
   return line + "\n" + hex_hash(line) + "\n";
-}
-
-std::string text_field(const json::object& fields, std::string_view name) {
-  const auto* found = fields.if_contains(name);
-  return found != nullptr && found->is_string() ? std::string{found->get_string()} : std::string{};
 }
 
 } // namespace
@@ -148,7 +144,7 @@ void repository::read_settings(const repository_access& access, const std::strin
     throw repository_damaged{"'" + path_ + "/" + settings_name + "' is damaged: hash mismatch; restore it from a copy"};
   const auto& fields = parsed.get_object();
   const auto* version = fields.if_contains("version");
-  if (text_field(fields, "format") != format_name || version == nullptr || !version->is_int64() ||
+  if (text_in(fields, "format") != format_name || version == nullptr || !version->is_int64() ||
       version->get_int64() > format_version)
     throw backup_failed{"'" + path_ + "' has a format that this version does not support"};
   const auto* sealed = fields.if_contains("sealed");
@@ -161,8 +157,8 @@ void repository::read_settings(const repository_access& access, const std::strin
   }
   if (!access.secret)
     throw backup_failed{"'" + path_ + "' is encrypted: set key_file to its key file"};
-  secret_ = vault{*access.secret, from_hex(text_field(fields, "salt")).value_or("")};
-  if (secret_.key_check() != text_field(fields, "key_check"))
+  secret_ = vault{*access.secret, from_hex(text_in(fields, "salt")).value_or("")};
+  if (secret_.key_check() != text_in(fields, "key_check"))
     throw backup_failed{"the key file does not match the repository '" + path_ +
                         "': use the key file that it was created with"};
 }

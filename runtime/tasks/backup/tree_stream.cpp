@@ -1,6 +1,7 @@
 #include "runtime/tasks/backup/tree_stream.hpp"
 
 #include "messages/codec.hpp"
+#include "messages/fnv1a.hpp"
 #include "runtime/tasks/backup/failure.hpp"
 
 #include <utility>
@@ -15,9 +16,7 @@ constexpr uint64_t one_of_paths = 256; // ends a block, once it has the least si
 constexpr size_t pieces_in_record = 4096;
 
 uint64_t hash_of_path(std::string_view path) {
-  uint64_t hash = 0xCBF29CE484222325ULL; // FNV-1a
-  for (auto c : path)
-    hash = (hash ^ static_cast<uint8_t>(c)) * 0x100000001B3ULL;
+  const auto hash = fnv1a{}.add(path).value();
   return hash ^ hash >> 32;
 }
 

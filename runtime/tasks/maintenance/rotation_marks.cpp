@@ -2,6 +2,7 @@
 
 #include "config/fs/directories.hpp"
 #include "config/fs/owned_fd.hpp"
+#include "config/text/json_member.hpp"
 
 #include <boost/json.hpp>
 
@@ -20,11 +21,6 @@ constexpr const char* mark_name = "user.overwatch.rotated";
 
 owned_fd open_file(int directory, const std::string& name) {
   return owned_fd{::openat(directory, name.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC)};
-}
-
-std::string text_of(const boost::json::object& line, std::string_view field) {
-  const auto* value = line.if_contains(field);
-  return value != nullptr && value->is_string() ? std::string{value->get_string()} : std::string{};
 }
 
 } // namespace
@@ -57,8 +53,8 @@ std::set<std::string> rotated_without_marks(const std::string& directory) {
       if (error || !value.is_object())
         continue;
       const auto& fields = value.get_object();
-      if (text_of(fields, "did") == "rotated" && !fields.contains("to"))
-        result.insert(text_of(fields, "path"));
+      if (text_in(fields, "did") == "rotated" && !fields.contains("to"))
+        result.insert(text_in(fields, "path"));
     }
   }
   return result;

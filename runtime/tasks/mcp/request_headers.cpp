@@ -1,6 +1,7 @@
 #include "runtime/tasks/mcp/request_headers.hpp"
 
 #include "config/text/json_member.hpp"
+#include "config/text/strings.hpp"
 #include "http/json/base64.hpp"
 
 #include <algorithm>
@@ -28,8 +29,7 @@ bool collect_mirrored(const json::value& schema, std::vector<std::string>& path,
     auto type = text_in(*object, "type");
     if (path.empty() || !is_header_name(name) || (type != "string" && type != "integer" && type != "boolean"))
       return false;
-    std::transform(name.begin(), name.end(), name.begin(), [](unsigned char c) { return std::tolower(c); });
-    if (!out.emplace("Mcp-Param-" + name, path).second)
+    if (!out.emplace("Mcp-Param-" + strings::lower(name), path).second)
       return false;
   }
   const auto* properties = object->if_contains("properties");

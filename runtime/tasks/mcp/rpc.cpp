@@ -1,8 +1,8 @@
 #include "runtime/tasks/mcp/rpc.hpp"
 
+#include "config/text/digits.hpp"
 #include "config/text/json_member.hpp"
 
-#include <charconv>
 #include <utility>
 
 namespace overwatch::mcp {
@@ -27,12 +27,7 @@ std::string response_to(const json::value& id, const std::string& method) {
 // Some servers return the number as a string.
 std::optional<int64_t> request_id_in(const json::value& id) {
   const auto text = if_text(id);
-  if (!text)
-    return integer_of(id);
-  int64_t number = 0;
-  const auto* end = text->data() + text->size();
-  const auto read = std::from_chars(text->data(), end, number);
-  return read.ec == std::errc{} && read.ptr == end ? std::optional{number} : std::nullopt;
+  return text ? strings::parse_number<int64_t>(*text) : integer_of(id);
 }
 
 reply reply_in(json::object& message) {

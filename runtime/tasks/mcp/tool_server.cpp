@@ -25,11 +25,6 @@ constexpr size_t most_pages = 100;
 constexpr int64_t unknown_method = -32601;
 constexpr int64_t wrong_parameters = -32602;
 
-std::optional<double> number_in(const json::object& x, std::string_view name) {
-  const auto* value = x.if_contains(name);
-  return value == nullptr ? std::nullopt : number_of(*value);
-}
-
 log_level level_of(const std::string& name) {
   if (name == "debug")
     return log_level::debug;
@@ -57,11 +52,9 @@ void tell_attempt(remote_attempt& attempt, std::string_view method, const json::
 // The texts in what a tool answered.
 std::vector<std::string> texts_in(const json::object& answer) {
   std::vector<std::string> out;
-  const auto* content = answer.if_contains("content");
-  if (content != nullptr && content->is_array())
-    for (const auto& part : content->get_array())
-      if (part.is_object() && text_in(part.get_object(), "type") == "text")
-        out.push_back(text_in(part.get_object(), "text"));
+  for (const auto& part : array_in(answer, "content"))
+    if (text_in(part, "type") == "text")
+      out.push_back(text_in(part, "text"));
   return out;
 }
 

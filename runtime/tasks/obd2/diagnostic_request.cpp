@@ -1,6 +1,7 @@
 #include "runtime/tasks/obd2/diagnostic_request.hpp"
 
 #include "config/text/duration_text.hpp"
+#include "config/text/strings.hpp"
 #include "config/text/vehicle_adapter.hpp"
 #include "runtime/handlers/json_text.hpp"
 
@@ -93,13 +94,6 @@ std::string read_field(std::string_view name, const json::value& value, diagnost
   return {};
 }
 
-std::string names_of(const std::map<std::string, vehicle_settings>& vehicles) {
-  std::string result;
-  for (const auto& entry : vehicles)
-    result += (result.empty() ? "" : ", ") + entry.first;
-  return result;
-}
-
 diagnostic_target target_of(const std::string& name, const vehicle_settings& x) {
   return {name, x.adapter, x.least_volts > 0 ? std::optional{x.least_volts} : std::nullopt, x.pid_files};
 }
@@ -147,7 +141,7 @@ std::string find_target(const diagnostic_request& x, const std::map<std::string,
   return (x.vehicle.empty() ? "this node has several vehicles: specify one in the payload, as in {\"vehicle\": \"" +
                                 vehicles.begin()->first + "\"}"
                             : "this node has no vehicle named " + x.vehicle) +
-         "; it has " + names_of(vehicles);
+         "; it has " + strings::join_keys(vehicles, ", ");
 }
 
 } // namespace overwatch::obd2

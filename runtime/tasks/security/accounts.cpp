@@ -1,5 +1,7 @@
 #include "runtime/tasks/security/accounts.hpp"
 
+#include "config/text/digits.hpp"
+#include "config/text/strings.hpp"
 #include "runtime/tasks/security/lines.hpp"
 
 #include <grp.h>
@@ -16,7 +18,7 @@ namespace {
 constexpr size_t database_bytes = 16 * 1024 * 1024;
 constexpr size_t max_asked = 1000; // ids that the machine's resolver is asked about
 
-std::optional<int64_t> day_of(std::string_view text) { return number_of<int64_t>(text); }
+std::optional<int64_t> day_of(std::string_view text) { return strings::parse_number<int64_t>(text); }
 
 std::string last_part(std::string_view path) { return std::string{path.substr(path.rfind('/') + 1)}; }
 
@@ -54,11 +56,11 @@ std::vector<account> parse_passwd(std::string_view text) {
     if (fields.size() != 7 || fields[0].empty() || fields[0].front() == '#' || fields[0].front() == '+' ||
         fields[0].front() == '-')
       return;
-    auto uid = number_of<uint32_t>(fields[2]);
-    auto gid = number_of<uint32_t>(fields[3]);
+    auto uid = strings::parse_number<uint32_t>(fields[2]);
+    auto gid = strings::parse_number<uint32_t>(fields[3]);
     if (uid && gid)
       result.push_back({std::string{fields[0]}, std::string{fields[1]}, *uid, *gid, std::string{fields[5]},
-                        std::string{trimmed(fields[6])}});
+                        std::string{strings::trim(fields[6])}});
   });
   return result;
 }
@@ -67,13 +69,13 @@ std::vector<group> parse_group(std::string_view text) {
   std::vector<group> result;
   for_each_line(text, [&](std::string_view line) {
     auto fields = split(line, ':');
-    auto gid = fields.size() == 4 ? number_of<uint32_t>(fields[2]) : std::nullopt;
+    auto gid = fields.size() == 4 ? strings::parse_number<uint32_t>(fields[2]) : std::nullopt;
     if (!gid || fields[0].empty())
       return;
     group one{std::string{fields[0]}, *gid, {}};
     for (auto member : split(fields[3], ','))
-      if (!trimmed(member).empty())
-        one.members.emplace_back(trimmed(member));
+      if (!strings::trim(member).empty())
+        one.members.emplace_back(strings::trim(member));
     result.push_back(std::move(one));
   });
   return result;
@@ -96,8 +98,8 @@ std::vector<id_range> parse_subordinate_ids(std::string_view text) {
     auto fields = split(line, ':');
     if (fields.size() != 3)
       return;
-    auto first = number_of<uint32_t>(fields[1]);
-    auto count = number_of<uint32_t>(fields[2]);
+    auto first = strings::parse_number<uint32_t>(fields[1]);
+    auto count = strings::parse_number<uint32_t>(fields[2]);
     if (first && count)
       result.push_back({*first, *count});
   });
@@ -118,7 +120,7 @@ bool has_remote_source(std::string_view nsswitch, std::string_view database) {
   for_each_line(nsswitch, [&](std::string_view line) {
     line = line.substr(0, line.find('#'));
     auto colon = line.find(':');
-    if (colon == std::string_view::npos || trimmed(line.substr(0, colon)) != database)
+    if (colon == std::string_view::npos || strings::trim(line.substr(0, colon)) != database)
       return;
     for (auto word : words_of(line.substr(colon + 1)))
       result = result || (word.front() != '[' && word.back() != ']' && word.find('=') == std::string_view::npos &&

@@ -1,5 +1,5 @@
+#include "config/text/affixes.hpp"
 #include "runtime/tasks/security/guard.hpp"
-#include "runtime/tasks/security/lines.hpp"
 #include "runtime/tasks/security/scan.hpp"
 
 #include <fcntl.h>
@@ -21,7 +21,7 @@ int64_t seconds_of(timestamp time) {
 }
 
 bool is_weak_hash(std::string_view hash) {
-  if (begins_with(hash, "$1$") || begins_with(hash, "_"))
+  if (strings::starts_with(hash, "$1$") || strings::starts_with(hash, "_"))
     return true;
   return hash.size() == 13 && hash.front() != '$'; // DES
 }

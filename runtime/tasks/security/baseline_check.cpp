@@ -1,5 +1,5 @@
+#include "config/text/affixes.hpp"
 #include "runtime/tasks/security/baseline_file.hpp"
-#include "runtime/tasks/security/lines.hpp"
 #include "runtime/tasks/security/package_lists.hpp"
 #include "runtime/tasks/security/scan.hpp"
 #include "runtime/tasks/security/walk.hpp"
@@ -28,12 +28,12 @@ struct difference {
 };
 
 bool may_be_update(const difference& x) {
-  return x.rule == std::string_view{"baseline-added"} || begins_with(x.detail, content_changed);
+  return x.rule == std::string_view{"baseline-added"} || strings::starts_with(x.detail, content_changed);
 }
 
 bool lies_in(std::string_view path, std::string_view directory) {
   return directory == "/" ||
-         (begins_with(path, directory) && (path.size() == directory.size() || path[directory.size()] == '/'));
+         (strings::starts_with(path, directory) && (path.size() == directory.size() || path[directory.size()] == '/'));
 }
 
 /// Compares one tree with its baseline while both are read in the same order; writes a new one beside it when there is

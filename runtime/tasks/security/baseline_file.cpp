@@ -1,7 +1,9 @@
 #include "runtime/tasks/security/baseline_file.hpp"
 
 #include "config/fs/directories.hpp"
-#include "runtime/tasks/security/lines.hpp"
+#include "config/text/affixes.hpp"
+#include "config/text/digits.hpp"
+#include "config/text/strings.hpp"
 
 #include <fcntl.h>
 #include <unistd.h>
@@ -41,17 +43,11 @@ std::string unescaped(std::string_view text) {
   return result;
 }
 
-std::string octal(uint32_t mode) {
-  char text[16];
-  std::snprintf(text, sizeof(text), "%04o", mode);
-  return text;
-}
-
 } // namespace
 
 std::string line_of(const baseline_entry& x) {
-  return std::string(1, x.kind) + ' ' + octal(x.mode) + ' ' + std::to_string(x.uid) + ' ' + std::to_string(x.gid) +
-         ' ' + std::to_string(x.size) + ' ' + x.content + ' ' + escaped(x.path);
+  return std::string(1, x.kind) + ' ' + strings::octal(x.mode) + ' ' + std::to_string(x.uid) + ' ' +
+         std::to_string(x.gid) + ' ' + std::to_string(x.size) + ' ' + x.content + ' ' + escaped(x.path);
 }
 
 std::optional<baseline_entry> parse_baseline_line(std::string_view line) {
@@ -63,10 +59,10 @@ std::optional<baseline_entry> parse_baseline_line(std::string_view line) {
     fields[i] = line.substr(0, end);
     line.remove_prefix(end + 1);
   }
-  auto mode = number_of<uint32_t>(fields[1], 8);
-  auto uid = number_of<uint32_t>(fields[2]);
-  auto gid = number_of<uint32_t>(fields[3]);
-  auto size = number_of<uint64_t>(fields[4]);
+  auto mode = strings::parse_number<uint32_t>(fields[1], 8);
+  auto uid = strings::parse_number<uint32_t>(fields[2]);
+  auto gid = strings::parse_number<uint32_t>(fields[3]);
+  auto size = strings::parse_number<uint64_t>(fields[4]);
   if (fields[0].size() != 1 || !mode || !uid || !gid || !size || fields[5].empty() || line.empty() ||
       line.front() != '/')
     return std::nullopt;
@@ -81,7 +77,7 @@ std::string difference_of(const baseline_entry& before, const baseline_entry& no
   if (before.content != now.content && before.content != "-" && now.content != "-")
     add(now.kind == 'l' ? "the link target changed" : std::string{content_changed});
   if (before.mode != now.mode)
-    add("mode " + octal(before.mode) + " changed to " + octal(now.mode));
+    add("mode " + strings::octal(before.mode) + " changed to " + strings::octal(now.mode));
   if (before.uid != now.uid || before.gid != now.gid)
     add("owner " + std::to_string(before.uid) + ":" + std::to_string(before.gid) + " changed to " +
         std::to_string(now.uid) + ":" + std::to_string(now.gid));
@@ -98,7 +94,7 @@ std::vector<std::string> trees_with_baseline(const std::string& directory, const
   for (const auto& path : list_directory(directory).paths) {
     auto file = path.string();
     auto name = path.filename().string();
-    if (!begins_with(name, name_begin) || name.size() != name_begin.size() + name_digits)
+    if (!strings::starts_with(name, name_begin) || name.size() != name_begin.size() + name_digits)
       continue;
     std::ifstream lines{file};
     std::string line;
@@ -179,7 +175,7 @@ bool baseline_reader::verify() {
   uint64_t lines = 0;
   bool good = false;
   for (std::rewind(file_); read_line(line); ++lines) {
-    if (begins_with(line, last_word)) {
+    if (strings::starts_with(line, last_word)) {
       size_ = lines == 0 ? 0 : lines - 1;
       good = line == std::string{last_word} + std::to_string(size_) + " " + whole.finish() + "\n" && !read_line(line);
       break;
@@ -187,7 +183,7 @@ bool baseline_reader::verify() {
     whole.add(line);
   }
   std::rewind(file_);
-  good = good && read_line(line) && trimmed(line) == first_line;
+  good = good && read_line(line) && strings::trim(line) == first_line;
   if (good)
     next();
   return good;
@@ -196,7 +192,7 @@ bool baseline_reader::verify() {
 void baseline_reader::next() {
   std::string line;
   current_.reset();
-  if (read_line(line) && !begins_with(line, last_word) && line.back() == '\n')
+  if (read_line(line) && !strings::starts_with(line, last_word) && line.back() == '\n')
     current_ = parse_baseline_line(std::string_view{line}.substr(0, line.size() - 1));
 }
 

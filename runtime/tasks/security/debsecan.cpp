@@ -1,5 +1,7 @@
 #include "runtime/tasks/security/debsecan.hpp"
 
+#include "config/text/affixes.hpp"
+#include "config/text/strings.hpp"
 #include "runtime/tasks/security/lines.hpp"
 
 #include <algorithm>
@@ -11,7 +13,7 @@ namespace {
 constexpr size_t max_vulnerabilities = 100'000;
 
 std::string unquoted(std::string_view text) {
-  text = trimmed(text);
+  text = strings::trim(text);
   if (text.size() >= 2 && (text.front() == '"' || text.front() == '\'') && text.back() == text.front())
     text = text.substr(1, text.size() - 2);
   return std::string{text};
@@ -30,7 +32,8 @@ std::vector<vulnerability> parse_debsecan(std::string_view text) {
   std::vector<vulnerability> result;
   for_each_line(text, [&](std::string_view line) {
     auto words = words_of(line);
-    auto named = words.size() >= 2 && (begins_with(words[0], "CVE-") || begins_with(words[0], "TEMP-"));
+    auto named =
+      words.size() >= 2 && (strings::starts_with(words[0], "CVE-") || strings::starts_with(words[0], "TEMP-"));
     if (!named || !is_plain_name(words[0]) || !is_plain_name(words[1]) || result.size() >= max_vulnerabilities)
       return;
     vulnerability one{std::string{words[0]}, std::string{words[1]}};
@@ -38,7 +41,7 @@ std::vector<vulnerability> parse_debsecan(std::string_view text) {
     auto close = line.rfind(')');
     if (open != std::string_view::npos && close != std::string_view::npos && open < close)
       for (auto note : split(line.substr(open + 1, close - open - 1), ',')) {
-        note = trimmed(note);
+        note = strings::trim(note);
         one.fixed = one.fixed || note == "fixed";
         one.remote = one.remote || note == "remotely exploitable";
         one.high_urgency = one.high_urgency || note == "high urgency";
@@ -59,9 +62,9 @@ std::map<std::string, std::vector<vulnerability>> by_package(const std::vector<v
 std::string debian_suite(std::string_view os_release) {
   std::string id, suite;
   for_each_line(os_release, [&](std::string_view line) {
-    if (begins_with(line, "ID="))
+    if (strings::starts_with(line, "ID="))
       id = unquoted(line.substr(3));
-    if (begins_with(line, "VERSION_CODENAME="))
+    if (strings::starts_with(line, "VERSION_CODENAME="))
       suite = unquoted(line.substr(17));
   });
   return id == "debian" && is_plain_name(suite) ? suite : std::string{};

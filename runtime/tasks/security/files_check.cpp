@@ -1,4 +1,6 @@
-#include "runtime/tasks/security/lines.hpp"
+#include "config/text/affixes.hpp"
+#include "config/text/digits.hpp"
+#include "config/text/strings.hpp"
 #include "runtime/tasks/security/package_lists.hpp"
 #include "runtime/tasks/security/scan.hpp"
 #include "runtime/tasks/security/secrets.hpp"
@@ -34,15 +36,13 @@ bool is_shell_or_tool(std::string_view path) {
     "sh",     "strace", "tail",  "tar",     "tcsh", "tee",   "vi",    "vim",  "zsh"};
   auto name = path.substr(path.rfind('/') + 1);
   for (auto front : {"python", "perl", "ruby", "php", "lua"})
-    if (begins_with(name, front))
+    if (strings::starts_with(name, front))
       return true;
   return std::find(names.begin(), names.end(), name) != names.end();
 }
 
 std::string mode_text(const scan& s, const struct stat& status) {
-  char mode[8];
-  std::snprintf(mode, sizeof(mode), "%04o", static_cast<unsigned>(status.st_mode & 07777));
-  return std::string{"mode "} + mode + ", owner " + s.accounts.user_name(status.st_uid) + ":" +
+  return "mode " + strings::octal(status.st_mode & 07777U) + ", owner " + s.accounts.user_name(status.st_uid) + ":" +
          s.accounts.group_name(status.st_gid);
 }
 
@@ -111,7 +111,7 @@ private:
 
   void add_secrets() {
     for (const auto& [path, one] : candidates_)
-      if (!begins_with(one.rule, "set-"))
+      if (!strings::starts_with(one.rule, "set-"))
         s_.found.add_at(one.level, one.rule, path, one.detail);
   }
 
@@ -184,9 +184,7 @@ private:
 
 void report_unseen(scan& s, const walk_result& walked) {
   if (walked.unreadable > 0) {
-    std::string examples;
-    for (const auto& path : walked.unreadable_examples)
-      examples += (examples.empty() ? "" : ", ") + path;
+    const auto examples = strings::join(walked.unreadable_examples, ", ");
     s.found.partly_blind(std::to_string(walked.unreadable) + " directories, such as " + examples,
                          error_sentence(EACCES));
   }

@@ -1,9 +1,11 @@
 #include "runtime/tasks/security/finding.hpp"
 
+#include "config/text/digits.hpp"
+#include "config/text/strings.hpp"
+#include "messages/fnv1a.hpp"
 #include "runtime/handlers/output_lines.hpp"
 
 #include <algorithm>
-#include <cstdio>
 #include <stdexcept>
 
 namespace overwatch::security {
@@ -11,14 +13,7 @@ namespace overwatch::security {
 namespace {
 
 // FNV-1a: stable over releases, and only there to tell long places apart.
-std::string short_hash(std::string_view text) {
-  uint64_t hash = 14695981039346656037ULL;
-  for (unsigned char c : text)
-    hash = (hash ^ c) * 1099511628211ULL;
-  char digits[17];
-  std::snprintf(digits, sizeof(digits), "%016llx", static_cast<unsigned long long>(hash));
-  return digits;
-}
+std::string short_hash(std::string_view text) { return strings::lower(strings::hex(fnv1a{}.add(text).value(), 16)); }
 
 } // namespace
 

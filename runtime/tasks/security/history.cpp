@@ -4,7 +4,6 @@
 #include "config/fs/durable_files.hpp"
 #include "runtime/handlers/json_text.hpp"
 #include "runtime/tasks/security/digest.hpp"
-#include "runtime/tasks/security/lines.hpp"
 
 #include <boost/json.hpp>
 

@@ -1,3 +1,5 @@
+#include "config/text/digits.hpp"
+#include "config/text/strings.hpp"
 #include "runtime/tasks/security/guard.hpp"
 #include "runtime/tasks/security/lines.hpp"
 #include "runtime/tasks/security/scan.hpp"
@@ -57,7 +59,7 @@ constexpr std::array<interface_setting, 3> settings_of_interfaces{{
 void judge_interfaces(scan& s, const interface_setting& one) {
   const auto place = std::string{"/proc/sys/net/"} + one.family + "/conf/";
   const auto is_set = [&](const std::string& name, const char* setting, bool otherwise) {
-    const auto value = number_of<int64_t>(trimmed(s.root.read(place + name + "/" + setting).text));
+    const auto value = strings::parse_number<int64_t>(strings::trim(s.root.read(place + name + "/" + setting).text));
     return value ? *value > 0 : otherwise;
   };
   const auto all = is_set("all", one.name, false);
@@ -104,7 +106,7 @@ void check_kernel(scan& s) {
   std::string unreadable;
   for (const auto& one : settings_to_judge) {
     auto text = s.root.read(path_of(one.name));
-    auto value = number_of<int64_t>(trimmed(text.text));
+    auto value = strings::parse_number<int64_t>(strings::trim(text.text));
     if (text.error != 0 && text.error != ENOENT)
       unreadable += (unreadable.empty() ? "" : ", ") + std::string{one.name};
     if (value && *value >= one.bad_first && *value <= one.bad_last)

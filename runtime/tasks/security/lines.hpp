@@ -3,9 +3,6 @@
 #include "config/text/glob.hpp"
 
 #include <algorithm>
-#include <charconv>
-#include <optional>
-#include <string>
 #include <string_view>
 #include <vector>
 
@@ -26,12 +23,6 @@ void for_each_line(std::string_view text, Take take) {
 }
 
 inline constexpr std::string_view blanks = " \t\r\n\f\v";
-
-inline std::string_view trimmed(std::string_view text) {
-  auto first = text.find_first_not_of(blanks);
-  return first == std::string_view::npos ? std::string_view{}
-                                         : text.substr(first, text.find_last_not_of(blanks) + 1 - first);
-}
 
 /// The parts between `separator`, also empty ones.
 inline std::vector<std::string_view> split(std::string_view text, char separator) {
@@ -57,33 +48,10 @@ inline std::vector<std::string_view> words_of(std::string_view text) {
   return result;
 }
 
-/// All of `text` as a number.
-template <class Number>
-std::optional<Number> number_of(std::string_view text, int base = 10) {
-  Number result{};
-  auto end = text.data() + text.size();
-  auto parsed = std::from_chars(text.data(), end, result, base);
-  return parsed.ec == std::errc{} && parsed.ptr == end && !text.empty() ? std::optional{result} : std::nullopt;
-}
-
-inline bool begins_with(std::string_view text, std::string_view front) { return text.substr(0, front.size()) == front; }
-
-inline bool ends_with(std::string_view text, std::string_view back) {
-  return text.size() >= back.size() && text.substr(text.size() - back.size()) == back;
-}
-
 /// True when all of `text` fits a pattern of `*` (any characters) and `?` (one). Takes time like the product of both
 /// lengths.
 inline bool matches(std::string_view pattern, std::string_view text) {
   return fits_wildcards(pattern, text, pattern_unit::byte);
-}
-
-inline std::string lower(std::string_view text) {
-  std::string result{text};
-  for (auto& c : result)
-    if (c >= 'A' && c <= 'Z')
-      c = static_cast<char>(c - 'A' + 'a');
-  return result;
 }
 
 } // namespace overwatch::security

@@ -1,5 +1,7 @@
 #include "runtime/tasks/security/lynis.hpp"
 
+#include "config/text/affixes.hpp"
+#include "config/text/strings.hpp"
 #include "runtime/tasks/security/lines.hpp"
 
 #include <algorithm>
@@ -10,7 +12,7 @@ namespace {
 
 // lynis writes "-" for nothing.
 std::string field(const std::vector<std::string_view>& fields, size_t number) {
-  auto text = number < fields.size() ? trimmed(fields[number]) : std::string_view{};
+  auto text = number < fields.size() ? strings::trim(fields[number]) : std::string_view{};
   return text == "-" ? std::string{} : std::string{text};
 }
 
@@ -25,8 +27,8 @@ bool is_test_name(std::string_view text) {
 std::vector<lynis_remark> parse_lynis_report(std::string_view text) {
   std::vector<lynis_remark> result;
   for_each_line(text, [&](std::string_view line) {
-    auto warning = begins_with(line, "warning[]=");
-    if ((!warning && !begins_with(line, "suggestion[]=")) || result.size() >= max_remarks)
+    auto warning = strings::starts_with(line, "warning[]=");
+    if ((!warning && !strings::starts_with(line, "suggestion[]=")) || result.size() >= max_remarks)
       return;
     auto fields = split(line.substr(line.find('=') + 1), '|');
     if (is_test_name(fields[0]) && fields.size() > 1)

@@ -1,5 +1,6 @@
 #include "runtime/tasks/security/package_lists.hpp"
 
+#include "config/text/affixes.hpp"
 #include "runtime/tasks/security/lines.hpp"
 
 #include <array>
@@ -16,7 +17,7 @@ void for_each_info(const tree& root, const std::string& below, std::string_view 
                    const std::function<void()>& tick, Take take) {
   auto directory = root.open_directory(below + info);
   for (const auto& name : root.list(below + info).names) {
-    if (!ends_with(name, ending))
+    if (!strings::ends_with(name, ending))
       continue;
     tick();
     take(read_at(directory.get(), name.c_str(), list_bytes).text);
@@ -28,7 +29,7 @@ void for_each_info(const tree& root, const std::string& below, std::string_view 
 std::string merged_path(std::string_view path) {
   static constexpr std::array<std::string_view, 6> moved{"/bin/", "/sbin/", "/lib/", "/lib32/", "/lib64/", "/libx32/"};
   for (auto front : moved)
-    if (begins_with(path, front))
+    if (strings::starts_with(path, front))
       return "/usr" + std::string{path};
   return std::string{path};
 }

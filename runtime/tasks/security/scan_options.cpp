@@ -1,6 +1,7 @@
 #include "runtime/tasks/security/scan_options.hpp"
 
 #include "config/text/path_text.hpp"
+#include "config/text/strings.hpp"
 #include "runtime/handlers/json_text.hpp"
 #include "runtime/tasks/security/scan.hpp"
 
@@ -19,10 +20,7 @@ constexpr size_t shown_bytes = 64;
 std::string shown(const json::value& value) { return json_text(value).substr(0, shown_bytes); }
 
 std::string known_checks() {
-  std::string result;
-  for (const auto& one : checks())
-    result += (result.empty() ? "" : ", ") + std::string{one.name};
-  return result;
+  return strings::join(checks(), ", ", [](const auto& one) { return std::string{one.name}; });
 }
 
 // `take` returns what a text must be, or nothing when it is taken.

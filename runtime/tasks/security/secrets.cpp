@@ -1,5 +1,7 @@
 #include "runtime/tasks/security/secrets.hpp"
 
+#include "config/text/affixes.hpp"
+#include "config/text/strings.hpp"
 #include "runtime/tasks/security/lines.hpp"
 
 #include <algorithm>
@@ -20,17 +22,19 @@ std::string_view parent_name(std::string_view path) {
 }
 
 bool is_key_name(std::string_view name) {
-  if (ends_with(name, ".pub") || ends_with(name, ".crt"))
+  if (strings::ends_with(name, ".pub") || strings::ends_with(name, ".crt"))
     return false;
-  return begins_with(name, "id_") || (begins_with(name, "ssh_host_") && ends_with(name, "_key")) ||
-         ends_with(name, ".pem") || ends_with(name, ".key") || ends_with(name, ".ovpn") || name == "identity";
+  return strings::starts_with(name, "id_") ||
+         (strings::starts_with(name, "ssh_host_") && strings::ends_with(name, "_key")) ||
+         strings::ends_with(name, ".pem") || strings::ends_with(name, ".key") || strings::ends_with(name, ".ovpn") ||
+         name == "identity";
 }
 
 bool is_env_name(std::string_view name) {
   static constexpr std::array<std::string_view, 6> samples{".example", ".sample", ".template",
                                                            ".dist",    ".tmpl",   ".defaults"};
-  return (name == ".env" || begins_with(name, ".env.")) &&
-         std::none_of(samples.begin(), samples.end(), [&](auto end) { return ends_with(name, end); });
+  return (name == ".env" || strings::starts_with(name, ".env.")) &&
+         std::none_of(samples.begin(), samples.end(), [&](auto end) { return strings::ends_with(name, end); });
 }
 
 bool is_credentials_path(std::string_view path, std::string_view name) {
@@ -39,19 +43,19 @@ bool is_credentials_path(std::string_view path, std::string_view name) {
   auto parent = parent_name(path);
   return is_one_of(name, names) || (parent == ".aws" && name == "credentials") ||
          (parent == ".docker" && name == "config.json") || (parent == ".kube" && name == "config") ||
-         (parent == "wireguard" && ends_with(name, ".conf"));
+         (parent == "wireguard" && strings::ends_with(name, ".conf"));
 }
 
 // A value that somebody would have to keep secret: no placeholder, no reference to another variable.
 bool is_secret_value(std::string_view value) {
   static constexpr std::array<std::string_view, 9> empty_words{"changeme", "change-me", "null",        "none", "true",
                                                                "false",    "xxxx",      "your-secret", "todo"};
-  value = trimmed(value);
+  value = strings::trim(value);
   if (value.size() >= 2 && (value.front() == '"' || value.front() == '\'') && value.back() == value.front())
     value = value.substr(1, value.size() - 2);
-  auto word = lower(value);
+  auto word = strings::lower(value);
   return value.size() >= 4 && value.front() != '$' && value.front() != '<' && value.front() != '#' &&
-         !begins_with(word, "your") && !is_one_of(std::string_view{word}, empty_words);
+         !strings::starts_with(word, "your") && !is_one_of(std::string_view{word}, empty_words);
 }
 
 bool has_secret_setting(std::string_view text) {
@@ -59,7 +63,7 @@ bool has_secret_setting(std::string_view text) {
                                                          "API_KEY",  "APIKEY", "ACCESS_KEY", "PRIVATE_KEY"};
   bool result = false;
   for_each_line(text, [&](std::string_view line) {
-    line = trimmed(line);
+    line = strings::trim(line);
     auto equals = line.find('=');
     if (result || line.empty() || line.front() == '#' || equals == std::string_view::npos)
       return;
@@ -72,7 +76,9 @@ bool has_secret_setting(std::string_view text) {
   return result;
 }
 
-bool has_word(std::string_view text, std::string_view word) { return lower(text).find(word) != std::string::npos; }
+bool has_word(std::string_view text, std::string_view word) {
+  return strings::lower(text).find(word) != std::string::npos;
+}
 
 bool has_credentials(std::string_view path, std::string_view text) {
   auto name = path.substr(path.rfind('/') + 1);
@@ -86,9 +92,9 @@ bool has_credentials(std::string_view path, std::string_view text) {
     return has_word(text, "\"auth\"") || has_word(text, "identitytoken");
   if (name == "config")
     return has_word(text, "token:") || has_word(text, "client-key-data") || has_word(text, "password:");
-  if (ends_with(name, ".conf"))
+  if (strings::ends_with(name, ".conf"))
     return has_word(text, "privatekey");
-  return !trimmed(text).empty();
+  return !strings::trim(text).empty();
 }
 
 } // namespace
@@ -135,7 +141,7 @@ bool is_encrypted_key(std::string_view text) {
   static constexpr std::string_view openssh = "-----BEGIN OPENSSH PRIVATE KEY-----";
   static constexpr std::string_view without_cipher = "b3BlbnNzaC1rZXktdjEAAAAABG5vbmU";
   if (auto begin = text.find(openssh); begin != std::string_view::npos)
-    return !begins_with(trimmed(text.substr(begin + openssh.size())), without_cipher);
+    return !strings::starts_with(strings::trim(text.substr(begin + openssh.size())), without_cipher);
   return text.find("BEGIN ENCRYPTED PRIVATE KEY") != std::string_view::npos ||
          text.find("Proc-Type: 4,ENCRYPTED") != std::string_view::npos;
 }

@@ -1,5 +1,7 @@
 #include "runtime/tasks/security/socket_table.hpp"
 
+#include "config/text/affixes.hpp"
+#include "config/text/digits.hpp"
 #include "runtime/tasks/security/lines.hpp"
 
 #include <arpa/inet.h>
@@ -21,7 +23,7 @@ bool parse_address(std::string_view digits, listening_socket& x) {
     return false;
   x.ip6 = digits.size() == 32;
   for (size_t i = 0; i * 8 < digits.size(); ++i) {
-    auto word = number_of<uint32_t>(digits.substr(i * 8, 8), 16);
+    auto word = strings::parse_number<uint32_t>(digits.substr(i * 8, 8), 16);
     if (!word)
       return false;
     std::memcpy(x.address.data() + i * 4, &*word, 4);
@@ -33,7 +35,7 @@ bool parse_endpoint(std::string_view text, listening_socket& x) {
   auto colon = text.find(':');
   if (colon == std::string_view::npos || !parse_address(text.substr(0, colon), x))
     return false;
-  auto port = number_of<uint16_t>(text.substr(colon + 1), 16);
+  auto port = strings::parse_number<uint16_t>(text.substr(colon + 1), 16);
   x.port = port.value_or(0);
   return port.has_value();
 }
@@ -76,8 +78,8 @@ std::vector<listening_socket> parse_socket_table(std::string_view text, protocol
       return;
     listening_socket x;
     x.is = is;
-    auto uid = number_of<uint32_t>(words[7]);
-    auto inode = number_of<uint64_t>(words[9]);
+    auto uid = strings::parse_number<uint32_t>(words[7]);
+    auto inode = strings::parse_number<uint64_t>(words[9]);
     if (!uid || !inode || !parse_endpoint(words[1], x))
       return;
     x.uid = *uid;
@@ -91,16 +93,16 @@ port_range parse_port_range(std::string_view text) {
   auto words = words_of(text);
   if (words.size() != 2)
     return {};
-  auto first = number_of<uint16_t>(words[0]);
-  auto last = number_of<uint16_t>(words[1]);
+  auto first = strings::parse_number<uint16_t>(words[0]);
+  auto last = strings::parse_number<uint16_t>(words[1]);
   return first && last ? port_range{*first, *last} : port_range{};
 }
 
 uint64_t inode_of_link(std::string_view target) {
   constexpr std::string_view front = "socket:[";
-  if (!begins_with(target, front) || target.back() != ']')
+  if (!strings::starts_with(target, front) || target.back() != ']')
     return 0;
-  return number_of<uint64_t>(target.substr(front.size(), target.size() - front.size() - 1)).value_or(0);
+  return strings::parse_number<uint64_t>(target.substr(front.size(), target.size() - front.size() - 1)).value_or(0);
 }
 
 } // namespace overwatch::security

@@ -1,5 +1,7 @@
 #include "config/fs/directories.hpp"
-#include "runtime/tasks/security/lines.hpp"
+#include "config/text/affixes.hpp"
+#include "config/text/digits.hpp"
+#include "config/text/strings.hpp"
 #include "runtime/tasks/security/scan.hpp"
 #include "runtime/tasks/security/socket_table.hpp"
 
@@ -71,7 +73,7 @@ bool match_process(const tree& root, const std::string& pid, std::map<uint64_t, 
     auto inode = inode_of_link(link_at(directory.get(), entry->d_name));
     auto wanted = inode == 0 ? programs.end() : programs.find(inode);
     if (wanted != programs.end() && wanted->second.empty())
-      wanted->second = std::string{trimmed(root.read("/proc/" + pid + "/comm", 64).text)} + " (pid " + pid + ")";
+      wanted->second = std::string{strings::trim(root.read("/proc/" + pid + "/comm", 64).text)} + " (pid " + pid + ")";
   }
   return listing.error() == 0 || listing.error() == ENOENT;
 }
@@ -94,7 +96,7 @@ std::map<uint64_t, std::string> programs_of(scan& s, const std::vector<listening
   bool complete = true;
   for (const auto& name : s.root.list("/proc").names) {
     s.stop_if_told();
-    if (number_of<uint32_t>(name))
+    if (strings::parse_number<uint32_t>(name))
       complete = match_process(s.root, name, programs) && complete;
   }
   auto unknown = std::count_if(programs.begin(), programs.end(), [](const auto& x) { return x.second.empty(); });
@@ -125,7 +127,7 @@ void check_sockets(scan& s) {
     const auto* service = known(x);
     if (service != nullptr)
       s.found.add(service->rule, x.text(), std::string{service->name} + " (identified by port); " + holder);
-    else if (!s.root.is_machine() || !ends_with(program, own)) // this node's own is for the check `node`
+    else if (!s.root.is_machine() || !strings::ends_with(program, own)) // this node's own is for the check `node`
       s.found.add("listening", x.text(), holder);
   }
 }

@@ -1,4 +1,7 @@
+#include "config/text/affixes.hpp"
+#include "config/text/digits.hpp"
 #include "config/text/glob.hpp"
+#include "config/text/strings.hpp"
 #include "runtime/tasks/security/guard.hpp"
 #include "runtime/tasks/security/lines.hpp"
 #include "runtime/tasks/security/scan.hpp"
@@ -54,14 +57,14 @@ constexpr std::array<bad_value, 6> bad_values{{
 // one: with PAM, keyboard-interactive asks for the same password.
 const char* way_of_passwords(const sshd_settings& settings, const std::string& match) {
   const auto is_on = [&](std::string_view keyword, std::string_view preset) {
-    return lower(settings.value_in(match, keyword, preset)) == "yes";
+    return strings::lower(settings.value_in(match, keyword, preset)) == "yes";
   };
   const auto plain = is_on("passwordauthentication", "yes");
   const auto by_pam = is_on("kbdinteractiveauthentication", "yes") && is_on("usepam", "no");
-  const auto methods = lower(settings.value_in(match, "authenticationmethods", "any"));
+  const auto methods = strings::lower(settings.value_in(match, "authenticationmethods", "any"));
   const auto may_use = [&](std::string_view method) {
     for (const auto list : words_of(methods))
-      if (list == "any" || list == method || begins_with(list, std::string{method} + ":"))
+      if (list == "any" || list == method || strings::starts_with(list, std::string{method} + ":"))
         return true;
     return false;
   };
@@ -82,7 +85,7 @@ void judge_passwords(scan& s, const sshd_settings& settings) {
 void judge_root_login(scan& s, const sshd_settings& settings) {
   for (const auto& setting : settings.all_of("permitrootlogin", "prohibit-password")) {
     const auto passwords = way_of_passwords(settings, setting.match) != nullptr;
-    if (lower(setting.value) == "yes")
+    if (strings::lower(setting.value) == "yes")
       s.found.add_at(passwords ? severity::high : severity::low, "sshd-root-login",
                      place_of("PermitRootLogin", setting),
                      passwords ? "PermitRootLogin yes, with passwords" : "PermitRootLogin yes, with keys only");
@@ -92,16 +95,14 @@ void judge_root_login(scan& s, const sshd_settings& settings) {
 void judge_rest(scan& s, const sshd_settings& settings) {
   for (const auto& one : bad_values)
     for (const auto& setting : settings.all_of(one.keyword, one.preset))
-      if (lower(setting.value) == one.bad)
+      if (strings::lower(setting.value) == one.bad)
         s.found.add(one.rule, place_of(one.shown, setting), std::string{one.shown} + " " + setting.value);
   for (const auto& setting : settings.all_of("maxauthtries", "6"))
-    if (number_of<uint64_t>(setting.value).value_or(0) > most_tries)
+    if (strings::parse_number<uint64_t>(setting.value).value_or(0) > most_tries)
       s.found.add("sshd-many-tries", place_of("MaxAuthTries", setting), "MaxAuthTries " + setting.value);
   for (const auto* keyword : {"ciphers", "macs", "kexalgorithms", "hostkeyalgorithms", "pubkeyacceptedalgorithms"})
     for (const auto& setting : settings.all_of(keyword, "")) {
-      std::string names;
-      for (const auto& name : weak_algorithms(setting.value))
-        names += (names.empty() ? "" : ", ") + name;
+      const auto names = strings::join(weak_algorithms(setting.value), ", ");
       if (!names.empty())
         s.found.add("sshd-weak-algorithms", place_of(keyword, setting), names);
     }

@@ -1,5 +1,6 @@
 #include "runtime/tasks/security/sshd_config.hpp"
 
+#include "config/text/affixes.hpp"
 #include "config/text/strings.hpp"
 #include "runtime/tasks/security/lines.hpp"
 
@@ -24,7 +25,7 @@ sshd_line parse_line(std::string_view line) {
     auto end =
       std::min(quoted ? line.find('"') : line.find_first_of(result.keyword.empty() ? " \t\f=" : " \t\f"), line.size());
     if (result.keyword.empty())
-      result.keyword = lower(line.substr(0, end));
+      result.keyword = strings::lower(line.substr(0, end));
     else
       result.arguments.emplace_back(line.substr(0, end));
     line.remove_prefix(std::min(end + 1, line.size()));
@@ -66,9 +67,9 @@ public:
         return;
       }
       if (line.keyword == "match")
-        match = lower(strings::join(line.arguments, " ")) != everybody ? strings::join(line.arguments, " ")
-                : outer.empty()                                        ? std::string{everybody}
-                                                                       : outer;
+        match = strings::lower(strings::join(line.arguments, " ")) != everybody ? strings::join(line.arguments, " ")
+                : outer.empty()                                                 ? std::string{everybody}
+                                                                                : outer;
       else if (line.keyword == "include")
         for (const auto& pattern : line.arguments)
           for (const auto& file : files_.matching(pattern.front() == '/' ? pattern : "/etc/ssh/" + pattern))
@@ -160,14 +161,14 @@ std::vector<std::string> weak_algorithms(std::string_view list) {
                                    "ssh-dss",
                                    "ssh-dss-cert-v01@openssh.com"};
   std::vector<std::string> result;
-  list = trimmed(list);
-  if (begins_with(list, "-"))
+  list = strings::trim(list);
+  if (strings::starts_with(list, "-"))
     return result;
-  if (begins_with(list, "+") || begins_with(list, "^"))
+  if (strings::starts_with(list, "+") || strings::starts_with(list, "^"))
     list.remove_prefix(1);
   for (auto name : split(list, ','))
-    if (std::find(weak.begin(), weak.end(), trimmed(name)) != weak.end())
-      result.emplace_back(trimmed(name));
+    if (std::find(weak.begin(), weak.end(), strings::trim(name)) != weak.end())
+      result.emplace_back(strings::trim(name));
   return result;
 }
 

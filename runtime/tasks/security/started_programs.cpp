@@ -1,5 +1,7 @@
 #include "runtime/tasks/security/started_programs.hpp"
 
+#include "config/text/digits.hpp"
+#include "config/text/strings.hpp"
 #include "runtime/tasks/security/lines.hpp"
 
 #include <algorithm>
@@ -16,7 +18,7 @@ bool is_setting(std::string_view line) {
   auto equals = line.find('=');
   auto end = line.find_first_not_of("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_");
   return equals != std::string_view::npos && end != std::string_view::npos && end > 0 &&
-         trimmed(line.substr(end, equals - end)).empty() && line.find_first_not_of(" \t", end) == equals;
+         strings::trim(line.substr(end, equals - end)).empty() && line.find_first_not_of(" \t", end) == equals;
 }
 
 bool is_time_field(std::string_view word) {
@@ -29,10 +31,10 @@ bool is_time_field(std::string_view word) {
 // The text after `count` words.
 std::string_view after_words(std::string_view line, size_t count) {
   for (size_t i = 0; i < count; ++i) {
-    line = trimmed(line);
+    line = strings::trim(line);
     line.remove_prefix(std::min(line.find_first_of(blanks), line.size()));
   }
-  return trimmed(line);
+  return strings::trim(line);
 }
 
 bool is_plain_path(std::string_view word) {
@@ -44,17 +46,17 @@ std::vector<std::string> unit_lines(std::string_view text) {
   std::vector<std::string> result;
   std::string line;
   for_each_line(text, [&](std::string_view part) {
-    auto first = trimmed(part);
+    auto first = strings::trim(part);
     if (!first.empty() && (first.front() == '#' || first.front() == ';'))
       return;
     auto goes_on = !part.empty() && part.back() == '\\';
     line += goes_on ? std::string{part.substr(0, part.size() - 1)} + " " : std::string{part};
     if (goes_on)
       return;
-    result.emplace_back(trimmed(line));
+    result.emplace_back(strings::trim(line));
     line.clear();
   });
-  result.emplace_back(trimmed(line));
+  result.emplace_back(strings::trim(line));
   return result;
 }
 
@@ -65,7 +67,7 @@ bool is_true(std::string_view text) { return text == "yes" || text == "true" || 
 std::vector<cron_entry> parse_crontab(std::string_view text, bool with_user) {
   std::vector<cron_entry> result;
   for_each_line(text, [&](std::string_view line) {
-    line = trimmed(line);
+    line = strings::trim(line);
     if (line.empty() || line.front() == '#' || is_setting(line))
       return;
     auto words = words_of(line);
@@ -83,8 +85,8 @@ std::vector<cron_entry> parse_anacrontab(std::string_view text) {
   std::vector<cron_entry> result;
   for (const auto& line : unit_lines(text)) {
     auto words = words_of(line);
-    auto is_period = words.size() > fields && (words[0].front() == '@' || number_of<uint32_t>(words[0])) &&
-                     number_of<uint32_t>(words[1]);
+    auto is_period = words.size() > fields && (words[0].front() == '@' || strings::parse_number<uint32_t>(words[0])) &&
+                     strings::parse_number<uint32_t>(words[1]);
     if (is_period && !is_setting(line))
       result.push_back({{}, std::string{after_words(line, fields)}});
   }
@@ -123,8 +125,8 @@ unit_programs parse_unit(std::string_view text) {
     auto equals = line.find('=');
     if (section != "[Service]" || equals == std::string::npos)
       continue;
-    auto key = trimmed(std::string_view{line}.substr(0, equals));
-    auto value = trimmed(std::string_view{line}.substr(equals + 1));
+    auto key = strings::trim(std::string_view{line}.substr(0, equals));
+    auto value = strings::trim(std::string_view{line}.substr(equals + 1));
     if (key == "User")
       result.user = value;
     else if (key == "DynamicUser")

@@ -1,5 +1,5 @@
+#include "config/text/affixes.hpp"
 #include "runtime/tasks/security/guard.hpp"
-#include "runtime/tasks/security/lines.hpp"
 #include "runtime/tasks/security/scan.hpp"
 #include "runtime/tasks/security/started_programs.hpp"
 
@@ -87,9 +87,9 @@ void check_units(scan& s) {
     for (const auto& name : units.names) {
       auto path = directory + "/" + name;
       judge_unit(s, path, seen);
-      if (ends_with(name, ".d"))
+      if (strings::ends_with(name, ".d"))
         for (const auto& part : s.root.list(path).names)
-          if (ends_with(part, ".conf"))
+          if (strings::ends_with(part, ".conf"))
             judge_unit(s, path + "/" + part, seen);
     }
   }

@@ -1,5 +1,7 @@
 #include "runtime/tasks/security/sudoers.hpp"
 
+#include "config/text/affixes.hpp"
+#include "config/text/strings.hpp"
 #include "runtime/tasks/security/lines.hpp"
 
 #include <algorithm>
@@ -18,8 +20,8 @@ std::vector<std::string> logical_lines(std::string_view text) {
   std::vector<std::string> result;
   std::string line;
   for_each_line(text, [&](std::string_view part) {
-    auto first = trimmed(part);
-    if (line.empty() && (begins_with(first, "#include ") || begins_with(first, "#includedir "))) {
+    auto first = strings::trim(part);
+    if (line.empty() && (strings::starts_with(first, "#include ") || strings::starts_with(first, "#includedir "))) {
       result.emplace_back("@" + std::string{first.substr(1)});
       return;
     }
@@ -35,12 +37,12 @@ std::vector<std::string> logical_lines(std::string_view text) {
     line += goes_on ? part.substr(0, part.size() - 1) : part;
     if (goes_on)
       return;
-    if (!trimmed(line).empty())
-      result.emplace_back(trimmed(line));
+    if (!strings::trim(line).empty())
+      result.emplace_back(strings::trim(line));
     line.clear();
   });
-  if (!trimmed(line).empty())
-    result.emplace_back(trimmed(line));
+  if (!strings::trim(line).empty())
+    result.emplace_back(strings::trim(line));
   return result;
 }
 
@@ -56,7 +58,7 @@ std::vector<std::string> list_of(std::string_view text) {
       result.back() += text[i];
   }
   for (auto& part : result)
-    part = trimmed(part);
+    part = strings::trim(part);
   return result;
 }
 
@@ -81,8 +83,8 @@ void resolve(const std::string& command, const command_aliases& aliases, size_t 
 // Takes `(user:group)` and options such as `NOPASSWD:` off the front of a command.
 void strip_options(std::string_view& text, bool& without_password) {
   for (;;) {
-    text = trimmed(text);
-    if (begins_with(text, "(")) {
+    text = strings::trim(text);
+    if (strings::starts_with(text, "(")) {
       auto end = text.find(')');
       text.remove_prefix(end == std::string_view::npos ? text.size() : end + 1);
       continue;
@@ -105,7 +107,7 @@ void parse_aliases(std::string_view line, command_aliases& aliases) {
     auto equals = definition.find('=');
     if (equals == std::string_view::npos)
       continue;
-    auto name = std::string{trimmed(definition.substr(0, equals))};
+    auto name = std::string{strings::trim(definition.substr(0, equals))};
     if (is_alias_name(name) && aliases.size() < max_alias_members)
       aliases[name] = list_of(definition.substr(equals + 1));
   }
@@ -137,19 +139,20 @@ sudoers_text parse_sudoers(std::string_view text, command_aliases& aliases) {
   sudoers_text result;
   auto lines = logical_lines(text);
   for (const auto& line : lines)
-    if (begins_with(line, "Cmnd_Alias ") || begins_with(line, "Cmnd_Alias\t") || begins_with(line, "Cmd_Alias "))
+    if (strings::starts_with(line, "Cmnd_Alias ") || strings::starts_with(line, "Cmnd_Alias\t") ||
+        strings::starts_with(line, "Cmd_Alias "))
       parse_aliases(std::string_view{line}.substr(line.find_first_of(" \t")), aliases);
   for (const auto& line : lines) {
     auto words = words_of(line);
-    if (begins_with(words[0], "@include")) {
-      auto place = std::string{trimmed(std::string_view{line}.substr(words[0].size()))};
+    if (strings::starts_with(words[0], "@include")) {
+      auto place = std::string{strings::trim(std::string_view{line}.substr(words[0].size()))};
       place.erase(std::remove(place.begin(), place.end(), '"'), place.end());
       (words[0] == "@includedir" ? result.include_directories : result.include_files).push_back(place);
-    } else if (begins_with(words[0], "Defaults")) {
+    } else if (strings::starts_with(words[0], "Defaults")) {
       for (const auto& setting : list_of(std::string_view{line}.substr(words[0].size())))
         if (setting == "!authenticate")
           result.without_password.push_back(line);
-    } else if (!ends_with(words[0], "_Alias")) {
+    } else if (!strings::ends_with(words[0], "_Alias")) {
       parse_grant(line, aliases, result);
     }
   }

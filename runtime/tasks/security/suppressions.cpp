@@ -1,5 +1,6 @@
 #include "runtime/tasks/security/suppressions.hpp"
 
+#include "config/text/json_member.hpp"
 #include "runtime/handlers/json_text.hpp"
 #include "runtime/tasks/security/lines.hpp"
 
@@ -12,11 +13,6 @@ namespace overwatch::security {
 namespace {
 
 namespace json = boost::json;
-
-std::string text_of(const json::object& object, const char* field) {
-  const auto* value = object.if_contains(field);
-  return value != nullptr && value->is_string() ? std::string{value->get_string()} : std::string{};
-}
 
 bool covers(const suppressions::value_type& one, const std::string& id, timestamp now) {
   if (one.second.until && *one.second.until <= now)
@@ -52,8 +48,8 @@ std::string parse_suppressions(std::string_view text, suppressions& result) {
       wrong += (wrong.empty() ? "" : ", ") + std::string{id};
       continue;
     }
-    one.reason = text_of(*entry, "reason");
-    one.by = text_of(*entry, "by");
+    one.reason = text_in(*entry, "reason");
+    one.by = text_in(*entry, "by");
     result.emplace(id, std::move(one));
   }
   return wrong.empty() ? std::string{}

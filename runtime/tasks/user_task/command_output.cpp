@@ -2,6 +2,7 @@
 
 #include "config/text/encoding.hpp"
 #include "config/text/json.hpp"
+#include "config/text/strings.hpp"
 #include "messages/front_bytes.hpp"
 #include "messages/task_output.hpp"
 #include "runtime/handlers/output_lines.hpp"
@@ -106,10 +107,9 @@ void command_output::take_part(process::stream from, std::string_view text, bool
 }
 
 void command_output::remember(process::stream from, std::string_view text) {
-  auto begin = text.find_first_not_of(" \t");
-  if (begin == std::string_view::npos)
+  text = strings::trim(text, " \t");
+  if (text.empty())
     return;
-  text = text.substr(begin, text.find_last_not_of(" \t") + 1 - begin);
   if (from == process::stream::output) {
     last_output_.assign(text.substr(0, task_limits::result_bytes));
     last_output_size_ = text.size();

@@ -27,9 +27,7 @@ namespace {
 namespace json = boost::json;
 
 std::string names_of(const std::map<std::string, named_command>& commands) {
-  std::string result;
-  for (const auto& command : commands)
-    result += (result.empty() ? "" : ", ") + command.first;
+  const auto result = strings::join_keys(commands, ", ");
   return result.empty() ? "none" : result;
 }
 

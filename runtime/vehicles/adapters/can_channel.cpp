@@ -1,5 +1,7 @@
 #include "runtime/vehicles/adapters/can_channel.hpp"
 
+#include "config/text/digits.hpp"
+#include "config/text/strings.hpp"
 #include "runtime/vehicles/adapters/can_bus.hpp"
 #include "runtime/vehicles/adapters/can_link.hpp"
 #include "runtime/vehicles/protocol/message.hpp"
@@ -115,13 +117,9 @@ std::optional<std::pair<bytes, uint32_t>> bytes_of_line(std::string line) {
 }
 
 std::string line_of(const unit_answer& x) {
-  char text[16];
-  std::snprintf(text, sizeof(text), "%03X", x.unit);
-  std::string result = text;
-  for (const auto byte : x.message) {
-    std::snprintf(text, sizeof(text), " %02X", byte);
-    result += text;
-  }
+  auto result = strings::hex(x.unit, 3);
+  for (const auto byte : x.message)
+    result += ' ' + strings::hex(byte, 2);
   return result;
 }
 
@@ -295,9 +293,7 @@ std::string can_channel::raw(const std::string& line) {
   const auto result = ask({message->first, {}, {}, message->second});
   if (result.state != connection::connected)
     return result.problem;
-  std::string lines;
-  for (const auto& unit : result.units)
-    lines += (lines.empty() ? "" : "\n") + line_of(unit);
+  const auto lines = strings::join(result.units, "\n", line_of);
   return lines.empty() ? "NO DATA" : lines;
 }
 

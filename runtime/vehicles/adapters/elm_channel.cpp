@@ -1,5 +1,6 @@
 #include "runtime/vehicles/adapters/elm_channel.hpp"
 
+#include "config/text/strings.hpp"
 #include "runtime/vehicles/adapters/elm_route.hpp"
 #include "runtime/vehicles/adapters/elm_search.hpp"
 #include "runtime/vehicles/adapters/recording.hpp"
@@ -377,10 +378,7 @@ std::string elm_channel::raw(const std::string& line) {
   constexpr std::array<std::string_view, 6> only_ask{"ATI", "ATRV", "ATDP", "ATDPN", "AT@1", "ATIGN"};
   needs_set_up_ = needs_set_up_ || (std::isxdigit(static_cast<unsigned char>(command[1])) == 0 &&
                                     std::find(only_ask.begin(), only_ask.end(), command) == only_ask.end());
-  std::string out;
-  for (const auto& said : adapter_.say(line).lines)
-    out += (out.empty() ? "" : "\n") + said;
-  return out;
+  return strings::join(adapter_.say(line).lines, "\n");
 }
 
 } // namespace

@@ -1,5 +1,7 @@
 #include "runtime/vehicles/adapters/elm_dialogue.hpp"
 
+#include "config/text/strings.hpp"
+
 #include <algorithm>
 #include <cctype>
 
@@ -20,9 +22,7 @@ std::string trimmed(std::string_view text) {
   for (unsigned char c : text)
     if (c != 0) // a fault of the chip that its makers tell to pass over
       out += c < ' ' || c > '~' ? '~' : static_cast<char>(c);
-  auto begin = std::min(out.find_first_not_of(' '), out.size());
-  auto end = out.find_last_not_of(' ');
-  return begin == out.size() ? std::string{} : out.substr(begin, end - begin + 1);
+  return std::string{strings::trim(out, " ")};
 }
 
 bool are_same_command(std::string_view a, std::string_view b) {

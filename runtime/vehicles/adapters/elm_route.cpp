@@ -1,20 +1,13 @@
 #include "runtime/vehicles/adapters/elm_route.hpp"
 
+#include "config/text/digits.hpp"
 #include "runtime/vehicles/adapters/recording.hpp"
-
-#include <cstdio>
 
 namespace overwatch::vehicles::elm {
 
 namespace {
 
 bool has_long_ids(char protocol) { return protocol == '7' || protocol == '9'; }
-
-std::string hex_command(const char* name, uint32_t value, int digits) {
-  std::array<char, 24> text{};
-  std::snprintf(text.data(), text.size(), "%s%0*X", name, digits, value);
-  return text.data();
-}
 
 // The header that an ELM327 uses until it is given another.
 uint32_t broadcast_header(char protocol) {
@@ -40,10 +33,10 @@ route::commands route::commands_for(const ecu_header& to, char protocol) {
   const auto is_long = has_long_ids(protocol);
   commands result;
   result[bus] = std::string{"ATTP"} + protocol; // ATSP would write to the adapter's EEPROM each time
-  result[header] = hex_command("ATSH", request & 0xFFFFFF, is_can(protocol) && !is_long ? 3 : 6);
+  result[header] = "ATSH" + strings::hex(request & 0xFFFFFF, is_can(protocol) && !is_long ? 3 : 6);
   if (!is_can(protocol))
     return result;
-  result[priority] = hex_command("ATCP", is_long ? request >> 24 : 0x18, 2);
+  result[priority] = "ATCP" + strings::hex(is_long ? request >> 24 : 0x18, 2);
   // By itself the adapter receives only emission-related ECUs, and sends flow control frames only to them.
   const auto usual_ids = is_long ? 0x18DAF100U : 0x7E8U;
   const auto usual_mask = is_long ? 0x1FFFFF00U : 0x7F8U;
@@ -54,11 +47,11 @@ route::commands route::commands_for(const ecu_header& to, char protocol) {
   if (!is_usual && !is_long && to.response == 0) // manufacturers pair 11-bit ids in different ways
     ids = id_mask = 0x700;
   const auto digits = is_long ? 8 : 3;
-  result[filter] = hex_command("ATCF", ids, digits);
-  result[mask] = hex_command("ATCM", is_long ? id_mask : id_mask & 0x7FF, digits);
+  result[filter] = "ATCF" + strings::hex(ids, digits);
+  result[mask] = "ATCM" + strings::hex(is_long ? id_mask : id_mask & 0x7FF, digits);
   result[flow_mode] = is_usual ? "ATFCSM0" : "ATFCSM1";
   if (!is_usual) {
-    result[flow_header] = hex_command("ATFCSH", request, digits);
+    result[flow_header] = "ATFCSH" + strings::hex(request, digits);
     result[flow_data] = "ATFCSD300000"; // send all frames without pauses
   }
   return result;

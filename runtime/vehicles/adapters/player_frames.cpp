@@ -1,5 +1,6 @@
 #include "runtime/vehicles/adapters/player_frames.hpp"
 
+#include "config/text/digits.hpp"
 #include "runtime/vehicles/adapters/recording.hpp"
 
 #include <algorithm>
@@ -12,17 +13,12 @@ constexpr size_t can_data = 8;
 constexpr size_t most_old_codes = 3;       // in one message of an older bus
 constexpr size_t old_information_size = 4; // likewise, characters of service 09
 
-void append_hex(std::string& out, uint8_t x) {
-  out += "0123456789ABCDEF"[x >> 4];
-  out += "0123456789ABCDEF"[x & 15];
-}
-
 std::string spaced_hex(const bytes& data, size_t from, bool spaces) {
   std::string result;
   for (auto i = from; i < data.size(); ++i) {
     if (spaces && !result.empty())
       result += ' ';
-    append_hex(result, data[i]);
+    result += strings::hex(data[i], 2);
   }
   return result;
 }
@@ -56,12 +52,8 @@ std::vector<bytes> frames_of(const bytes& message, const played_bus& bus, const 
 }
 
 std::string can_address(uint32_t unit, bool long_address, bool spaces) {
-  std::string result;
-  if (!long_address) {
-    for (const auto shift : {8, 4, 0})
-      result += "0123456789ABCDEF"[unit >> shift & 15];
-    return result;
-  }
+  if (!long_address)
+    return strings::hex(unit & 0xFFFU, 3);
   return spaced_hex({static_cast<uint8_t>(unit >> 24), static_cast<uint8_t>(unit >> 16),
                      static_cast<uint8_t>(unit >> 8), static_cast<uint8_t>(unit)},
                     0, spaces);
@@ -89,7 +81,7 @@ void print_can_frame(const unit_answer& of, const bytes& frame, bool long_addres
     out.push_back("0:" + space + spaced_hex(frame, 2, settings.spaces));
     return;
   }
-  out.push_back(std::string{"0123456789ABCDEF"[frame[0] & 15]} + ":" + space + spaced_hex(frame, 1, settings.spaces));
+  out.push_back(strings::hex(frame[0] & 15U, 1) + ":" + space + spaced_hex(frame, 1, settings.spaces));
 }
 
 std::vector<std::string> print_can(const std::vector<unit_answer>& said, const played_bus& bus,

@@ -1,5 +1,6 @@
 #include "runtime/vehicles/adapters/recording.hpp"
 
+#include "config/text/digits.hpp"
 #include "config/text/strings.hpp"
 #include "runtime/vehicles/adapters/elm_protocols.hpp"
 #include "runtime/vehicles/protocol/message.hpp"
@@ -7,7 +8,6 @@
 #include <algorithm>
 #include <array>
 #include <cctype>
-#include <charconv>
 
 namespace overwatch::vehicles {
 
@@ -23,21 +23,13 @@ bool is_recorded_hex(std::string_view x) {
          std::all_of(x.begin(), x.end(), [](char c) { return std::isxdigit(static_cast<unsigned char>(c)) != 0; });
 }
 
-std::optional<double> decimal_number(std::string_view x) {
-  double result = 0;
-  const auto [end, error] = std::from_chars(x.data(), x.data() + x.size(), result);
-  if (error != std::errc{} || end != x.data() + x.size())
-    return std::nullopt;
-  return result;
-}
-
 // `20 ms`, `1.5 s`, `5 min`.
 std::optional<std::chrono::milliseconds> recorded_time(std::string_view x) {
   constexpr std::array<std::pair<std::string_view, double>, 3> units{{{"ms", 1}, {"min", 60'000}, {"s", 1000}}};
   for (const auto& [name, factor] : units) {
     if (x.size() <= name.size() || x.substr(x.size() - name.size()) != name)
       continue;
-    const auto number = decimal_number(strings::trim(x.substr(0, x.size() - name.size())));
+    const auto number = strings::parse_number<double>(strings::trim(x.substr(0, x.size() - name.size())));
     if (!number || !(*number >= 0) || *number * factor > static_cast<double>(longest_recorded_time.count()))
       return std::nullopt;
     return std::chrono::milliseconds{static_cast<int64_t>(*number * factor)};
@@ -237,7 +229,7 @@ private:
     turns_ = nullptr;
     auto& scene = result_.scenes.back();
     if (name == "volts") {
-      const auto volts = decimal_number(value);
+      const auto volts = strings::parse_number<double>(value);
       if (!volts || !(*volts >= 0 && *volts < 100))
         refuse(quoted(value) + " is not a voltage such as 14.1");
       scene.volts = *volts;
@@ -305,7 +297,7 @@ private:
 
   void take_every(std::string_view count, std::string_view fault) {
     const auto space = count.find(' ');
-    const auto number = decimal_number(count.substr(0, space));
+    const auto number = strings::parse_number<double>(count.substr(0, space));
     if (!number || !(*number >= 1 && *number <= 1'000'000) || space == std::string_view::npos ||
         strings::trim(count.substr(space)) != "answers")
       refuse("'every " + std::string{count} + "' must have the form `every 7 answers`");

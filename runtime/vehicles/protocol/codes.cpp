@@ -1,5 +1,6 @@
 #include "runtime/vehicles/tables/codes.hpp"
 
+#include "config/text/digits.hpp"
 #include "runtime/vehicles/protocol/readings.hpp"
 
 #include <algorithm>
@@ -133,12 +134,7 @@ constexpr code_section code_sections[] = {
 
 /// Of four hexadecimal digits and nothing else.
 std::optional<uint16_t> code_number(std::string_view x) {
-  uint16_t result = 0;
-  const auto end = x.data() + x.size();
-  const auto [stop, error] = std::from_chars(x.data(), end, result, 16);
-  if (x.size() != 4 || error != std::errc{} || stop != end)
-    return std::nullopt;
-  return result;
+  return x.size() == 4 ? strings::parse_number<uint16_t>(x, 16) : std::nullopt;
 }
 
 /// The last row that does not begin behind `code`, which is not before the first one.

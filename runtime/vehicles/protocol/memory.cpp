@@ -1,9 +1,9 @@
 #include "runtime/vehicles/protocol/memory.hpp"
 
+#include "config/text/digits.hpp"
 #include "config/text/json_member.hpp"
 #include "runtime/vehicles/protocol/message.hpp"
 
-#include <charconv>
 #include <limits>
 #include <optional>
 #include <string_view>
@@ -11,18 +11,6 @@
 namespace overwatch::vehicles {
 
 namespace {
-
-std::string hex_of(uint32_t x, int least_digits) {
-  char digits[8];
-  const auto end = std::to_chars(digits, digits + sizeof(digits), x, 16).ptr;
-  std::string result{digits, end};
-  for (auto& digit : result)
-    if (digit >= 'a')
-      digit = static_cast<char>(digit - 'a' + 'A');
-  while (static_cast<int>(result.size()) < least_digits)
-    result.insert(result.begin(), '0');
-  return result;
-}
 
 /// Of the texts in a list, as far as they are numbers that fit.
 template <class Number>
@@ -41,7 +29,7 @@ std::vector<Number> numbers_in(const boost::json::value& x) {
 
 } // namespace
 
-std::string unit_text(uint32_t address) { return hex_of(address, 2); }
+std::string unit_text(uint32_t address) { return strings::hex(address, 2); }
 
 boost::json::object to_json(const vehicle_memory& x) {
   boost::json::object result;
@@ -60,7 +48,7 @@ boost::json::object to_json(const vehicle_memory& x) {
     for (const auto& [unit, ids] : x.parameters) {
       boost::json::array list;
       for (const auto id : ids)
-        list.emplace_back(hex_of(id, 2));
+        list.emplace_back(strings::hex(id, 2));
       parameters[unit_text(unit)] = std::move(list);
     }
     result["parameters"] = std::move(parameters);

@@ -1,7 +1,9 @@
 #include "runtime/vehicles/protocol/message.hpp"
 
+#include "config/text/digits.hpp"
+#include "config/text/strings.hpp"
+
 #include <algorithm>
-#include <charconv>
 
 namespace overwatch::vehicles {
 
@@ -64,13 +66,7 @@ bytes data_of_answer(const bytes& question, const bytes& message) {
 }
 
 std::string hex_text(const bytes& x) {
-  constexpr std::string_view digits = "0123456789ABCDEF";
-  std::string result;
-  for (const auto byte : x) {
-    result += digits[byte >> 4];
-    result += digits[byte & 0xF];
-  }
-  return result;
+  return strings::join(x, "", [](uint8_t byte) { return strings::hex(byte, 2); });
 }
 
 std::optional<bytes> read_hex(std::string_view digits) {
@@ -88,11 +84,7 @@ std::optional<bytes> read_hex(std::string_view digits) {
 }
 
 std::optional<uint32_t> read_hex_number(std::string_view digits) {
-  uint32_t result = 0;
-  const auto* end = digits.data() + digits.size();
-  const auto [rest, error] = std::from_chars(digits.data(), end, result, 16);
-  const auto is_number = !digits.empty() && digits.size() <= 2 * sizeof(result) && error == std::errc{} && rest == end;
-  return is_number ? std::optional{result} : std::nullopt;
+  return digits.size() <= 2 * sizeof(uint32_t) ? strings::parse_number<uint32_t>(digits, 16) : std::nullopt;
 }
 
 } // namespace overwatch::vehicles

@@ -1,5 +1,6 @@
 #include "runtime/vehicles/protocol/readings.hpp"
 
+#include "config/text/strings.hpp"
 #include "runtime/vehicles/protocol/information.hpp"
 #include "runtime/vehicles/protocol/message.hpp"
 
@@ -47,8 +48,7 @@ std::string text_without_padding(const uint8_t* from, size_t size) {
       return {};
     result += static_cast<char>(from[i]);
   }
-  const auto first = result.find_first_not_of(' ');
-  return first == std::string::npos ? std::string{} : result.substr(first, result.find_last_not_of(' ') - first + 1);
+  return std::string{strings::trim(result, " ")};
 }
 
 } // namespace
@@ -72,12 +72,7 @@ std::vector<std::string> texts_of_information(const bytes& message) {
   return result;
 }
 
-std::string text_of_information(const bytes& message) {
-  std::string result;
-  for (const auto& text : texts_of_information(message))
-    result += (result.empty() ? "" : ", ") + text;
-  return result;
-}
+std::string text_of_information(const bytes& message) { return strings::join(texts_of_information(message), ", "); }
 
 bool is_vin(std::string_view x) {
   return x.size() == 17 && std::all_of(x.begin(), x.end(), [](char c) {

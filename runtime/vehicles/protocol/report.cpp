@@ -1,5 +1,6 @@
 #include "runtime/vehicles/protocol/report.hpp"
 
+#include "config/text/strings.hpp"
 #include "runtime/vehicles/protocol/custom_values.hpp"
 #include "runtime/vehicles/protocol/message.hpp"
 #include "runtime/vehicles/protocol/readings.hpp"
@@ -368,9 +369,7 @@ private:
     const auto rejection = with_.rejection_of(static_cast<uint8_t>(code_kind::stored));
     if (!rejection.empty() && !out_.contains("diagnostic_codes"))
       notes_.emplace_back("the stored trouble codes could not be read: " + rejection);
-    std::string requests;
-    for (const auto& x : with_.unreadable())
-      requests += (requests.empty() ? "" : ", ") + hex_text(x);
+    const auto requests = strings::join(with_.unreadable(), ", ", hex_text);
     if (!requests.empty())
       notes_.emplace_back("the report is incomplete: the adapter's replies to these requests were garbled: " +
                           requests);

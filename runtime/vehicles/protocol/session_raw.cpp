@@ -1,5 +1,6 @@
 #include "runtime/vehicles/protocol/session.hpp"
 
+#include "config/text/affixes.hpp"
 #include "runtime/vehicles/protocol/message.hpp"
 #include "runtime/vehicles/protocol/session_conversation.hpp"
 
@@ -13,8 +14,6 @@ namespace {
 constexpr std::string_view hex_digits = "0123456789ABCDEF";
 
 bool is_hexadecimal(std::string_view x) { return x.find_first_not_of(hex_digits) == std::string_view::npos; }
-
-bool begins_with(std::string_view x, std::string_view beginning) { return x.substr(0, beginning.size()) == beginning; }
 
 template <size_t Size>
 bool is_among(std::string_view x, const std::string_view (&all)[Size]) {
@@ -48,7 +47,7 @@ bool is_harmless_command(std::string_view x) {
   if (is_among(x, harmless_commands))
     return true;
   const auto rest = [&](std::string_view name) {
-    return begins_with(x, name) ? x.substr(name.size()) : std::string_view{};
+    return strings::starts_with(x, name) ? x.substr(name.size()) : std::string_view{};
   };
   if (const auto header = rest("SH"); !header.empty())
     return is_harmless_header(header);
@@ -86,9 +85,9 @@ bool is_harmless(const std::string& line) {
     else
       return false;
   }
-  if (begins_with(plain, "AT"))
+  if (strings::starts_with(plain, "AT"))
     return is_harmless_command(std::string_view{plain}.substr(2));
-  if (begins_with(plain, "ST"))
+  if (strings::starts_with(plain, "ST"))
     return is_among(plain, harmless_st_commands);
   constexpr size_t most = 15; // seven bytes, and a digit for how many answers are expected
   const auto service = read_hex(std::string_view{plain}.substr(0, 2));

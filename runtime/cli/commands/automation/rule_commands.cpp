@@ -3,6 +3,7 @@
 
 #include "messages/rule.hpp"
 #include "runtime/cli/client/arguments.hpp"
+#include "runtime/cli/render/field_text.hpp"
 #include "runtime/cli/render/json_fields.hpp"
 #include "runtime/cli/render/table.hpp"
 #include "runtime/cli/render/text.hpp"
@@ -74,13 +75,6 @@ void print_text(const console& console, const char* title, std::string_view text
 std::string duration_of(const json::value& rule, std::string_view field) {
   const auto seconds = number_of(rule, field).value_or(0);
   return seconds > 0 ? format_duration(seconds) : "";
-}
-
-std::string joined_field(const json::value& rule, std::string_view field) {
-  std::string result;
-  for (const auto& entry : list_of(rule, field))
-    result += (result.empty() ? "" : ", ") + text_of(entry);
-  return result;
 }
 
 void print_rule(const console& console, const json::value& rule) {

@@ -4,6 +4,7 @@
 
 #include "messages/schedule.hpp"
 #include "runtime/cli/client/arguments.hpp"
+#include "runtime/cli/render/field_text.hpp"
 #include "runtime/cli/render/json_fields.hpp"
 #include "runtime/cli/client/short_ids.hpp"
 #include "runtime/cli/render/table.hpp"
@@ -53,17 +54,12 @@ table::cell outcome_of_slot(const json::value& slot) {
                                                         : colour::yellow};
 }
 
-std::string duration_of_slot(const json::value& slot) {
-  const auto seconds = number_of(slot, "duration");
-  return seconds ? format_duration(*seconds) : std::string{};
-}
-
 table::cell last_run_of(const json::value& schedule) {
   const auto* run = find_field(schedule, "last_run");
   if (run == nullptr || !run->is_object())
     return "";
   auto result = outcome_of_slot(*run);
-  if (const auto duration = duration_of_slot(*run); !duration.empty())
+  if (const auto duration = duration_field(*run, "duration"); !duration.empty())
     result.text += " in " + duration;
   return result;
 }
@@ -106,8 +102,8 @@ void print_history(const console& console, const json::value& schedule) {
   const auto tasks = shown_ids(console, texts_of(slots, "task"));
   for (size_t i = 0; i < slots.size(); ++i) {
     const auto& slot = slots[i];
-    result.add(
-      {short_time(text_of(slot, "time")), outcome_of_slot(slot), duration_of_slot(slot), tasks[i], note_of_slot(slot)});
+    result.add({short_time(text_of(slot, "time")), outcome_of_slot(slot), duration_field(slot, "duration"), tasks[i],
+                note_of_slot(slot)});
   }
   if (result.empty())
     return;
@@ -155,8 +151,8 @@ void print_nodes(const console& console, const json::array& nodes) {
     const auto* found =
       std::find_if(slots.begin(), slots.end(), [](const auto& x) { return outcome_of_slot(x).text != "submitted"; });
     const auto& slot = found == slots.end() ? slots.front() : *found;
-    result.add({text_of(node, "node"), short_time(text_of(slot, "time")), outcome_of_slot(slot), duration_of_slot(slot),
-                note_of_slot(slot)});
+    result.add({text_of(node, "node"), short_time(text_of(slot, "time")), outcome_of_slot(slot),
+                duration_field(slot, "duration"), note_of_slot(slot)});
   }
   if (result.empty())
     console.out << "no runs by node: the schedule has not run yet, or runs neither on each node nor on an edge node\n";

@@ -1,10 +1,10 @@
 #include "runtime/cli/commands/crontab/crontab_times.hpp"
 
+#include "config/text/strings.hpp"
 #include "messages/task.hpp"
 
 #include <algorithm>
 #include <bitset>
-#include <cctype>
 #include <optional>
 
 namespace overwatch::cli {
@@ -43,8 +43,7 @@ public:
     if (!result_.error.empty())
       return result_;
     keep_daylight_saving_rule();
-    for (const auto& text : texts_)
-      result_.cron += (result_.cron.empty() ? "" : " ") + text;
+    result_.cron = strings::join(texts_, " ");
     if (!has_a_date())
       result_.error = "it never runs: none of its months has such a day";
     else if (result_.cron.size() > task_limits::label_bytes)
@@ -67,9 +66,7 @@ private:
   void note(const std::string& text) { result_.notes.push_back(about_field() + text); }
 
   void read_field() {
-    std::string text{fields_[at_]};
-    for (auto& c : text)
-      c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+    const auto text = strings::lower(fields_[at_]);
     for (size_t begin = 0; begin <= text.size() && result_.error.empty();) {
       const auto end = std::min(text.find(',', begin), text.size());
       const auto element = text.substr(begin, end - begin);

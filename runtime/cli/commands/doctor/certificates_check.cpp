@@ -1,3 +1,4 @@
+#include "config/text/strings.hpp"
 #include "config/tls/certificates.hpp"
 #include "config/settings/cluster_nodes.hpp"
 #include "config/settings/url_host.hpp"
@@ -11,9 +12,7 @@ namespace overwatch::cli::doctor {
 namespace {
 
 std::string listed(const std::vector<std::string>& texts) {
-  std::string result;
-  for (const auto& text : texts)
-    result += (result.empty() ? "" : ", ") + text;
+  const auto result = strings::join(texts, ", ");
   return result.empty() ? "no name" : result;
 }
 

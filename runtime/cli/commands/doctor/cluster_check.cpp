@@ -1,3 +1,4 @@
+#include "config/text/strings.hpp"
 #include "runtime/cli/commands/doctor/checks.hpp"
 #include "runtime/cli/render/json_fields.hpp"
 #include "runtime/cli/render/text.hpp"
@@ -31,9 +32,7 @@ void judge_nodes(const json::value& cluster, report& out) {
     if (const auto version = text_of(node, "version"); !version.empty())
       versions.insert(version);
   }
-  std::string all;
-  for (const auto& version : versions)
-    all += (all.empty() ? "" : ", ") + version;
+  const auto all = strings::join(versions, ", ");
   if (versions.size() > 1)
     out.warn("the nodes run different versions (" + all + "): upgrade all to the newest");
 }

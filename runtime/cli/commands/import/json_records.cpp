@@ -1,5 +1,6 @@
 #include "runtime/cli/commands/import/import_records.hpp"
 
+#include "config/text/affixes.hpp"
 #include "config/text/encoding.hpp"
 #include "config/text/json.hpp"
 #include "runtime/cli/render/local_time.hpp"
@@ -34,12 +35,11 @@ void add_zone(std::string& value) {
     value = '"' + format_time(*time) + '"';
 }
 
-bool has_word(std::string_view text, std::string_view word) { return text.substr(0, word.size()) == word; }
-
 // How a file of SQL begins: with a line that has nothing but a mark, or a part of one with a statement.
 bool is_dump(std::string_view front) {
   constexpr std::array<std::string_view, 5> marks{"--\n", "--\r", "-- ", "SET ", "COPY "};
-  return std::any_of(marks.begin(), marks.end(), [&](std::string_view mark) { return has_word(front, mark); });
+  return std::any_of(marks.begin(), marks.end(),
+                     [&](std::string_view mark) { return strings::starts_with(front, mark); });
 }
 
 class json_scanner {
@@ -71,9 +71,9 @@ private:
   void skip_head() {
     const auto line = in_.line();
     auto text = copy_line();
-    if (has_word(text, curl_mark))
+    if (strings::starts_with(text, curl_mark))
       return;
-    if (!has_word(text, head_mark))
+    if (!strings::starts_with(text, head_mark))
       fail_at(line, text);
     while (!text.empty() && !in_at_end())
       text = copy_line();
@@ -306,8 +306,8 @@ void read_records(import_file& in, const record_taker& take) {
   std::string front;
   while (front.size() < curl_mark.size() && in.peek() != import_file::at_end)
     front += static_cast<char>(in.get());
-  const bool is_json =
-    front.empty() || front[0] == '{' || front[0] == '[' || has_word(front, head_mark) || has_word(front, curl_mark);
+  const bool is_json = front.empty() || front[0] == '{' || front[0] == '[' || strings::starts_with(front, head_mark) ||
+                       strings::starts_with(front, curl_mark);
   if (is_json)
     read_json_records(in, take);
   else if (is_dump(front))

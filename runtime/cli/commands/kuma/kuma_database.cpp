@@ -1,5 +1,6 @@
 #include "runtime/cli/commands/kuma/kuma_database.hpp"
 
+#include "config/text/digits.hpp"
 #include "config/text/encoding.hpp"
 #include "config/text/json.hpp"
 #include "config/text/percent.hpp"
@@ -13,7 +14,6 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <charconv>
 #include <cmath>
 #include <cstring>
 #include <filesystem>
@@ -157,10 +157,8 @@ std::string kuma_row::text(const std::string& column) const {
 std::string kuma_row::trimmed(const std::string& column) const { return std::string{strings::trim(text(column))}; }
 
 double kuma_row::number(const std::string& column, double otherwise) const {
-  const auto value = trimmed(column);
-  double result = 0;
-  const auto [end, error] = std::from_chars(value.data(), value.data() + value.size(), result);
-  return error == std::errc{} && end == value.data() + value.size() && std::isfinite(result) ? result : otherwise;
+  const auto value = strings::parse_number<double>(trimmed(column));
+  return value && std::isfinite(*value) ? *value : otherwise;
 }
 
 int64_t kuma_row::integer(const std::string& column, int64_t otherwise) const {

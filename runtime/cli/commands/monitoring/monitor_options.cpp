@@ -1,5 +1,7 @@
 #include "runtime/cli/commands/monitoring/monitor_options.hpp"
 
+#include "config/text/digits.hpp"
+#include "config/text/strings.hpp"
 #include "messages/monitor.hpp"
 #include "runtime/cli/client/arguments.hpp"
 #include "runtime/cli/client/command.hpp"
@@ -7,7 +9,6 @@
 #include "runtime/cli/views/window_text.hpp"
 
 #include <boost/json.hpp>
-#include <charconv>
 #include <cmath>
 
 namespace overwatch::cli {
@@ -49,11 +50,10 @@ boost::json::object repair_of(const monitor_options& options, std::istream& in) 
 
 std::pair<std::string, double> metric_value(const std::string& text, const char* flag) {
   const auto [metric, value] = split_setting(text, flag, "METRIC=NUMBER, such as latency_ms=500");
-  double number = 0;
-  const auto [end, error] = std::from_chars(value.data(), value.data() + value.size(), number);
-  if (error != std::errc{} || end != value.data() + value.size() || !std::isfinite(number))
+  const auto number = strings::parse_number<double>(value);
+  if (!number || !std::isfinite(*number))
     throw usage_failure(std::string{flag} + ": '" + printable(value) + "' is not a number");
-  return {metric, number};
+  return {metric, *number};
 }
 
 void add_threshold_options(CLI::App* command, threshold_options& place) {
@@ -158,11 +158,8 @@ boost::json::object body_of(const monitor_options& options, std::istream& standa
                           "' is given twice, but an option has one value; add a second monitor for the other");
     of_kind[pair->first] = pair->second;
   }
-  std::string tags;
-  for (const auto& tag : options.tags)
-    tags += (tags.empty() ? "" : ",") + tag;
   if (!options.tags.empty())
-    of_kind["tags"] = tags;
+    of_kind["tags"] = strings::join(options.tags, ",");
   if (options.failures)
     of_kind["failures"] = std::to_string(*options.failures);
   if (options.successes)

@@ -7,6 +7,7 @@
 #include "runtime/cli/client/access_key.hpp"
 #include "runtime/cli/client/account.hpp"
 #include "runtime/cli/client/arguments.hpp"
+#include "runtime/cli/render/field_text.hpp"
 #include "runtime/cli/render/json_fields.hpp"
 #include "runtime/cli/render/table.hpp"
 #include "runtime/cli/render/text.hpp"
@@ -22,16 +23,9 @@ namespace {
 
 namespace json = boost::json;
 
-std::string joined_texts(const json::array& list) {
-  std::string result;
-  for (const auto& one : list)
-    result += (result.empty() ? "" : ", ") + text_of(one);
-  return result;
-}
-
 // What a key is limited to: `build, test in ci`.
 std::string scope_of_key(const json::value& key) {
-  auto result = joined_texts(list_of(key, "task_types"));
+  auto result = joined_field(key, "task_types");
   if (const auto subsystem = text_of(key, "subsystem"); !subsystem.empty())
     result = (result.empty() ? "any" : result) + " in " + subsystem;
   return result;

@@ -1,6 +1,7 @@
 #include "runtime/cli/client/command.hpp"
 #include "runtime/cli/commands/command_tree.hpp"
 
+#include "runtime/cli/render/field_text.hpp"
 #include "runtime/cli/render/json_fields.hpp"
 #include "runtime/cli/render/table.hpp"
 #include "runtime/cli/render/text.hpp"
@@ -106,10 +107,7 @@ void print_cluster(const command_context& context, const json::value& cluster) {
   print_nodes(context, cluster);
   context.console.out << '\n';
   print_partitions(context, cluster);
-  std::string removed;
-  for (const auto& node : list_of(cluster, "removed"))
-    removed += (removed.empty() ? "" : ", ") + text_of(node);
-  if (!removed.empty())
+  if (const auto removed = joined_field(cluster, "removed"); !removed.empty())
     context.console.out << "\nremoved, and rejected until added again: " << removed << '\n';
 }
 

@@ -2,6 +2,7 @@
 #include "runtime/cli/commands/command_tree.hpp"
 
 #include "config/settings/options.hpp"
+#include "config/text/strings.hpp"
 #include "runtime/cli/client/setting_options.hpp"
 #include "runtime/cli/render/table.hpp"
 #include "runtime/cli/render/text.hpp"
@@ -60,30 +61,18 @@ exit_code show_settings(const command_context& context, const setting_options& g
       result.add({option.name, option_text(option, loaded.values), {source, shade}});
     }
     result.print(context.console);
-    if (!loaded.values.commands.empty()) {
-      std::string names;
-      for (const auto& [name, command] : loaded.values.commands)
-        names += (names.empty() ? "" : ", ") + name;
-      context.console.out << "named commands: " << printable(names) << '\n';
-    }
+    if (!loaded.values.commands.empty())
+      context.console.out << "named commands: " << printable(strings::join_keys(loaded.values.commands, ", ")) << '\n';
     if (!loaded.values.receivers.empty()) {
       std::string names;
       for (const auto& [name, receiver] : loaded.values.receivers)
         names += (names.empty() ? "" : ", ") + name + " (" + receiver.kind + ")";
       context.console.out << "receivers: " << printable(names) << '\n';
     }
-    if (!loaded.values.mcp.empty()) {
-      std::string names;
-      for (const auto& [name, server] : loaded.values.mcp)
-        names += (names.empty() ? "" : ", ") + name;
-      context.console.out << "MCP servers: " << printable(names) << '\n';
-    }
-    if (!loaded.values.vehicles.empty()) {
-      std::string names;
-      for (const auto& [name, vehicle] : loaded.values.vehicles)
-        names += (names.empty() ? "" : ", ") + name;
-      context.console.out << "vehicles: " << printable(names) << '\n';
-    }
+    if (!loaded.values.mcp.empty())
+      context.console.out << "MCP servers: " << printable(strings::join_keys(loaded.values.mcp, ", ")) << '\n';
+    if (!loaded.values.vehicles.empty())
+      context.console.out << "vehicles: " << printable(strings::join_keys(loaded.values.vehicles, ", ")) << '\n';
   }
   return loaded.ok() ? exit_code::good : exit_code::usage;
 }

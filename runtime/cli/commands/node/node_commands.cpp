@@ -5,6 +5,7 @@
 #include "runtime/cli/client/node_directory.hpp"
 #include "runtime/cli/client/node_process.hpp"
 #include "runtime/cli/client/setting_options.hpp"
+#include "runtime/cli/render/field_text.hpp"
 #include "runtime/cli/views/alert_view.hpp"
 #include "runtime/cli/views/receiver_view.hpp"
 #include "runtime/cli/render/json_fields.hpp"
@@ -21,11 +22,6 @@
 namespace overwatch::cli {
 
 namespace {
-
-std::string duration_field(const boost::json::value& value, std::string_view name) {
-  const auto seconds = number_of(value, name);
-  return seconds ? format_duration(*seconds) : std::string{};
-}
 
 // Without the list and object members: those have lines of their own.
 void add_plain_fields(fact_list& facts, const boost::json::value& value) {

@@ -2,6 +2,7 @@
 #include "runtime/cli/commands/command_tree.hpp"
 
 #include "config/text/json.hpp"
+#include "config/text/strings.hpp"
 #include "runtime/cli/client/arguments.hpp"
 #include "runtime/cli/client/setting_options.hpp"
 #include "runtime/cli/render/local_time.hpp"
@@ -79,9 +80,7 @@ exit_code compact_store_offline(const command_context& context, const store_comm
 }
 
 void print_survivor(const console& console, const surviving_store& x, bool recovered) {
-  std::string others;
-  for (const auto& name : x.other_nodes)
-    others += (others.empty() ? "" : ", ") + printable(name);
+  const auto others = strings::join(x.other_nodes, ", ", printable);
   console.out << "node " << printable(x.node) << (others.empty() ? " was alone" : " was in a cluster with " + others)
               << "\nchanges that only the other nodes had are lost. The newest changes on this node are from:\n";
   for (size_t i = 0; i < x.newest_changes.size(); ++i)

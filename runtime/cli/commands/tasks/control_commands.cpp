@@ -3,6 +3,7 @@
 
 #include "runtime/cli/client/account.hpp"
 #include "runtime/cli/client/arguments.hpp"
+#include "runtime/cli/render/field_text.hpp"
 #include "runtime/cli/render/json_fields.hpp"
 #include "runtime/cli/client/short_ids.hpp"
 #include "runtime/cli/render/table.hpp"
@@ -138,16 +139,13 @@ exit_code patch_task(const command_context& context, const patch_options& option
   const auto reply = client.request("PATCH", path_of_task(whole_id(client, options.id)), body);
   return answer(context, reply, [&](const json::value& task) {
     const auto deadline = short_time(text_of(task, "deadline"));
-    std::string tags;
-    for (const auto& tag : list_of(task, "tags"))
-      tags += (tags.empty() ? "" : ", ") + text_of(tag);
     fact_list facts;
     facts.add("id", text_of(task, "id"));
     facts.add("status", text_of(task, "status"), colour_of_status(text_of(task, "status")));
     facts.add("priority", text_of(task, "priority"));
     facts.add("scheduled", short_time(text_of(task, "scheduled_at")));
     facts.add("deadline", deadline.empty() ? "none" : deadline);
-    facts.add("tags", tags);
+    facts.add("tags", joined_field(task, "tags"));
     facts.print(context.console);
   });
 }

@@ -1,6 +1,7 @@
 #include "runtime/cli/client/command.hpp"
 #include "runtime/cli/commands/command_tree.hpp"
 
+#include "config/text/strings.hpp"
 #include "runtime/cli/client/interrupt.hpp"
 #include "runtime/cli/render/json_fields.hpp"
 #include "runtime/cli/client/short_ids.hpp"
@@ -64,10 +65,7 @@ std::string path_of(const event_options& options, const std::string& from) {
   };
   add("from", percent_encode(from));
   add("task", percent_encode(options.task));
-  std::string kinds;
-  for (const auto& kind : options.kinds)
-    kinds += (kinds.empty() ? "" : ",") + percent_encode(kind);
-  add("kinds", kinds);
+  add("kinds", strings::join(options.kinds, ",", percent_encode));
   return "/events" + query;
 }
 

@@ -1,6 +1,7 @@
 #include "runtime/cli/client/command.hpp"
 #include "runtime/cli/commands/command_tree.hpp"
 
+#include "runtime/cli/render/field_text.hpp"
 #include "runtime/cli/render/json_fields.hpp"
 #include "runtime/cli/client/short_ids.hpp"
 #include "runtime/cli/render/table.hpp"
@@ -46,11 +47,7 @@ exit_code show_pools(const command_context& context) {
   pools.print(context.console);
   fact_list facts;
   facts.add("maximum concurrent tasks", text_of(content, "max_concurrent_tasks"));
-  std::string without;
-  if (const auto* types = find_field(content, "types_without_handler"); types != nullptr && types->is_array())
-    for (const auto& type : types->get_array())
-      without += (without.empty() ? "" : ", ") + text_of(type);
-  facts.add("types without a handler here", without);
+  facts.add("types without a handler here", joined_field(content, "types_without_handler"));
   facts.print(context.console);
   return exit_code::good;
 }

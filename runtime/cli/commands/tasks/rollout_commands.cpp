@@ -5,10 +5,10 @@
 #include "runtime/cli/client/account.hpp"
 #include "runtime/cli/client/short_ids.hpp"
 #include "runtime/cli/commands/tasks/rollout_follower.hpp"
+#include "runtime/cli/render/field_text.hpp"
 #include "runtime/cli/render/json_fields.hpp"
 #include "runtime/cli/render/table.hpp"
 #include "runtime/cli/render/text.hpp"
-#include "runtime/cli/views/edge_view.hpp"
 
 #include <boost/json.hpp>
 
@@ -66,7 +66,7 @@ exit_code show_rollout(const command_context& context, const rollout_command_opt
     facts.add("rollout", text_of(rollout, "id"));
     facts.add("command", text_of(rollout, "name"));
     facts.add("status", status, colour_of_status(status));
-    facts.add("labels", labels_text(rollout, "labels"));
+    facts.add("labels", joined_field(rollout, "labels"));
     facts.add("parallel", text_of(rollout, "parallel"));
     facts.add("max failures", text_of(rollout, "max_failures"));
     facts.add("timeout", format_duration(number_of(rollout, "timeout").value_or(0)));

@@ -1,6 +1,7 @@
 #include "runtime/cli/commands/tasks/task_options.hpp"
 
 #include "config/text/bounded_json.hpp"
+#include "config/text/digits.hpp"
 #include "messages/flow_control.hpp"
 #include "messages/task.hpp"
 #include "messages/task_fields.hpp"
@@ -10,7 +11,6 @@
 
 #include <algorithm>
 #include <boost/json.hpp>
-#include <charconv>
 #include <limits>
 
 namespace overwatch::cli {
@@ -175,10 +175,8 @@ json::object rate_value(const std::string& text) {
   const auto [key, amount] = split_setting(text, "--rate", form);
   const auto slash = amount.find('/');
   const auto count = amount.substr(0, slash);
-  uint32_t limit = 0;
-  const auto* const end = count.data() + count.size();
-  const auto read = std::from_chars(count.data(), end, limit);
-  if (read.ec != std::errc{} || read.ptr != end || limit == 0 || limit > task_limits::max_rate)
+  const auto limit = strings::parse_number<uint32_t>(count).value_or(0);
+  if (limit == 0 || limit > task_limits::max_rate)
     throw usage_failure("--rate: '" + printable(count) + "' is not an integer from 1 to " +
                         std::to_string(task_limits::max_rate) + " in " + form);
   json::object result{{"key", key}, {"limit", limit}};

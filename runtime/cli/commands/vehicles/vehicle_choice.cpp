@@ -1,5 +1,6 @@
 #include "runtime/cli/commands/vehicles/vehicle_choice.hpp"
 
+#include "config/text/strings.hpp"
 #include "runtime/cli/client/arguments.hpp"
 #include "runtime/cli/render/json_fields.hpp"
 #include "runtime/cli/render/text.hpp"
@@ -58,9 +59,7 @@ cluster_vehicle find_vehicle(const command_context& context, const std::string& 
     throw command_failure{exit_code::refused,
                           "the node has no vehicles: add one to its configuration, as in vehicles { van "
                           "{ adapter = \"tcp:127.0.0.1:35000\" } }, name an edge node, or use --adapter"};
-  std::string all;
-  for (const auto& one : names)
-    all += (all.empty() ? "" : ", ") + printable(one);
+  const auto all = strings::join(names, ", ", printable);
   throw usage_failure("the node has several vehicles; specify one of: " + all);
 }
 

@@ -1,5 +1,6 @@
 #include "runtime/cli/client/command.hpp"
 
+#include "config/text/strings.hpp"
 #include "runtime/cli/render/json_fields.hpp"
 #include "runtime/cli/render/table.hpp"
 #include "runtime/cli/render/text.hpp"
@@ -33,9 +34,7 @@ table::cell codes_cell(const boost::json::value& vehicle) {
   const auto* codes = find_field(vehicle, "diagnostic_codes");
   if (codes == nullptr || !codes->is_array())
     return "";
-  std::string result;
-  for (const auto& code : texts_of(codes->get_array(), "code"))
-    result += (result.empty() ? "" : ", ") + code;
+  const auto result = strings::join(texts_of(codes->get_array(), "code"), ", ");
   return result.empty() ? table::cell{"none", colour::green} : table::cell{result, colour::red};
 }
 

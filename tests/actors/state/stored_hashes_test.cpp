@@ -1,0 +1,39 @@
+#include "actors/state/constraint_class.hpp"
+#include "actors/state/keys.hpp"
+#include "actors/state/partition_state.hpp"
+#include "actors/state/task_outline.hpp"
+#include "messages/fnv1a.hpp"
+#include "tests/support/memory_store.hpp"
+
+#include <gtest/gtest.h>
+
+/// Stores and other releases have these values. The last three hashes begin with `fnv1a::truncated_basis`.
+namespace overwatch::test {
+
+TEST(StoredHashesTest, TheStandardBasisGivesThePublishedValues) {
+  EXPECT_EQ(fnv1a{}.value(), 0xCBF29CE484222325U);
+  EXPECT_EQ(fnv1a{}.add('a').value(), 0xAF63DC4C8601EC8CU);
+  EXPECT_EQ(fnv1a{}.add("foo").add("bar").value(), 0x85944171F73967E8U);
+}
+
+TEST(StoredHashesTest, TheMarksOfAnOutlineKeepTheirValues) {
+  task_spec spec;
+  spec.name = "Mail";
+  spec.tags = {"urgent"};
+  EXPECT_EQ(outline_of(spec), "mail\x01\xBE\xCC\x8E\x84\xE3");
+}
+
+TEST(StoredHashesTest, TheHashOfConstraintClassesKeepsItsValues) {
+  EXPECT_EQ(stable_hash{}.add(uint64_t{300}).add("core").value(), 0xEF33100F94D4E640U);
+}
+
+TEST(StoredHashesTest, TheDigestOfAPartitionKeepsItsValue) {
+  memory_store db;
+  const partition_state state{db, control_partition};
+  write_batch batch;
+  batch.put(key_space::state, keys::prefix(control_partition, 'z') + "key", "value\xFF");
+  ASSERT_EQ(db.write(batch, false), store::write_result::done);
+  EXPECT_EQ(state.digest(), 0x761FBF3D10E1EAC4U);
+}
+
+} // namespace overwatch::test
