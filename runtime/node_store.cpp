@@ -3,7 +3,6 @@
 #include "actors/cluster/identity.hpp"
 #include "actors/log/group_plan.hpp"
 #include "actors/log/stored_log.hpp"
-#include "actors/state/keys.hpp"
 #include "config/log/log.hpp"
 #include "config/settings/cluster_nodes.hpp"
 #include "runtime/store_contents.hpp"
@@ -15,7 +14,7 @@ namespace {
 // A node that has bootstrapped the configured cluster is its only member for a moment too, and the others depend on it
 // by then. Its log already has the configured address. That of a restored or recovered store has no name yet.
 bool has_only_run_alone(const store& db, const settings& config) {
-  const auto identity = decode_identity(db.get(key_space::log, keys::node_identity()).value_or(""));
+  const auto identity = read_identity(db);
   if (!identity || !identity->founder)
     return false;
   const auto log = read_log(db, control_partition);

@@ -4,7 +4,6 @@
 #include "actors/health/checks/expected_nodes.hpp"
 #include "actors/log/group_plan.hpp"
 #include "actors/log/stored_log.hpp"
-#include "actors/state/keys.hpp"
 #include "actors/state/partition_context.hpp"
 #include "runtime/fenced_store.hpp"
 #include "runtime/lost_commands.hpp"
@@ -77,7 +76,7 @@ caf::expected<surviving_store> recover_stopped_store(const std::string& data_dir
   if (!opened)
     return opened.error();
   auto& db = **opened;
-  const auto identity = decode_identity(db.get(key_space::log, keys::node_identity()).value_or(""));
+  const auto identity = read_identity(db);
   if (!identity || identity->cluster == 0)
     return make_error(ec::invalid, "nothing was changed: the node of " + data_directory +
                                      " has not joined a cluster. Use another survivor, or restore a backup");

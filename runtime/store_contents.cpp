@@ -139,7 +139,7 @@ private:
 } // namespace
 
 std::string describe_user_data(const store& db) {
-  const auto identity = decode_identity(db.get(key_space::log, keys::node_identity()).value_or(""));
+  const auto identity = read_identity(db);
   const auto partitions = identity ? identity->partitions : 1;
   user_data_count count;
   for (uint32_t i = 0; i < partitions; ++i) {

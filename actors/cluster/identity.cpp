@@ -56,6 +56,10 @@ std::optional<node_identity> decode_identity(std::string_view bytes) {
   return x;
 }
 
+std::optional<node_identity> read_identity(const store& db) {
+  return decode_identity(db.get(key_space::log, keys::node_identity()).value_or(""));
+}
+
 uint64_t identity_number(uint64_t random) {
   auto number = random & ~(uint64_t{1} << 63);
   return number != 0 ? number : 1;

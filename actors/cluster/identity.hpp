@@ -15,6 +15,9 @@ std::string encode_identity(const node_identity& x);
 /// Nothing when the bytes are none of ours, damaged, or of a newer format.
 std::optional<node_identity> decode_identity(std::string_view bytes);
 
+/// Nothing if the store has no identity, or one that `decode_identity` refuses. Changes nothing.
+std::optional<node_identity> read_identity(const store& db);
+
 /// A member or cluster id from any 64 bits: never 0, and with the highest bit clear for those who read it as signed.
 uint64_t identity_number(uint64_t random);
 
