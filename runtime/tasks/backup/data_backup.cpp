@@ -205,7 +205,7 @@ private:
     add(result, counts);
     auto failed = problems.count(problem_kind::damaged) + problems.count(problem_kind::failed);
     auto summary = summary_of(counts, problems, request_.dry_run);
-    if (const auto warning = incompleteness_warning(from, which.id); !warning.empty()) {
+    if (const auto warning = incompleteness_warning(from, which); !warning.empty()) {
       problems.add(problem_kind::incomplete, "backup " + which.id, warning);
       summary += "; " + warning;
     }
@@ -213,9 +213,11 @@ private:
   }
 
   /// Empty if the backup is complete.
-  std::string incompleteness_warning(const repository& from, const std::string& id) const {
+  std::string incompleteness_warning(const repository& from, const manifest& which) const {
+    if (!needs_inferred_parts(which) && missing_parts(which).empty())
+      return {};
     const auto all = read_evaluated_backups(from, stop());
-    const auto restored = std::find_if(all.begin(), all.end(), [&](const auto& x) { return x.id == id; });
+    const auto restored = std::find_if(all.begin(), all.end(), [&](const auto& x) { return x.id == which.id; });
     if (restored == all.end() || missing_parts(*restored).empty())
       return {};
     const auto complete = std::find_if(all.rbegin(), all.rend(), [&](const auto& x) {

@@ -1,5 +1,6 @@
 #include "runtime/tasks/backup/listing.hpp"
 
+#include "config/text/digits.hpp"
 #include "config/text/path_text.hpp"
 #include "runtime/tasks/backup/backup_results.hpp"
 #include "runtime/tasks/backup/chunk_table.hpp"
@@ -11,8 +12,7 @@
 #include <fcntl.h>
 #include <sys/stat.h>
 
-#include <cstdio>
-#include <map>
+#include <algorithm>
 
 namespace overwatch::backup {
 
@@ -22,12 +22,6 @@ namespace json = boost::json;
 
 timestamp time_of(const file_time& x) {
   return timestamp{std::chrono::seconds{x.seconds} + std::chrono::microseconds{x.nanoseconds / 1000}};
-}
-
-std::string octal(uint32_t mode) {
-  char text[16];
-  std::snprintf(text, sizeof(text), "%04o", mode);
-  return text;
 }
 
 uint64_t stored_bytes(const repository& which, uint64_t& packs) {
@@ -47,15 +41,20 @@ uint64_t stored_bytes(const repository& which, uint64_t& packs) {
 std::string list_backups(const repository& which, size_t limit, const stop_check& stop, problem_list& problems,
                          json::object& result) {
   auto ids = which.backups();
-  std::map<std::string, manifest> evaluated;
-  for (auto& x : read_evaluated_backups(which, stop))
-    evaluated[x.id] = std::move(x);
+  std::vector<manifest> evaluated; // all backups, read only if a listed one needs them
   json::array list;
   for (auto id = ids.rbegin(); id != ids.rend() && list.size() < limit; ++id) {
     try {
-      const auto found = evaluated.find(*id);
+      auto x = which.read_backup(*id);
+      if (needs_inferred_parts(x)) {
+        if (evaluated.empty())
+          evaluated = read_evaluated_backups(which, stop);
+        const auto found = std::find_if(evaluated.begin(), evaluated.end(), [&](const auto& y) { return y.id == *id; });
+        if (found != evaluated.end())
+          x = *found;
+      }
       json::object one;
-      add(one, found != evaluated.end() ? found->second : which.read_backup(*id));
+      add(one, x);
       list.push_back(std::move(one));
     } catch (const repository_damaged& error) {
       problems.add(problem_kind::damaged, *id, error.what());
@@ -98,7 +97,7 @@ std::string list_entries(const repository& which, const std::string& id, const s
     entries.push_back({{"path", path_to_text(found.path)},
                        {"kind", name_of(found.kind)},
                        {"size", found.size},
-                       {"mode", octal(found.metadata.mode)},
+                       {"mode", strings::octal(found.metadata.mode)},
                        {"owner", found.metadata.owner},
                        {"group", found.metadata.group},
                        {"modified", iso_time(time_of(found.metadata.modified))}});

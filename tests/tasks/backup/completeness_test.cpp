@@ -1,7 +1,9 @@
 #include "runtime/tasks/backup/completeness.hpp"
 
+#include "runtime/tasks/backup/listing.hpp"
 #include "tests/tasks/backup/backup_fixture.hpp"
 
+#include <boost/json.hpp>
 #include <gmock/gmock.h>
 
 #include <unistd.h>
@@ -113,6 +115,30 @@ TEST_F(CompletenessTest, BackupsOfEarlierReleasesAreEvaluatedByTheirFileLists) {
   test::remove_all(tree("/site"));
   create_on(2, false);
   EXPECT_THAT(missing_in_newest(), ElementsAre(tree("/site"), wiki_dump));
+}
+
+// Evaluating a backup of an earlier release reads its file list, and that checks for a stop.
+TEST_F(CompletenessTest, AListEvaluatesTheRepositoryOnlyForABackupThatItShows) {
+  options.dumps = {dump_with(shop_dump, "")};
+  create_on(0, false);
+  options.dumps = {dump_with(shop_dump, "orders")};
+  create_on(1);
+  auto has_evaluated = false;
+  const auto oldest_of = [&](size_t limit) {
+    const auto stop = [&] {
+      has_evaluated = true;
+      return false;
+    };
+    const auto which = open(false);
+    problem_list found{which, "list"};
+    boost::json::object result;
+    list_backups(which, limit, stop, found, result);
+    return boost::json::serialize(result.at("backups").as_array().back());
+  };
+  oldest_of(1);
+  EXPECT_FALSE(has_evaluated);
+  EXPECT_THAT(oldest_of(2), testing::HasSubstr("/@postgresql"));
+  EXPECT_TRUE(has_evaluated);
 }
 
 // The first months are those of an earlier release. It also prunes after failed runs, as a separate schedule would.
