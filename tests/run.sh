@@ -13,7 +13,7 @@
 #   tests/run.sh --tidy          only clang-tidy over all sources
 #   tests/run.sh --all           all of the above, with more seeds and files in the largest tests
 #   tests/run.sh --release       builds the packages; runs the whole-node tests and kill -9 rounds on their binary, and
-#                                hundreds of new simulation seeds
+#                                the simulations and other random tests with new seeds
 #   tests/run.sh --release FILE  the same with an existing overwatch package (.deb) or binary
 #   tests/run.sh --release --previous BINARY   also upgrades a cluster of the previous release, node by node, runs that
 #                                release's library tests and examples against the new libraries and node, and compares
@@ -21,8 +21,8 @@
 #   tests/run.sh ... -- A        passes A to CTest, for example: tests/run.sh --dev actors -- -R SchedulerTest
 #
 # Options can be combined. The tests without sanitizers run first, and their summary is repeated at the end.
-# A failed test is never retried. With CI=true, a missing linter fails the run, and so does a skipped test that is not in
-# tests/allowed_skips.txt.
+# Only --release chooses new seeds, and a failed test is never retried. With CI=true, a missing linter fails the run, and so
+# does a skipped test that is not in tests/allowed_skips.txt.
 set -euo pipefail
 
 root=$(cd -- "$(dirname -- "${BASH_SOURCE[0]}")/.." && pwd)
@@ -42,6 +42,8 @@ readonly real_scheduler='PoolTest|JournalTest\.Checkpoint'
 # Folders that --release leaves out: their tests do not run the node's binary, or (package) make their own package.
 readonly not_for_release=(actors edge rules simulation series snapshots runtime init_system notify cli health_monitor tidy
   package release)
+# Folders that do not run the node's binary but have random tests, which --release runs with a new seed.
+readonly randomized=(actors backup cli http maintenance series snapshots)
 # Tests at once. Many wait; still more would make those with real processes wait for each other on a small machine.
 readonly parallel_tests=3
 
@@ -88,11 +90,15 @@ tests_of() {
 }
 
 # run_tests(preset ctest options...). A failure ends the script; what was printed last is CTest's summary.
+# Random tests get `test_seed`, unless the caller of this script has set their own variable.
 run_tests() {
-  local preset=$1
+  local preset=$1 seed=${test_seed:-1}
   shift
-  say "testing $preset"
-  ctest --test-dir "$root/.build/$preset" -j "${at_once:-$parallel_tests}" --output-on-failure --no-tests=error \
+  say "testing $preset with seed $seed"
+  RC_PARAMS=${RC_PARAMS:-seed=$seed} GTEST_RANDOM_SEED=${GTEST_RANDOM_SEED:-$seed} \
+    OVERWATCH_KILL_SEED=${OVERWATCH_KILL_SEED:-$seed} OVERWATCH_FAULT_SEED=${OVERWATCH_FAULT_SEED:-$seed} \
+    OVERWATCH_LIMITS_SEED=${OVERWATCH_LIMITS_SEED:-$seed} \
+    ctest --test-dir "$root/.build/$preset" -j "${at_once:-$parallel_tests}" --output-on-failure --no-tests=error \
     "$@" "${ctest_options[@]}" 2>&1 | "$root/tests/tidy/check_skips.sh" "$root/tests/allowed_skips.txt" \
     "$root/.build/$preset/Testing/Temporary/LastTest.log"
 }
@@ -139,6 +145,7 @@ run_whole() {
 # all take it from there, so none of them needs to know.
 run_release() (
   local node=$root/.build/once/runtime/overwatch work=$root/.build/release-test folders packages tarball=
+  local test_seed=$((2 + SRANDOM % 99998)) # GoogleTest's seeds end at 99,999
   mapfile -t folders < <(whole_folders | grep -vxF -f <(printf '%s\n' "${not_for_release[@]}"))
   mkdir -p "$work"
   if [[ -z $release_file ]]; then
@@ -154,9 +161,10 @@ run_release() (
   fi
   chmod 755 "$work/packaged"
   touch --date=@1 "$work/packaged" # if this script is killed, the next build replaces it
-  build once "${folders[@]}" simulation actors package
+  build once "${folders[@]}" "${randomized[@]}" simulation package
   start_job simulation-seeds tests/release/new_seeds.sh "$root/.build/once/tests/simulation/simulation"
   run_tests once -L package # these package the debug build
+  run_tests once -R "$(tests_of "${randomized[@]}")"
   mv -- "$node" "$work/built"
   trap 'stop_jobs; mv -- "$work/built" "$node"' EXIT
   mv -- "$work/packaged" "$node"

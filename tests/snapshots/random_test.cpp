@@ -15,7 +15,10 @@ constexpr unsigned max_changes = 60;
 /// True when the property holds for as many cases as RC_PARAMS says (40 unless told otherwise).
 template <class Property>
 bool holds(const std::string& name, Property property) {
-  ::setenv("RC_PARAMS", "max_success=40", 0);
+  const char* given = std::getenv("RC_PARAMS");
+  const std::string parameters = given != nullptr ? given : "";
+  if (parameters.find("max_success") == std::string::npos)
+    ::setenv("RC_PARAMS", ("max_success=40 " + parameters).c_str(), 1);
   return rc::check(name, property);
 }
 

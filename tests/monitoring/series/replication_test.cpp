@@ -140,8 +140,8 @@ TEST_F(SeriesReplicationTest, TheLeaderPrunesTheHistoryOfALostNode) {
 
 // Commands are lost, repeated and reordered, the writer's replica lags, and the writer loses power.
 TEST_F(SeriesReplicationTest, RandomFaultsNeitherLoseNorDoubleSamples) {
-  auto seed = std::random_device{}();
-  std::cout << "seed " << seed << '\n';
+  auto seed = static_cast<unsigned>(testing::UnitTest::GetInstance()->random_seed());
+  std::cout << "GTEST_RANDOM_SEED=" << seed << '\n';
   std::mt19937 random{seed};
   std::vector<series_command> proposed;
   std::vector<series_command> log;
