@@ -160,8 +160,8 @@ TEST_F(ConnectionFaultTest, SlowBodiesEndAndOthersAreServed) {
   auto begin = clock::now();
   while (!dripping.answers_within(std::chrono::milliseconds{50}) && clock::now() < begin + answer_limit)
     dripping.send(" ");
+  EXPECT_TRUE(dripping.answers_within(std::chrono::milliseconds{0})) << "each byte extended the time limit";
   EXPECT_EQ(dripping.status(), 408);
-  EXPECT_LT(clock::now() - begin, std::chrono::seconds{10});
   EXPECT_EQ(submitted(), 0u);
 
   // With this timeout a slow sync is a 504, but the task is still stored.

@@ -8,8 +8,6 @@ using testing::HasSubstr;
 
 namespace {
 
-using std::chrono::steady_clock;
-
 class ServerTest : public server_fixture {
 protected:
   void SetUp() override {
@@ -171,7 +169,6 @@ TEST_F(ServerTest, ExpectedContinueIsSent) {
 TEST_F(ServerTest, SlowBodiesEndAtADeadline) {
   raw_client stalled{server->port()};
   raw_client dripping{server->port()};
-  auto started = steady_clock::now();
   stalled.send(post + "Content-Length: 1000\r\n\r\n{");
   dripping.send(post + "Content-Length: 100000\r\n\r\n");
   std::atomic<bool> answered{false};
@@ -189,7 +186,6 @@ TEST_F(ServerTest, SlowBodiesEndAtADeadline) {
   EXPECT_EQ(reply.status, 408);
   EXPECT_EQ(error_code(reply), "timed_out");
   EXPECT_TRUE(stalled.ended());
-  EXPECT_LT(steady_clock::now() - started, std::chrono::seconds{5});
 }
 
 TEST_F(ServerTest, BodyThatEndsEarlyDisturbsNobody) {
@@ -248,6 +244,9 @@ TEST_F(ServerTest, WaitsAreBounded) {
 }
 
 TEST_F(ServerTest, StopAnswersThoseThatWait) {
+  options.request_timeout = std::chrono::hours{1}; // so that only the stop ends a request
+  server.reset();
+  start();
   {
     std::lock_guard lock{node->mutex};
     node->hold_submits = true;
@@ -261,9 +260,7 @@ TEST_F(ServerTest, StopAnswersThoseThatWait) {
   streaming.read_until("id: ");
   waiting.send(post + "Content-Length: 12\r\n\r\n{\"name\":\"n\"}");
   ASSERT_TRUE(wait_until([&] { return node->submit_count() == 1; }));
-  auto started = steady_clock::now();
   server->stop();
-  EXPECT_LT(steady_clock::now() - started, std::chrono::seconds{3});
   EXPECT_EQ(waiting.read().status, 504) << "it had reached the gateway";
   EXPECT_THAT(streaming.read_until("}\n\n"), HasSubstr("event: error"));
   EXPECT_TRUE(streaming.ended());

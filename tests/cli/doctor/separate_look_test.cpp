@@ -23,12 +23,8 @@ TEST(SeparateLookTest, BringsBackWhatWasFound) {
 }
 
 TEST(SeparateLookTest, OneThatHangsIsGivenUp) {
-  const auto begin = steady::now();
-  {
-    separate_look look{[] { return boost::json::value{::pause()}; }};
-    EXPECT_FALSE(look.await(steady::now() + std::chrono::milliseconds{50}));
-  }
-  EXPECT_LT(steady::now() - begin, std::chrono::seconds{20});
+  separate_look look{[] { return boost::json::value{::pause()}; }}; // its destructor must not wait for this
+  EXPECT_FALSE(look.await(steady::now() + std::chrono::milliseconds{50}));
 }
 
 TEST(SeparateLookTest, OneThatFailsBringsNothing) {

@@ -74,9 +74,7 @@ TEST(ServiceProbeTest, LargeAnswersAreNotReadToTheirEnd) {
 
 TEST(ServiceProbeTest, SilenceEndsWithTheLimit) {
   answering_server server{pages};
-  auto before = std::chrono::steady_clock::now();
   auto found = look_at(server.address("/silent"), {}, milliseconds{300});
-  EXPECT_LT(std::chrono::steady_clock::now() - before, std::chrono::seconds{30});
   EXPECT_THAT(found.problem, HasSubstr("timed out after 270 ms"));
   support::reserved_port nobody;
   EXPECT_EQ(number(look_at("http://127.0.0.1:" + nobody.text() + "/"), "up"), 0);

@@ -66,7 +66,6 @@ program_end run_program(const std::vector<std::string>& argv, std::chrono::secon
   output.reset();
   int status = 0;
   waitpid(pid, &status, 0);
-  result.took = std::chrono::duration_cast<std::chrono::milliseconds>(clock::now() - begin);
   if (WIFEXITED(status))
     result.exit_status = WEXITSTATUS(status);
   return result;

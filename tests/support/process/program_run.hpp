@@ -10,7 +10,6 @@ namespace overwatch::support {
 struct program_end {
   int exit_status = -1; ///< -1: a signal ended it, its own or that of the limit
   std::string output;   ///< standard output and standard error as they came
-  std::chrono::milliseconds took{0};
 };
 
 /// Runs a program without standard input and returns when it has ended and nobody holds its output any more. It is

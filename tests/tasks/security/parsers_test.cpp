@@ -15,7 +15,7 @@
 
 #include <gmock/gmock.h>
 
-#include <chrono>
+#include <ctime>
 #include <functional>
 #include <random>
 
@@ -140,9 +140,9 @@ TEST(ParsersTest, LargeTextTakesLittleTime) {
     while (text.size() < 400'000)
       text += unit;
     for (const auto& [name, parse] : all_parsers()) {
-      auto start = std::chrono::steady_clock::now();
+      const auto start = std::clock(); // processor time, which other load does not raise
       parse(text);
-      EXPECT_LT(std::chrono::steady_clock::now() - start, std::chrono::seconds{10}) << name << " of " << unit;
+      EXPECT_LT(std::clock() - start, 10 * CLOCKS_PER_SEC) << name << " of " << unit;
     }
   }
 }
