@@ -4,6 +4,7 @@
 Each has its own process. Several run at once, because they often wait for leases.
 """
 
+import compileall
 import os
 import subprocess
 import sys
@@ -11,6 +12,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
+LIBRARY = HERE.parents[2] / "http/clients/python/overwatch"
 AT_ONCE = 4 * len(os.sched_getaffinity(0))  # with more, a module gets too little processor time for its deadlines
 
 
@@ -27,6 +29,8 @@ if __name__ == "__main__":
     os.environ["OVERWATCH_BINARY"] = os.path.abspath(sys.argv[1])
     if sys.argv[2:]:
         os.environ["PYTHONPATH"] = str(HERE)  # for `support`
+    # The tests write no bytecode, so each of their many processes would compile the library again.
+    compileall.compile_dir(LIBRARY, quiet=2)
     modules = sorted(HERE.joinpath(*sys.argv[2:]).glob("test_*.py"))
     with ThreadPoolExecutor(AT_ONCE) as pool:
         sys.exit(0 if all(list(pool.map(run, modules))) else 1)

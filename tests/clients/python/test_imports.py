@@ -1,6 +1,7 @@
 """The library's modules depend on each other in one direction, and a production process loads no test helper."""
 
 import ast
+import functools
 import graphlib
 import subprocess
 import sys
@@ -11,6 +12,7 @@ from support import LIBRARY, environment
 TEST_HELPERS = {"overwatch.testing", "overwatch.pytest_plugin"}
 
 
+@functools.cache
 def import_graph():
     """Includes the imports inside functions and those for type checkers."""
     files = {x.relative_to(LIBRARY).with_suffix("").parts: x for x in (LIBRARY / "overwatch").rglob("*.py")}
