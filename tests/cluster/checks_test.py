@@ -13,7 +13,7 @@ from collections.abc import Callable
 from contextlib import suppress
 from typing import Any
 
-from definitions_test import Node, wait_for
+from home_node import Node, wait_for
 from monitoring_test import alerts_of, request, serve
 
 PROXY_PASSWORD = "planted-password"

@@ -7,7 +7,7 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 from typing import NamedTuple
 
-from definitions_test import NOOP, WAIT_SECONDS, Node, wait_for
+from home_node import NOOP, WAIT_SECONDS, Node, wait_for
 
 # For each kind: a definition, and a free-text field of it.
 KINDS = {
@@ -110,7 +110,7 @@ class ConditionalRequestsTest(unittest.TestCase):
         self.call("POST", "schedules/x/run")
         self.call("POST", "monitors/values", {"resource_type": "heartbeat", "resource_id": "x"})
         wait_for(lambda: self.call("GET", "schedules/x").body["last_run"])
-        self.node.run("stop")
+        self.node.stop()
         self.node.start()
         for kind, tag in tags.items():
             self.assertEqual(wait_for(lambda kind=kind: self.call("GET", f"{kind}/x").tag), tag, kind)

@@ -1,19 +1,10 @@
 #!/usr/bin/env python3
 """The crontab import, export and apply against real nodes. Usage: definitions_test.py OVERWATCH [TEST...]"""
 
-import json
-import os
-import socket
-import subprocess
-import sys
-import tempfile
-import time
 import unittest
-from pathlib import Path
 
-BINARY = str(Path(sys.argv.pop(1)).resolve())
-WAIT_SECONDS = 60
-NOOP = {"name": "n", "task_type": "noop"}
+from home_node import NOOP, Node, wait_for
+
 DEFINITIONS = {
     "gates": [
         {"name": "calm", "kind": "health", "condition": {"metric": "cpu_percent", "above": 90, "for": "30s"}},
@@ -28,71 +19,6 @@ DEFINITIONS = {
     "schedules": [{"name": "night ly", "cron": "0 3 1 1 *", "task": {**NOOP, "payload": {"n": 10**30}}}],
     "rules": [{"name": "never", "condition": "false", "cooldown": "10m", "task": NOOP}],
 }
-
-
-class Node:
-    """A node without a configuration file, in a home directory of its own."""
-
-    def __init__(self, test):
-        self.home = Path(test.enterContext(tempfile.TemporaryDirectory(prefix="overwatch-definitions-")))
-        reserved = test.enterContext(socket.socket())
-        reserved.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-        reserved.bind(("127.0.0.1", 0))
-        self.port = reserved.getsockname()[1]
-        self.data = self.home / ".local/share/overwatch"
-        self.conf_d = self.home / ".config/overwatch/conf.d"
-        self.environment = {
-            "PATH": os.environ["PATH"],
-            "HOME": str(self.home),
-            "TZ": "Europe/Berlin",
-            "OVERWATCH_URL": f"http://127.0.0.1:{self.port}",
-            "OVERWATCH_HTTP_PORT": str(self.port),
-            "OVERWATCH_NODE_DRAIN_TIMEOUT": "0s",
-        }
-        test.addCleanup(self.run, "stop", code=None)
-
-    def run(self, *arguments, text="", code=0):
-        result = subprocess.run(
-            [BINARY, *map(str, arguments)],
-            input=text,
-            env=self.environment,
-            cwd=self.home,
-            capture_output=True,
-            encoding="utf-8",
-            timeout=WAIT_SECONDS,
-            check=False,
-        )
-        assert code in (None, result.returncode), f"{arguments}: {result.returncode}\n{result.stdout}{result.stderr}"
-        return result
-
-    def json(self, *arguments, text=""):
-        return json.loads(self.run("--json", *arguments, text=text).stdout)
-
-    def start(self):
-        self.run("start", "--daemon")
-        return self
-
-    def apply(self, definitions, *flags, code=0):
-        return self.run("apply", "-", *flags, text=json.dumps(definitions), code=code)
-
-    def names(self, section):
-        return [x["name"] for x in self.json("export", section)[section]]
-
-    def last_task(self, schedule):
-        return next((run["task"] for run in self.json("schedules", "show", schedule)["history"]), None)
-
-    def finished_task(self, schedule):
-        task = wait_for(lambda: self.last_task(schedule))
-        wait_for(lambda: self.json("show", task)["status"] in ("completed", "failed"))
-        return self.json("show", task)
-
-
-def wait_for(condition):
-    deadline = time.monotonic() + WAIT_SECONDS
-    while not (value := condition()):
-        assert time.monotonic() < deadline, "the condition never held"
-        time.sleep(0.2)
-    return value
 
 
 class CrontabImportTest(unittest.TestCase):
@@ -131,13 +57,13 @@ class CrontabImportTest(unittest.TestCase):
         starts = node.home / "starts"
         node.run("schedules", "run", "cron-date")
         wait_for(lambda: starts.exists() and starts.read_text())
-        node.run("stop")
+        node.stop()
         self.assertIn("was interrupted", node.start().finished_task("cron-date")["error"]["message"])
         self.assertEqual(len(starts.read_text().splitlines()), 1)
         self.assertIsNone(node.last_task("cron-echo"))
         self.assertRegex(node.run("schedules").stdout, r"@reboot +Europe/Berlin +boot")
 
-        node.run("stop")
+        node.stop()
         (node.data / "node.boot").write_text("an earlier boot")
         self.assertEqual(node.start().finished_task("cron-echo")["status"], "completed")
         self.assertEqual((node.home / "boots").read_text(), "up\n")

@@ -10,7 +10,7 @@ import unittest
 from typing import Any
 
 from checks_test import listen
-from definitions_test import Node, wait_for
+from home_node import Node, wait_for
 from monitoring_test import request, serve
 
 # The tables and defaults of version 1.23 that matter here. `add` creates further columns, as Kuma's migrations do.

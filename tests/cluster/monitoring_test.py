@@ -10,7 +10,7 @@ import threading
 import time
 import unittest
 
-from definitions_test import WAIT_SECONDS, Node, wait_for
+from home_node import WAIT_SECONDS, Node, wait_for
 
 BOT_TOKEN = "123456:ABC-def_ghi"
 
@@ -128,7 +128,7 @@ class DeliveryTest(unittest.TestCase):
         node = Node(self)
         bot = f'kind = "telegram", url = "{serve(self, respond)}", token = "{BOT_TOKEN}", group-wait = 0s'
         configure(node, f'receivers {{ ops {{ {bot}, to = ["ops"] }} }}')
-        self.assertIn("must name one chat", node.run("start", "--daemon", code=None).stderr)
+        self.assertIn("must name one chat", node.run("start", "--http", f"127.0.0.1:{node.port}", code=2).stderr)
         ops = f'ops {{ {bot}, to = ["-1001234567890:42"], monitors = ["backup"] }}'
         configure(node, f'receivers {{\n{ops}\ngone {{ {bot}, to = ["@gone"], monitors = ["none"] }} }}')
         request(node.start(), "POST", add_heartbeat(node, "backup") + "/fail", "*no* <space> left")
@@ -230,7 +230,7 @@ class ImportedJobsTest(unittest.TestCase):
         self.assertIn(":2: note: & leaves", self.import_and_follow(node, "jobs", "@yearly sh work &\n").stderr)
         node.run("schedules", "run", "jobs-work")
         self.assertEqual(node.finished_task("jobs-work")["status"], "completed")
-        node.run("stop")
+        node.stop()
         (node.home / "go").touch()
         wait_for((node.home / "done").exists)
 

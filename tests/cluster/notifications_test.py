@@ -7,7 +7,7 @@ import threading
 import unittest
 from typing import Any
 
-from definitions_test import Node, wait_for
+from home_node import Node, wait_for
 from monitoring_test import configure
 
 AT_ONCE = "group-wait = 0s, group-interval = 0s"

@@ -11,7 +11,7 @@ import unittest
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from definitions_test import WAIT_SECONDS, Node, wait_for
+from home_node import WAIT_SECONDS, Node, wait_for
 from monitoring_test import add_heartbeat, alerts_of, configure, request
 
 ROOT = "/api/overwatch"
@@ -112,7 +112,7 @@ class LifecycleTest(unittest.TestCase):
         node.run("receivers", "set", "hook", "--secret=url", "--unset=token", text=second.url)
         wait_for(lambda: second.received and delivery_of(node, "backup", "hook")["state"] == "delivered")
         node.run("receivers", "pause", "hook")
-        node.run("stop")
+        node.stop()
         request(node.start(), "POST", ping)
         wait_for(lambda: call(node, "GET", "/alerts?monitor=backup&state=resolved")[1].get("alerts"))
         self.assertEqual(second.statuses("backup"), ["firing"])
@@ -153,7 +153,7 @@ class LifecycleTest(unittest.TestCase):
         [task] = wait_for(lambda: notification_tasks(original, "retrying"))
         original.run("backup", "create", "--node", "--destination", backups / "store")
         definitions = original.json("export", "receivers")
-        original.run("stop")
+        original.stop()
         inbox.status, inbox.received = 200, []
         restored = copy.run("restore", "--from", backups / "store", "--data-dir", copy.data)
         self.assertIn("receivers are paused", restored.stderr)
@@ -302,8 +302,8 @@ class SecrecyTest(unittest.TestCase):
 
     def test_no_response_export_log_or_audit_entry_has_a_planted_secret(self) -> None:
         node, inbox = self.node, Inbox(self)
-        configure(node, f'log {{ level = "trace", file = "{node.home}/node.log" }}')
-        node.start()
+        configure(node.start(), f'log {{ level = "trace", file = "{node.home}/node.log" }}')
+        node.run("config", "reload")
         options = {"url": f"{inbox.url}/{PLANTED}-path?key={PLANTED}-query", "token": f"{PLANTED}-token"}
         options |= {"header.X-Key": f"{PLANTED}-header", "group-wait": "0s"}
         hook = {"kind": "webhook", "options": options}
@@ -331,7 +331,7 @@ class SecrecyTest(unittest.TestCase):
         for arguments in ("export", "receivers", "receivers show hook", "notify", "status", "doctor", "access log"):
             self.command(*arguments.split())
         self.assertEqual(self.send("DELETE", f"{ROOT}/receivers/hook"), 200)
-        node.run("stop")
+        node.stop()
         files = [x for x in node.home.rglob("*") if x.is_file() and "rocks" not in x.parts]
         self.seen |= {str(x): x.read_text(errors="replace") for x in files}
 

@@ -9,7 +9,7 @@ import unittest
 from typing import Any
 from urllib.parse import quote
 
-from definitions_test import NOOP, Node, wait_for
+from home_node import NOOP, Node, wait_for
 from monitoring_test import add_heartbeat, configure, request, serve
 from receivers_test import JSON, ROOT, Inbox
 

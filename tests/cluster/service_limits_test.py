@@ -15,7 +15,7 @@ from typing import Any
 from urllib.parse import parse_qs
 
 from checks_test import listen
-from definitions_test import Node, wait_for
+from home_node import Node, wait_for
 from monitoring_test import configure, request
 from receivers_test import JSON, ROOT
 

@@ -18,7 +18,7 @@ import urllib.request
 from pathlib import Path
 from typing import Any
 
-from definitions_test import BINARY, WAIT_SECONDS, Node, wait_for
+from home_node import BINARY, WAIT_SECONDS, Node, wait_for
 
 SYSTEMD = Path("/lib/systemd/systemd")
 UNITS = Path("/run/units")
@@ -87,7 +87,7 @@ class UnitTest(unittest.TestCase):
 
     def stop_at_first_alert(self) -> Any:
         """Stops the node within milliseconds, while the alert is shown but not stored yet."""
-        node = os.pidfd_open(int(subprocess.check_output(["pgrep", "--oldest", "--full", "start --daemon"])))
+        node = os.pidfd_open(int((self.node.data / "node.pid").read_text().split()[0]))
         self.addCleanup(os.close, node)
         deadline = time.monotonic() + WAIT_SECONDS
         alerts: list[Any] = []

@@ -3,7 +3,6 @@
 import contextlib
 import email
 import email.policy
-import http.client
 import json
 import os
 import shutil
@@ -11,14 +10,15 @@ import signal
 import socket
 import subprocess
 import sys
-import tempfile
 import time
 import unittest
 from pathlib import Path
 
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "cluster"))
+
+from home_node import Node
 from waiting import WAIT, eventually
 
-OVERWATCH = os.path.abspath(sys.argv.pop(1))
 NGINX = shutil.which("nginx", path=os.environ["PATH"] + ":/usr/sbin")
 SMTPD = shutil.which("aiosmtpd")
 POSTGRES = max(Path("/usr/lib/postgresql").glob("*/bin/postgres"), default=None)
@@ -73,29 +73,16 @@ class Server:
         self.process.wait(WAIT)
 
 
-class Node(Server):
-    """Overwatch listens before it has recovered, and responds with 503 until then."""
-
-    def listens(self):
-        if not super().listens():
-            return False
-        with contextlib.closing(http.client.HTTPConnection("127.0.0.1", self.port, timeout=WAIT)) as connection:
-            connection.request("GET", "/api/overwatch/health/ready")
-            return connection.getresponse().status == http.HTTPStatus.OK
-
-
 class SysadminTest(unittest.TestCase):
     def setUp(self):
-        self.home = Path(tempfile.mkdtemp(prefix="overwatch-sysadmin-"))
-        self.addCleanup(shutil.rmtree, self.home)
+        self.node = Node(self)
+        self.node.arguments = ["--name=host"]
+        self.home = self.node.home
         self.home.chmod(0o755)
-        self.environment = {"PATH": os.environ["PATH"], "HOME": str(self.home)}
         self.smtp = Server(self, self.smtp_command)
         self.nginx = Server(self, self.nginx_command)
         self.postgres = self.start_postgres()
-        command = [OVERWATCH, "start", "--name=host"]
-        self.node = Node(self, lambda port: [*command, f"--http=127.0.0.1:{port}"], env=self.environment)
-        self.environment["OVERWATCH_URL"] = f"http://127.0.0.1:{self.node.port}"
+        self.node.start()
 
     def smtp_command(self, port):
         return [SMTPD, "-n", "-l", f"127.0.0.1:{port}", "-c", "aiosmtpd.handlers.Mailbox", self.home / "mail"]
@@ -120,8 +107,7 @@ class SysadminTest(unittest.TestCase):
 
     def overwatch(self, *arguments):
         """Runs a command and returns its JSON output."""
-        command = [OVERWATCH, "--json", *map(str, arguments)]
-        done = subprocess.run(command, env=self.environment, cwd=self.home, capture_output=True, text=True, check=False)
+        done = self.node.run("--json", *arguments, code=None)
         self.assertIn(done.returncode, (0, 1) if arguments[0] in ("monitors", "alerts") else (0,), done.stderr)
         with contextlib.suppress(json.JSONDecodeError):
             return json.loads(done.stdout)
@@ -221,7 +207,7 @@ class SysadminTest(unittest.TestCase):
         site.mkdir()
         (site / "index.html").write_text("shop")
         self.node.stop()
-        self.node.command.append(f"--backup-roots={self.home}")
+        self.node.arguments.append(f"--backup-roots={self.home}")
         self.node.start()
         database = {"database": "postgres", "host": "127.0.0.1", "port": self.postgres.port, "user": "admin"}
         payload = {"sources": [str(site)], "postgresql": [database], "destination": str(repository)}

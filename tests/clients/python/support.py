@@ -30,13 +30,13 @@ for variable in ("OVERWATCH_URL", "OVERWATCH_KEY", "OVERWATCH_CA_FILE"):
     os.environ.pop(variable, None)
 
 
-def eventually(condition):
+def eventually(condition, pause=0.03):
     """Returns the condition's first true value."""
     deadline = time.monotonic() + WAIT
     while not (value := condition()):
         if time.monotonic() > deadline:
             raise AssertionError(f"still false after {WAIT} s: {condition}")
-        time.sleep(0.03)
+        time.sleep(pause)
     return value
 
 
