@@ -17,7 +17,8 @@ enum class exhaustion_policy : uint8_t { fail, hold };
 inline constexpr std::array<std::string_view, 2> exhaustion_policy_names{"fail", "hold"};
 inline std::string_view name_of(exhaustion_policy x) { return exhaustion_policy_names.at(static_cast<size_t>(x)); }
 
-/// Clients set it; without it, the policy is `fail`. A cluster with an older node refuses `hold`.
+/// Clients set it; without it, the policy is `fail`, but an entity that would lose its state is held after any failure.
+/// A cluster with an older node refuses `hold`.
 inline constexpr further_field<exhaustion_policy> on_exhausted{80};
 
 /// Set while the task is held. Only the state machine sets it.

@@ -10,9 +10,11 @@
 /// The values that a task publishes with writes of `step_kind::value`.
 namespace overwatch {
 
-/// Reads the values of a task. A task that failed or was cancelled passes the request to its newest retry.
+/// Reads the values of a task. A task that failed or was cancelled passes the request to its newest retry, and
+/// a task without the named value passes it to its successor.
 ///
-/// Returns once a selected value exists, the task has ended, or `wait` has passed. `not_found`: there is no such task.
+/// Returns once a selected value exists, the last of those tasks has ended, or `wait` has passed. `not_found`: there is
+/// no such task or, with the field `/name`, the value was dropped to make room for newer ones.
 struct values_request {
   static constexpr bool only_reads = true;
   static constexpr uint32_t since_protocol = 11;

@@ -48,7 +48,7 @@ inline constexpr further_field<timestamp> kept_since{63};
 enum class retry_mode : uint8_t {
   single, ///< it is unfinished, or it completed and the original did not
   bulk,   ///< it is unfinished, completed, or newer than `retry_task_request::known_retry`
-  force,  ///< never; a workflow is retried even if a rollback has failed
+  force,  ///< never; a failed rollback in a workflow is no obstacle, and stale steps are kept
 };
 
 struct retry_options {

@@ -26,7 +26,7 @@ namespace overwatch {
 namespace step_limits {
 inline constexpr size_t name_bytes = 256; ///< of a step, a signal or an undo
 inline constexpr size_t steps = 50'000;   ///< of one task, children included
-inline constexpr size_t signals = 1'000;  ///< of one task
+inline constexpr size_t signals = 1'000;  ///< of one task, that no wait has taken
 inline constexpr size_t marks = 200'000;  ///< of one task
 inline constexpr size_t note_bytes = 4'096;
 inline constexpr size_t total_bytes = size_t{64} << 20; ///< of one task's results, notes and signal data

@@ -167,6 +167,7 @@ std::vector<task_field> make_task_fields() {
 
     // These are declared in `actors/state`.
     {"submitting_key", 58, type::binary, carried},
+    {"forced_retry", 59},
     {"starts_once", 85, type::binary, carried},
     {"started_in_incarnation", 86, type::binary, carried},
     {"reached_gate_at", 137},

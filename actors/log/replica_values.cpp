@@ -17,16 +17,23 @@ void deliver_values(replica_state::value_wait& to, caf::expected<values_reply> x
     to.promise.deliver(std::move(x.error()));
 }
 
+// A wait moves on to the task that may have the value next, so it does not depend on the tasks before that one.
+void add_value_wait(replica_state& state, const task_id& id, replica_state::value_wait x) {
+  x.request.id = id;
+  state.value_waits.emplace(id, std::move(x));
+}
+
 void check_value_waits(replica_state& state, const task_id& id) {
-  for (auto [i, last] = state.value_waits.equal_range(id); i != last;) {
-    auto request = i->second.request;
-    request.id = id;
-    auto reply = state.machine->values(request);
-    if (!ends_value_wait(reply) && reply->id == id) { // else its retry has begun, and the client asks again
+  for (auto i = state.value_waits.lower_bound(id); i != state.value_waits.end() && i->first == id;) {
+    auto reply = state.machine->values(i->second.request);
+    if (ends_value_wait(reply)) {
+      deliver_values(i->second, std::move(reply));
+    } else if (reply->id != id) {
+      add_value_wait(state, reply->id, std::move(i->second));
+    } else {
       ++i;
       continue;
     }
-    deliver_values(i->second, std::move(reply));
     i = state.value_waits.erase(i);
   }
 }
@@ -41,7 +48,7 @@ caf::result<values_reply> wait_for_value(replica_pointer self, const values_requ
   if (state.value_waits.size() >= state.options.max_waits)
     return make_error(ec::overloaded, "too many clients are waiting for published values; try again in a second");
   auto promise = self->make_response_promise<values_reply>();
-  state.value_waits.emplace(reply->id, replica_state::value_wait{x, promise, self->clock().now() + x.wait});
+  add_value_wait(state, reply->id, {x, promise, self->clock().now() + x.wait});
   keep_ticking(self);
   return promise;
 }

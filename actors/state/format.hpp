@@ -52,6 +52,7 @@ inline constexpr uint32_t receiver_format = 13;     ///< managed receivers are d
 inline constexpr uint32_t settlement_format = 13;   ///< a task that ends settles or lists what it owes
 inline constexpr uint32_t direct_start_format = 13; ///< a limited task may start in the entry that submits it
 inline constexpr uint32_t expiry_format = 14;       ///< a start fails a task whose deadline has passed
+inline constexpr uint32_t entity_format = 14;       ///< entities keep their state; retries keep what was not undone
 inline constexpr uint32_t newest_format = 14;
 
 inline constexpr std::string_view format_setting = "format";

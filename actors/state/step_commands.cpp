@@ -79,7 +79,7 @@ failure step_commands::write_step(task_entry& task, const step_write& x, applied
   if (x.kind == step_kind::undo)
     return write_cleanup(id, x);
   if (x.kind == step_kind::value)
-    return steps_.publish(id, task.state.fence.attempt, x);
+    return publish(task, x);
   const auto* known = steps_.find(id, x.kind, x.name);
   if (known == nullptr && (x.operation == step_operation::update || x.operation >= step_operation::unreached))
     return {ec::invalid, "/name", "there is no such step to update: write it first"};
@@ -215,18 +215,9 @@ caf::expected<step_page> step_commands::page(const steps_request& x) const {
   return page;
 }
 
-caf::expected<values_reply> step_commands::values(const values_request& x) const {
-  auto task = tasks_.peek(x.id);
-  if (!task)
-    return make_error(no_such_task(x.id));
-  while (task->state.status != task_status::completed) {
-    const auto link = task->spec->further.get(retried_by);
-    auto retry = link ? tasks_.peek(link->id) : std::nullopt;
-    if (!retry)
-      break;
-    task = std::move(retry);
-  }
-  return values_reply{task->spec->id, task->state.status, steps_.values(task->spec->id, x)};
+failure step_commands::publish(const task_entry& task, const step_write& x) {
+  return steps_.publish(task.spec->id, task.state.fence.attempt, x,
+                        task.spec->further.get(task_generation).has_value());
 }
 
 // -- children --------------------------------------------------------------------

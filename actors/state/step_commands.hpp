@@ -23,6 +23,8 @@ public:
   /// A page of a task's steps; for a rollback task, of the task that it rolls back.
   caf::expected<step_page> page(const steps_request& x) const;
 
+  /// Follows retries, and for a name that a task does not have also its successors. `not_found` with the field
+  /// `/name`: the value was dropped.
   caf::expected<values_reply> values(const values_request& x) const;
 
   /// The task has ended: notifies its parent, and settles or lists what it owes.
@@ -37,6 +39,9 @@ public:
 
   /// A retry must not build on a step that is about to be undone, and an undo must not revert a step of a retry.
   failure check_undos_allow_retry(const task_entry& x, const retry_options& options = {});
+
+  /// The retry of an entity cannot be left to the holder of its unique key, which does not have its message.
+  failure check_entity_allows_retry(const task_entry& x);
 
   /// Whether an owed undo, a possible retry or its unique key needs the finished task. It changes no state.
   bool outlives_retention(const task_id& id);
@@ -66,6 +71,7 @@ private:
   void start_rollback(const task_entry& x, applied_entry& out);
   submission rollback_task_of(const task_spec& x, std::optional<timestamp> start);
   failure write_undo(const task_id& owner, const step_write& x);
+  failure publish(const task_entry& task, const step_write& x);
   failure write_cleanup(const task_id& id, const step_write& x);
   void end_undo(const task_id& owner, const task_entry& rollback_task, applied_entry& out);
 
@@ -90,6 +96,7 @@ private:
   // step_commands_entities.cpp
   command_result submit_or_signal(const submit_command& x, submitted_signal signal, applied_entry& out);
   void start_successor(task_entry& x, applied_entry& out);
+  std::optional<task_entry> peek_successor(const task_spec& x) const;
 
   partition_context& context_;
   task_table& tasks_;

@@ -120,8 +120,11 @@ failure step_commands::write_undo(const task_id& owner, const step_write& x) {
     steps_.set_callback(owner, task->state.fence.attempt, x.error);
     return {};
   }
+  if (x.kind == step_kind::value && task != nullptr && context_.format >= entity_format)
+    return publish(*task, x);
   if (x.kind != step_kind::undo)
-    return {ec::invalid, "/kind", "a rollback task can only record undos"};
+    return {ec::invalid, "/kind",
+            "a rollback task can only record undos, and publish values once all nodes run Overwatch 0.6.0"};
   const auto* step = task != nullptr ? steps_.find(owner, step_kind::run, x.name) : nullptr;
   if (step == nullptr || (!is_due(*task, *steps_.summary(owner), step->record) && !step->record.undone_at))
     return {ec::invalid, "/name", "task " + to_string(owner) + " has no step with this name whose undo is owed"};
@@ -173,7 +176,7 @@ failure step_commands::check_undos_allow_retry(const task_entry& x, const retry_
   if (!undone && resumption_.is_linked(x.spec->id))
     return {ec::conflict, "/status", subject + " is being resumed by a retry of its parent; try again in a moment"};
   if (!undone && !options.fresh)
-    if (auto obstacle = why_not_resumable(steps_, x.spec->id, options.mode == retry_mode::force); !obstacle.empty())
+    if (auto obstacle = resumption_.why_not_resumable(x.spec->id, options.mode == retry_mode::force); !obstacle.empty())
       return {ec::conflict, "/status", std::move(obstacle)};
   if (undone && (all == nullptr || !has_due_work(*owner)))
     return {ec::conflict, "/status", subject + " has no steps left to undo"};

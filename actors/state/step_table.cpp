@@ -134,10 +134,12 @@ failure step_table::check_room(const task_id& id, step_kind kind, size_t result_
   const auto* all = summary(id);
   if (all == nullptr)
     return {};
-  if (kind == step_kind::signal && all->signals >= step_limits::signals)
+  if (kind == step_kind::signal && queued_signals(id) >= step_limits::signals)
     return {ec::too_large, "/name",
-            "task " + to_string(id) + " has " + std::to_string(all->signals) +
-              " signals, which is the limit: continue the work in a new task"};
+            "task " + to_string(id) + " has " + std::to_string(step_limits::signals) +
+              (context_.format >= entity_format
+                 ? " signals that no wait has taken, which is the limit: send it again when the task has caught up"
+                 : " signals, which is the limit: continue the work in a new task")};
   if (kind == step_kind::mark && all->marks >= step_limits::marks)
     return {ec::too_large, "/name",
             "task " + to_string(id) + " has " + std::to_string(all->marks) +
@@ -146,7 +148,7 @@ failure step_table::check_room(const task_id& id, step_kind kind, size_t result_
   if (is_step && all->count - all->signals - all->marks >= step_limits::steps)
     return {ec::too_large, "/name",
             "task " + to_string(id) + " has " + std::to_string(step_limits::steps) +
-              " steps and children, which is the limit: continue the work in a child task"};
+              " steps and children, which is the limit: continue as new, or in a child task"};
   return check_bytes(id, result_bytes);
 }
 
@@ -455,6 +457,8 @@ void step_table::erase_steps(const task_id& id) {
       indexes_.erase(value_list_key(id));
     steps_.erase(step_key(id, number));
   }
+  if (all->dropped_values != 0)
+    indexes_.erase(drop_order_key(id));
   summaries_.erase(row_name(id));
 }
 

@@ -94,11 +94,23 @@ struct step_summary {
   uint64_t value_bytes = 0;
   uint32_t locking_attempt = 0; ///< the newest that waited for a sleep with `keeps_locks`
   uint32_t writing_attempt = 0; ///< the newest that wrote a step while the task had a signal
+
+  std::optional<uint32_t> taken_signals; ///< counted only once the task has `step_limits::signals` in all
+  uint32_t continuing_attempt = 0;       ///< that ended the previous generation; 0: none, or unknown
+  uint64_t dropped_values = 0;           ///< how many ever; the names of the newest ones are stored
+  uint32_t failed_signal = 0;            ///< of a failed task with a successor: the last signal that it took
 };
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, step_summary& x) {
-  if (Inspector::writes_state || x.settlement.members() != settlement_state{}.members() || x.seeded_signals != 0 ||
-      x.value_bytes != 0 || x.locking_attempt != 0 || x.writing_attempt != 0)
+  if (Inspector::writes_state || x.taken_signals || x.continuing_attempt != 0 || x.dropped_values != 0 ||
+      x.failed_signal != 0)
+    return f(x.scope, x.count, x.signals, x.bytes, x.open_children, x.open_undos, x.rollback_task, x.retried, x.attempt,
+             x.waits, x.awaited_children, x.woken, x.groups, x.marks, x.annotated, x.callback_attempt, x.callback_error,
+             x.waits_to_resume, x.resumed_by, x.hold_attempt, x.message_ids, x.settlement, x.seeded_signals,
+             x.value_bytes, x.locking_attempt, x.writing_attempt, x.taken_signals, x.continuing_attempt,
+             x.dropped_values, x.failed_signal);
+  if (x.settlement.members() != settlement_state{}.members() || x.seeded_signals != 0 || x.value_bytes != 0 ||
+      x.locking_attempt != 0 || x.writing_attempt != 0)
     return f(x.scope, x.count, x.signals, x.bytes, x.open_children, x.open_undos, x.rollback_task, x.retried, x.attempt,
              x.waits, x.awaited_children, x.woken, x.groups, x.marks, x.annotated, x.callback_attempt, x.callback_error,
              x.waits_to_resume, x.resumed_by, x.hold_attempt, x.message_ids, x.settlement, x.seeded_signals,
@@ -116,7 +128,8 @@ typename Inspector::result_type inspect(Inspector& f, step_summary& x) {
            x.waits_to_resume, x.resumed_by);
 }
 
-/// Identifies a signal that was delivered before its task started over.
+/// Identifies a signal that was delivered before its task started over. Without a `name`, which every signal has, it
+/// identifies a dropped value, whose name is in `message_id`.
 struct delivered_message {
   std::string name;
   std::string message_id;
@@ -179,6 +192,13 @@ public:
   /// The task has passed these signals to a successor, so that neither it nor its retry owes them.
   void give_up_signals(const task_id& id, uint32_t attempt, const std::vector<uint32_t>& numbers);
 
+  /// Whether the handler has taken a signal and has then waited for another one.
+  bool has_handled_signal(const task_id& id);
+
+  /// Records the last signal that the failed task has taken, which its successor does not get.
+  void keep_failed_signal(const task_id& id);
+  bool has_failed_on(const task_id& id, const std::string& message_id) const;
+
   /// The task has just been created with the signals that it has.
   void seed_signals(const task_id& id) { edit_summary(id).seeded_signals = summary(id)->signals; }
 
@@ -186,9 +206,13 @@ public:
   const std::string* successor_payload(const task_id& id);
   void set_successor_payload(const task_id& id, const std::string& payload);
 
-  /// Stores a write of `step_kind::value`, within the limits.
-  failure publish(const task_id& id, uint32_t attempt, const step_write& x);
+  /// Stores a write of `step_kind::value`, within the limits. If the task `has_started_over`, the oldest values of its
+  /// earlier generations are dropped to make room.
+  failure publish(const task_id& id, uint32_t attempt, const step_write& x, bool has_started_over);
   std::vector<published_value> values(const task_id& id, const values_request& x) const;
+
+  /// Whether the value is among the last `step_limits::message_ids` that were dropped. It may exist again since.
+  bool has_dropped_value(const task_id& id, const std::string& name) const;
 
   /// If the attempt wrote a continuation: erases all steps but the values and the undelivered signals, and returns the
   /// new payload. The message ids of the delivered signals are remembered.
@@ -213,8 +237,13 @@ public:
   /// Ends what a parent owes for a child that it was to undo. `undone`: the child's undos have run.
   void settle_child(const task_id& id, uint32_t number, bool undone, bool stands);
 
-  /// Whether a cleanup has run that may have destroyed the effect of a step which a retry would keep.
+  /// Before `entity_format`: whether a cleanup has run that was registered after a step which a retry would keep.
   bool has_cleaned_up_kept_step(const task_id& id);
+
+  /// Names the completed steps that were not undone, but that a cleanup or an undo may have made invalid, and why. A
+  /// retry can neither keep nor repeat them safely. Empty if there are none, or if the task has neither a cleanup
+  /// nor the mark `strict`.
+  std::string describe_stale_steps(const task_id& id);
 
   void mark_undone(const task_id& id, uint32_t number, bool skipped = false);
   void mark_unreached(const task_id& id, uint32_t number) { edit(id, number).record.unreached = true; }
@@ -239,7 +268,8 @@ public:
   /// Whether a rollback undid some steps and left others that a retry could neither keep nor repeat safely.
   bool is_partly_undone(const task_id& id);
 
-  /// Gives a retry the steps that it must not repeat and, if asked, all signals. Returns whether a step was undone.
+  /// Gives a retry the steps that it must not repeat, stale ones included, and if asked all signals. Returns whether a
+  /// step was undone.
   bool copy_finished(const task_id& from, const task_id& to, bool with_signals = true);
   void copy_signals(const task_id& from, const task_id& to);
 
@@ -265,6 +295,8 @@ private:
   const stored_step* find_signal(const task_id& id, const std::string& name, uint32_t position);
   uint32_t choose_position(const task_id& id, uint32_t attempt, const std::string& signal);
   void index_signals(const task_id& id, const step_record& x);
+  uint32_t queued_signals(const task_id& id);
+  void count_taken_signals(const task_id& id, const step_record& wait);
   void erase_signal_indexes(const task_id& id, const step_record& x);
   void remember_message(const task_id& id, const delivered_message& x);
   void copy_messages(const task_id& from, const task_id& to);
@@ -273,6 +305,10 @@ private:
   void link_child(const task_id& id, uint32_t number, const task_id& child);
   void link_standing_child(const task_id& id, uint32_t number, const task_id& child);
   static std::string value_list_key(const task_id& id) { return row_name(id) + 'v'; }
+  static std::string drop_order_key(const task_id& id) { return row_name(id) + 'o'; }
+  failure check_value_room(const task_id& id, const step_write& x, size_t freed_names, size_t freed_bytes);
+  failure make_value_room(const task_id& id, uint32_t attempt, const step_write& x);
+  void drop_value(const task_id& id, uint32_t number);
   bool end_if_due(const task_id& id, uint32_t number);
   void end_due_waits(const task_id& id);
 
@@ -280,7 +316,7 @@ private:
   stored_table<step_summary> summaries_{context_, keys::prefix(context_.partition, 'S') + 's'};
   stored_table<stored_step> steps_{context_, keys::prefix(context_.partition, 'S') + 'r'};
   stored_table<step_numbers> indexes_{context_, keys::prefix(context_.partition, 'S') + 'i'};
-  stored_table<delivered_message> messages_{context_, keys::prefix(context_.partition, 'S') + 'm'}; // a ring per task
+  stored_table<delivered_message> messages_{context_, keys::prefix(context_.partition, 'S') + 'm'}; // rings per task
   stored_table<stored_payload> successor_payloads_{context_, keys::prefix(context_.partition, 'S') + 'p'};
 };
 

@@ -27,14 +27,34 @@ std::string signal_content_key(const task_id& id, const std::string& name, const
 // Names the wait that most recently took a signal of this name.
 std::string signal_taker_key(const task_id& id, const std::string& name) { return row_name(id) + 't' + name; }
 
+// Has the highest position that a wait has taken from the queue of this name.
+std::string taken_position_key(const task_id& id, const std::string& name) { return row_name(id) + 'n' + name; }
+
 std::string delivered_message_key(const task_id& id, const delivered_message& x) {
   return row_name(id) + 'd' + encode(x);
 }
 
-// The position in the ring of the message id that was remembered after `count` others.
-uint32_t message_slot(uint64_t count) { return static_cast<uint32_t>(count % step_limits::message_ids); }
+// A task has two rings with consecutive slots: one of message ids, and one of the names of dropped values.
+struct message_ring {
+  uint64_t step_summary::*count; // of all that it ever got
+  uint32_t first_slot;
 
-uint64_t oldest_message(uint64_t count) { return count - std::min<uint64_t>(count, step_limits::message_ids); }
+  // Of the entry that was remembered after `others`.
+  uint32_t slot(uint64_t others) const { return first_slot + static_cast<uint32_t>(others % step_limits::message_ids); }
+};
+constexpr message_ring ring_of_ids{&step_summary::message_ids, 0};
+constexpr message_ring ring_of_values{&step_summary::dropped_values, step_limits::message_ids};
+
+// The occupied slots of both rings, each from its oldest entry.
+std::vector<uint32_t> message_slots(const step_summary* all) {
+  std::vector<uint32_t> slots;
+  for (const auto& ring : {ring_of_ids, ring_of_values}) {
+    const auto count = all != nullptr ? all->*ring.count : 0;
+    for (auto i = count - std::min<uint64_t>(count, step_limits::message_ids); i < count; ++i)
+      slots.push_back(ring.slot(i));
+  }
+  return slots;
+}
 
 // The signal arrived after `attempt`, or a later one, had asked for it.
 bool has_undelivered_signal(const stored_step& x, uint32_t attempt) {
@@ -115,6 +135,56 @@ void step_table::give_up_signals(const task_id& id, uint32_t attempt, const std:
       edit(id, number).record.status = step_status::cancelled;
 }
 
+// The waits that lose a race are cancelled.
+bool step_table::has_handled_signal(const task_id& id) {
+  const auto* all = summary(id);
+  auto has_taken = false;
+  for (uint32_t number = 1; all != nullptr && number <= all->count; ++number) {
+    const auto& x = at(id, number).record;
+    if (x.kind != step_kind::wait || x.status == step_status::cancelled)
+      continue;
+    if (has_taken)
+      return true;
+    has_taken = x.status == step_status::completed;
+  }
+  return false;
+}
+
+void step_table::keep_failed_signal(const task_id& id) {
+  for (auto number = summary(id)->count; number > 0; --number)
+    if (const auto& x = at(id, number).record; x.kind == step_kind::wait && x.status == step_status::completed) {
+      if (const auto* signal = find_signal(id, x.signal, x.position))
+        edit_summary(id).failed_signal = signal->record.number;
+      return;
+    }
+}
+
+bool step_table::has_failed_on(const task_id& id, const std::string& message_id) const {
+  const auto signal = steps_.peek(step_key(id, peek_summary(id).failed_signal));
+  return signal && signal->record.message_id == message_id;
+}
+
+// Most tasks never reach the limit, so the count begins there, with one pass over the steps.
+uint32_t step_table::queued_signals(const task_id& id) {
+  const auto& all = *summary(id);
+  if (!all.taken_signals && all.signals >= step_limits::signals && context_.format >= entity_format) {
+    edit_summary(id).taken_signals = 0;
+    for (uint32_t number = 1; number <= all.count; ++number)
+      if (const auto& x = at(id, number).record; x.kind == step_kind::wait && x.status == step_status::completed)
+        count_taken_signals(id, x);
+  }
+  return all.signals - std::min(all.signals, all.taken_signals.value_or(0));
+}
+
+void step_table::count_taken_signals(const task_id& id, const step_record& wait) {
+  const auto key = taken_position_key(id, wait.signal);
+  const auto* taken = indexes_.find(key);
+  if (const auto before = taken != nullptr ? taken->values.front() : 0; wait.position > before) {
+    *edit_summary(id).taken_signals += wait.position - before;
+    indexes_.put(key, {{wait.position}});
+  }
+}
+
 const std::string* step_table::successor_payload(const task_id& id) {
   const auto* found = successor_payloads_.find(row_name(id));
   return found != nullptr ? &found->json : nullptr;
@@ -132,6 +202,8 @@ void step_table::index_signals(const task_id& id, const step_record& x) {
     return;
   if (x.kind == step_kind::wait)
     indexes_.put(signal_taker_key(id, x.signal), {{x.number}});
+  if (x.kind == step_kind::wait && summary(id)->taken_signals)
+    count_taken_signals(id, x);
   if (x.kind != step_kind::signal)
     return;
   indexes_.edit(signal_content_key(id, x.name, x.result)).values.push_back(x.number);
@@ -143,6 +215,8 @@ void step_table::erase_signal_indexes(const task_id& id, const step_record& x) {
   if (context_.format < replay_format || x.kind != step_kind::signal)
     return;
   indexes_.erase(signal_taker_key(id, x.name));
+  if (summary(id)->taken_signals)
+    indexes_.erase(taken_position_key(id, x.name));
   indexes_.erase(signal_content_key(id, x.name, x.result));
   indexes_.erase(signal_content_key(id, x.name, x.message_id));
 }
@@ -163,7 +237,8 @@ uint32_t step_table::choose_position(const task_id& id, uint32_t attempt, const 
 }
 
 void step_table::remember_message(const task_id& id, const delivered_message& x) {
-  const auto key = step_key(id, message_slot(edit_summary(id).message_ids++));
+  const auto& ring = x.name.empty() ? ring_of_values : ring_of_ids;
+  const auto key = step_key(id, ring.slot((edit_summary(id).*ring.count)++));
   if (const auto* oldest = messages_.find(key))
     indexes_.erase(delivered_message_key(id, *oldest));
   messages_.put(key, x);
@@ -171,19 +246,19 @@ void step_table::remember_message(const task_id& id, const delivered_message& x)
   context_.dirty_bytes += 2 * (key.size() + x.name.size() + x.message_id.size());
 }
 
+bool step_table::has_dropped_value(const task_id& id, const std::string& name) const {
+  return indexes_.peek(delivered_message_key(id, {{}, name})).has_value();
+}
+
 void step_table::copy_messages(const task_id& from, const task_id& to) {
-  const auto* all = summary(from);
-  const auto count = all != nullptr ? all->message_ids : 0;
-  for (auto i = oldest_message(count); i < count; ++i)
-    if (const auto message = messages_.peek(step_key(from, message_slot(i))))
+  for (const auto slot : message_slots(summary(from)))
+    if (const auto message = messages_.peek(step_key(from, slot)))
       remember_message(to, *message);
 }
 
 void step_table::erase_messages(const task_id& id) {
-  const auto* all = summary(id);
-  const auto count = all != nullptr ? all->message_ids : 0;
-  for (auto i = oldest_message(count); i < count; ++i) {
-    const auto key = step_key(id, message_slot(i));
+  for (const auto slot : message_slots(summary(id))) {
+    const auto key = step_key(id, slot);
     if (const auto* message = messages_.find(key))
       indexes_.erase(delivered_message_key(id, *message));
     messages_.erase(key);
@@ -195,7 +270,7 @@ std::optional<std::string> step_table::start_over(const task_id& id, uint32_t at
   if (continuation == nullptr || continuation->record.attempt != attempt)
     return std::nullopt;
   auto payload = continuation->record.result;
-  const auto old_scope = summary(id)->scope;
+  const auto old = *summary(id);
   std::map<std::string, uint32_t> delivered;
   std::vector<stored_step> signals;
   std::vector<stored_step> published;
@@ -203,21 +278,21 @@ std::optional<std::string> step_table::start_over(const task_id& id, uint32_t at
     const auto& step = at(id, number);
     if (step.record.kind == step_kind::signal)
       signals.push_back(step);
-    else if (step.record.kind == step_kind::value)
+    else if (step.record.kind == step_kind::value && step.record.status != step_status::cancelled)
       published.push_back(step);
     else if (step.record.kind == step_kind::wait && step.record.status == step_status::completed &&
              !has_undelivered_signal(step, attempt))
       delivered[step.record.signal] = std::max(delivered[step.record.signal], step.record.position);
   }
-  const auto message_ids = summary(id)->message_ids;
-  const auto seeded_signals = summary(id)->seeded_signals;
   erase_steps(id);
-  edit_summary(id).message_ids = message_ids;
-  edit_summary(id).seeded_signals = seeded_signals;
+  auto& all = edit_summary(id);
+  all.message_ids = old.message_ids;
+  all.dropped_values = old.dropped_values;
+  all.seeded_signals = old.seeded_signals;
+  all.continuing_attempt = context_.format >= entity_format ? attempt : 0;
   for (auto& value : published)
     append(id, std::move(value));
-  edit_summary(id).scope =
-    task_id_generator{old_scope.high ^ old_scope.low ^ attempt}.next(context_.now(), context_.partition);
+  all.scope = task_id_generator{old.scope.high ^ old.scope.low ^ attempt}.next(context_.now(), context_.partition);
   for (auto& signal : signals)
     if (const auto count = delivered[signal.record.name]; signal.record.position > count) {
       signal.record.position -= count;

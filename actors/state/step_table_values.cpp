@@ -1,28 +1,91 @@
+#include "actors/state/format.hpp"
 #include "actors/state/step_table.hpp"
 
 #include <algorithm>
 #include <utility>
 
-/// Published values. Each is one record, which a write replaces.
+/// Published values. Each is one record, which a write replaces. A dropped value is `cancelled`: it has left the list
+/// of values, and its empty record stays until the task starts over, because steps are numbered without gaps.
 namespace overwatch {
 
-failure step_table::publish(const task_id& id, uint32_t attempt, const step_write& x) {
+failure step_table::check_value_room(const task_id& id, const step_write& x, size_t freed_names, size_t freed_bytes) {
   const auto* known = find(id, step_kind::value, x.name);
-  const auto* earlier = known != nullptr ? &known->record : nullptr;
-  if (earlier != nullptr && earlier->status == step_status::completed && earlier->result == x.result)
-    return annotate(id, earlier->number, x);
+  const auto is_new = known == nullptr || known->record.status == step_status::cancelled;
   if (const auto* names = indexes_.find(value_list_key(id));
-      earlier == nullptr && names != nullptr && names->values.size() >= step_limits::values)
+      is_new && names != nullptr && names->values.size() - freed_names >= step_limits::values)
     return {ec::too_large, "/name",
             "task " + to_string(id) + " has published " + std::to_string(step_limits::values) +
-              " names, which is the limit: publish one value that contains several"};
+              " names, which is the limit: continue as new before that, or publish one value that contains several"};
   const auto* all = summary(id);
-  const auto replaced_bytes = earlier != nullptr ? earlier->result.size() : 0;
-  if (const auto bytes = (all != nullptr ? all->value_bytes : 0) - replaced_bytes + x.result.size();
+  freed_bytes += is_new ? 0 : known->record.result.size();
+  if (const auto bytes = (all != nullptr ? all->value_bytes : 0) - freed_bytes + x.result.size();
       bytes > step_limits::value_bytes)
     return {ec::too_large, "/result",
             "the values of the task would have " + std::to_string(bytes) + " bytes; at most " +
-              std::to_string(step_limits::value_bytes) + " are allowed: keep it elsewhere and publish its location"};
+              std::to_string(step_limits::value_bytes) +
+              " are allowed: continue as new before that, or keep it elsewhere and publish its location"};
+  return {};
+}
+
+// Drops nothing if that would not be enough. The values are sorted once per generation, with the oldest last. A retry,
+// and a generation from before `entity_format`, do not know where it began, so all earlier attempts count as earlier.
+failure step_table::make_value_room(const task_id& id, uint32_t attempt, const step_write& x) {
+  const auto* listed = indexes_.find(value_list_key(id));
+  if (listed == nullptr)
+    return check_value_room(id, x, 0, 0);
+  const auto* sorted = indexes_.find(drop_order_key(id));
+  auto order = (sorted != nullptr ? sorted : listed)->values;
+  if (sorted == nullptr) {
+    std::vector<std::tuple<uint32_t, timestamp, uint32_t>> ages;
+    for (const auto number : order) {
+      const auto& value = at(id, number).record;
+      ages.emplace_back(value.attempt, value.started_at, number);
+    }
+    std::sort(ages.rbegin(), ages.rend());
+    std::transform(ages.begin(), ages.end(), order.begin(), [](const auto& age) { return std::get<2>(age); });
+  }
+  const auto continuing_attempt = summary(id)->continuing_attempt;
+  const auto last_earlier = continuing_attempt != 0 ? continuing_attempt : attempt - 1;
+  std::vector<uint32_t> dropped;
+  size_t bytes = 0;
+  for (; auto fault = check_value_room(id, x, dropped.size(), bytes); order.pop_back()) {
+    if (order.empty())
+      return fault;
+    if (const auto& value = at(id, order.back()).record; value.attempt <= last_earlier && value.name != x.name) {
+      dropped.push_back(value.number);
+      bytes += value.result.size();
+    }
+  }
+  for (const auto number : dropped)
+    drop_value(id, number);
+  indexes_.put(drop_order_key(id), {std::move(order)});
+  return {};
+}
+
+void step_table::drop_value(const task_id& id, uint32_t number) {
+  auto step = at(id, number);
+  step.record.status = step_status::cancelled;
+  step.record.result.clear();
+  step.record.note.clear();
+  remember_message(id, {{}, step.record.name});
+  replace(id, number, std::move(step));
+  auto& listed = indexes_.edit(value_list_key(id)).values;
+  listed.erase(std::remove(listed.begin(), listed.end(), number), listed.end());
+}
+
+failure step_table::publish(const task_id& id, uint32_t attempt, const step_write& x, bool has_started_over) {
+  const auto may_drop = has_started_over && context_.format >= entity_format;
+  const auto* known = find(id, step_kind::value, x.name);
+  const auto* earlier = known != nullptr ? &known->record : nullptr;
+  if (earlier != nullptr && earlier->status == step_status::completed && earlier->result == x.result) {
+    if (may_drop) // it now belongs to this generation
+      edit(id, earlier->number).record.attempt = attempt;
+    return annotate(id, earlier->number, x);
+  }
+  if (auto full = check_value_room(id, x, 0, 0))
+    if (auto fault = may_drop ? make_value_room(id, attempt, x) : std::move(full))
+      return fault;
+  const auto replaced_bytes = earlier != nullptr ? earlier->result.size() : 0;
   if (auto fault = check_bytes(id, x.note.size() + x.result.size() - std::min(x.result.size(), replaced_bytes)))
     return fault;
   stored_step step;
@@ -39,6 +102,8 @@ failure step_table::publish(const task_id& id, uint32_t attempt, const step_writ
     append(id, std::move(step));
     return {};
   }
+  if (earlier->status == step_status::cancelled)
+    indexes_.edit(value_list_key(id)).values.push_back(earlier->number);
   record.position = earlier->position + 1;
   replace(id, earlier->number, std::move(step));
   return {};

@@ -47,6 +47,12 @@ public:
     return holder && !has_expired(*holder) ? std::optional{holder->id} : std::nullopt;
   }
 
+  /// The same for readers, which must leave nothing in memory.
+  std::optional<task_id> peek_holder(const std::string& key) const {
+    const auto holder = unique_.peek(key);
+    return holder && !has_expired(*holder) ? std::optional{holder->id} : std::nullopt;
+  }
+
   void claim(const task_spec& x) {
     if (!x.unique_key.empty())
       unique_.put(x.unique_key, {x.id, x.unique_for ? std::optional{saturated_end(context_.steady_now(), *x.unique_for)}

@@ -102,7 +102,15 @@ command_result task_lifecycle::add_task(const submission& submitted, bool check_
     return accepted(*holder, first ? first->state.status : task_status::completed, true);
   if (spec.unique_key.empty() && spec.depends_on.empty())
     return insert_task(submitted, waits ? 1 : 0, out);
-  return insert_task(with_current_links(submitted), waits ? 1 : 0, out);
+  auto next = with_current_links(submitted);
+  const auto may_wait = !spec.unique_key.empty() && !spec.further.get(succession_of_key); // a successor waits already
+  const auto settling = may_wait ? successions_.last_to_settle(spec.unique_key) : std::nullopt;
+  if (settling) {
+    auto waiting = std::make_shared<task_spec>(*next.spec);
+    wait_for_holder(*settling, *waiting);
+    next.spec = std::move(waiting);
+  }
+  return insert_task(next, (waits ? 1 : 0) + (settling ? 1 : 0), out);
 }
 
 command_result task_lifecycle::insert_task(const submission& submitted, uint32_t other_parents, applied_entry& out,
@@ -553,6 +561,8 @@ void task_lifecycle::set_undo_status(const task_id& id, rollback_status status, 
     return;
   if (context_.format >= settlement_format && status == rollback_status::running && !is_settling(*task->spec))
     tasks_.edit_spec(*task).further.set(unsettled, {unsettled_of(*task->spec).items, true});
+  if (context_.format >= entity_format && status == rollback_status::running && !task->spec->unique_key.empty())
+    successions_.set_settling(*task->spec, true);
   // On a completed task, `running` means that its snapshot is being restored, and a cleanup is no rollback.
   if (task->state.status == task_status::completed && context_.format >= settlement_format &&
       (status == rollback_status::running || !steps_.summary(id)->settlement.undone_with_parent)) {

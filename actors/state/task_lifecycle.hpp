@@ -90,12 +90,14 @@ private:
   void inherit_dependencies(const task_spec& member, task_spec& next);
   const task_spec* continued_member(const task_entry* holder, const task_id& started, const task_id& next);
   command_result take_key(const submission& x, task_entry* holder, bool waits, applied_entry& out);
+  void wait_for_holder(const task_id& holder, task_spec& x);
   bool may_continue(const task_entry& replaced, const task_spec& next);
   void return_key(const task_spec& x);
   void end(task_entry& x, task_status status, applied_entry& out);
   void cancel_driven(task_entry& x, applied_entry& out);
   void suspend(task_entry& x, const suspension& wait, applied_entry& out);
   bool should_hold(const task_entry& x, const finish_command& how);
+  bool would_lose_state(const task_spec& x);
   void hold(task_entry& x, applied_entry& out);
   void end_hold(task_entry& x);
   bool start_over(task_entry& x);

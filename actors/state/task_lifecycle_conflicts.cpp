@@ -103,6 +103,10 @@ command_result task_lifecycle::take_key(const submission& x, task_entry* holder,
         tasks_.edit_spec(*holder).further.set(replaced_by, spec->id);
       }
       cancel(*holder, why, out);
+      // A retry owes the undos and cleanups that it has taken over, even before it has started.
+      if (const auto* all = context_.format >= entity_format ? steps_.summary(holder->spec->id) : nullptr;
+          all != nullptr && all->open_undos > 0 && own.after.is_nil())
+        own.after = holder->spec->id;
     }
   }
   if (auto* started = own.after.is_nil() ? nullptr : tasks_.lookup(own.after);
@@ -116,6 +120,8 @@ command_result task_lifecycle::take_key(const submission& x, task_entry* holder,
     inherit_dependencies(*member, *spec);
   if (rule.max_delay && spec->scheduled_at)
     spec->scheduled_at = std::min<timestamp>(*spec->scheduled_at, own.first_created + *rule.max_delay);
+  if (own.after.is_nil())
+    own.after = successions_.last_to_settle(spec->unique_key).value_or(task_id{});
   if (!own.after.is_nil())
     successions_.link(own.after, spec->id);
   spec->further.set(succession_of_key, own);
@@ -123,10 +129,17 @@ command_result task_lifecycle::take_key(const submission& x, task_entry* holder,
                      std::move(initial));
 }
 
+// The caller counts the holder as a parent.
+void task_lifecycle::wait_for_holder(const task_id& holder, task_spec& x) {
+  auto own = x.further.get(succession_of_key).value_or(key_succession{{}, context_.now()});
+  own.after = holder;
+  x.further.set(succession_of_key, own);
+  successions_.link(holder, x.id);
+}
+
 command_result task_lifecycle::add_successor(const task_spec& ended, task_spec spec, std::string payload,
                                              applied_entry& out) {
-  spec.further.set(succession_of_key, {ended.id, context_.now()});
-  successions_.link(ended.id, spec.id);
+  wait_for_holder(ended.id, spec);
   return add_task(
     {std::make_shared<const task_spec>(std::move(spec)), std::make_shared<const std::string>(std::move(payload))},
     false, out, true);
@@ -161,12 +174,21 @@ void task_lifecycle::admit_successor(const task_entry& ended, applied_entry& out
     return;
   const auto undone = ended.spec->further.get(rollback_of);
   const auto* predecessor = undone ? tasks_.lookup(*undone) : &ended;
-  if (predecessor == nullptr || predecessor->spec->unique_key.empty() ||
-      predecessor->state.rollback == rollback_status::running || is_settling(*predecessor->spec))
+  if (predecessor == nullptr || predecessor->spec->unique_key.empty() || is_settling(*predecessor->spec))
+    return;
+  // The rollback of a completed task is the compensation of its workflow, whose end would not admit the successor.
+  const auto is_compensated = context_.format >= entity_format && predecessor->state.status == task_status::completed;
+  if (predecessor->state.rollback == rollback_status::running && !is_compensated)
     return;
   const auto id = predecessor->spec->id;
+  successions_.set_settling(*predecessor->spec, false);
   const auto successor = successions_.take_successor(id);
-  if (auto* task = successor ? tasks_.lookup(*successor) : nullptr)
+  auto* task = successor ? tasks_.lookup(*successor) : nullptr;
+  if (task == nullptr)
+    return;
+  if (const auto earlier = successions_.last_to_settle(predecessor->spec->unique_key))
+    wait_for_holder(*earlier, tasks_.edit_spec(*task));
+  else
     settle_parent_of(*task, id, task_status::completed, out);
 }
 

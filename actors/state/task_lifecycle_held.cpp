@@ -5,6 +5,13 @@
 /// Held tasks; see `messages/held_tasks.hpp`.
 namespace overwatch {
 
+// An entity's state is the payload of its generation, and what its handler has made of earlier messages. The next task
+// with its unique key would have neither.
+bool task_lifecycle::would_lose_state(const task_spec& x) {
+  return context_.format >= entity_format && !x.unique_key.empty() && steps_.successor_payload(x.id) != nullptr &&
+         (x.further.get(task_generation) || steps_.has_handled_signal(x.id));
+}
+
 // After a failed restore, another attempt would begin on what this one left behind.
 bool task_lifecycle::should_hold(const task_entry& x, const finish_command& how) {
   const auto& spec = *x.spec;
@@ -12,6 +19,8 @@ bool task_lifecycle::should_hold(const task_entry& x, const finish_command& how)
       x.state.cancel_requested || how.rollback == rollback_status::failed || has_expired(spec, context_.now()))
     return false;
   if (how.exhausted && holds_when_exhausted(spec))
+    return true;
+  if (!spec.further.get(on_exhausted) && would_lose_state(spec))
     return true;
   const auto* all = steps_.summary(spec.id);
   return all != nullptr && all->hold_attempt != 0 && all->hold_attempt == x.state.fence.attempt;

@@ -29,17 +29,43 @@ bool is_same_child(const task_table& tasks, const task_entry& earlier, const sub
 
 } // namespace
 
-std::string why_not_resumable(step_table& steps, const task_id& id, bool force) {
-  if (!force && steps.has_cleaned_up_kept_step(id))
+// Those of the task, or else of the first descendant that its retry would resume.
+std::string task_resumption::describe_stale_steps(const task_id& id) {
+  for (std::vector<task_id> open{id}; !open.empty();) {
+    const auto next = open.back();
+    open.pop_back();
+    if (auto stale = steps_.describe_stale_steps(next); !stale.empty())
+      return stale;
+    const auto* all = steps_.summary(next);
+    for (uint32_t number = 1; all != nullptr && number <= all->count; ++number) {
+      const auto& x = steps_.at(next, number).record;
+      const auto runs_again =
+        x.kind == step_kind::child && (x.undone_at || (x.status != step_status::completed && x.is_final != true));
+      const auto* child = runs_again ? tasks_.lookup(x.child) : nullptr;
+      if (child != nullptr && child->spec->further.get(parent_task) == next && !child->spec->further.get(retried_by) &&
+          is_settled(*child))
+        open.push_back(x.child);
+    }
+  }
+  return {};
+}
+
+std::string task_resumption::why_not_resumable(const task_id& id, bool force) {
+  if (!force && context_.format < entity_format && steps_.has_cleaned_up_kept_step(id))
     return "a cleanup of task " + to_string(id) + " has run, and may have removed what its earlier steps created: " +
            "retry that task with `fresh` to start over, or with `force` to keep those steps";
-  if (!steps.is_partly_undone(id))
+  if (steps_.is_partly_undone(id)) {
+    const auto& all = *steps_.summary(id);
+    const auto& child = all.settlement.awaited_child;
+    return "the rollback of task " + to_string(id) + " has not undone " + steps_.owed_names(id) + ": retry " +
+           (child.is_nil() ? "task " + to_string(all.rollback_task) : "the rollback of task " + to_string(child)) +
+           " first, or retry with `fresh` to start over";
+  }
+  const auto stale = !force && context_.format >= entity_format ? describe_stale_steps(id) : std::string{};
+  if (stale.empty())
     return {};
-  const auto& all = *steps.summary(id);
-  const auto& child = all.settlement.awaited_child;
-  return "the rollback of task " + to_string(id) + " has not undone " + steps.owed_names(id) + ": retry " +
-         (child.is_nil() ? "task " + to_string(all.rollback_task) : "the rollback of task " + to_string(child)) +
-         " first, or retry with `fresh` to start over";
+  return stale + ": retry task " + to_string(id) +
+         " with `force` to keep those steps, or with `fresh` to run them again with new idempotency keys";
 }
 
 // Until a task is settled, its steps can still change.
@@ -84,6 +110,8 @@ void task_resumption::take_over(task_entry& source, task_entry& retry, bool with
   const auto source_id = source.spec->id;
   const auto has_steps = steps_.summary(source_id) != nullptr;
   const auto undone = steps_.copy_finished(source_id, retry.spec->id, with_signals);
+  if (context_.format >= entity_format && source.spec->further.get(may_owe)) // the spec of a child is not a copy
+    tasks_.edit_spec(retry).further.set(may_owe, true);
   if (source.spec->further.get(unsettled))
     tasks_.edit_spec(source).further.take(unsettled);
   if (context_.format < replay_format || !has_steps || source.state.status == task_status::completed)
@@ -102,7 +130,8 @@ void task_resumption::release_retry_of(const task_id& id, applied_entry& out) {
     if (retry == nullptr)
       return;
     steps_.link_resumption(source_id, retry->spec->id, false);
-    auto obstacle = why_not_resumable(steps_, source_id, source->state.status == task_status::completed);
+    auto obstacle = why_not_resumable(source_id, source->state.status == task_status::completed ||
+                                                   retry->spec->further.get(forced_retry).has_value());
     const auto can_resume = obstacle.empty();
     if (can_resume)
       take_over(*source, *retry, false);
@@ -148,10 +177,12 @@ command_result task_resumption::add_child(const submission& child, const earlier
   const auto status = source->state.status;
   const auto* all = context_.format >= settlement_format ? steps_.summary(id) : nullptr;
   if (all != nullptr && all->settlement.undone_with_parent) { // it runs again, and reuses its own standing children
-    auto spec = std::make_shared<task_spec>(*child.spec);
-    spec->further.set(resumed_from, {{id}, true});
+    auto spec = *child.spec;
+    spec.further.set(resumed_from, {{id}, true});
+    if (context_.format >= entity_format)
+      return resume_child(*source, std::move(spec), out);
     lifecycle_.release_unique_key(*source->spec);
-    return lifecycle_.add_task({std::move(spec), child.payload}, false, out);
+    return lifecycle_.add_task({std::make_shared<const task_spec>(std::move(spec)), child.payload}, false, out);
   }
   if (first->state.status == task_status::completed && earlier.rolled_back &&
       (all == nullptr || !steps_.leaves_undos(id)))
@@ -162,10 +193,19 @@ command_result task_resumption::add_child(const submission& child, const earlier
     !is_terminal(status) && !source->state.cancel_requested && !(parent && context_.is_remote(*parent));
   if (status == task_status::completed || goes_on)
     return accepted(id, status, true);
-  if (auto obstacle = is_settled(*source) ? why_not_resumable(steps_, id) : std::string{}; !obstacle.empty())
+  return resume_child(*source, *child.spec, out);
+}
+
+command_result task_resumption::resume_child(task_entry& source, task_spec spec, applied_entry& out) {
+  const auto id = source.spec->id;
+  const auto* parent = tasks_.lookup(spec.further.get(parent_task).value_or(task_id{}));
+  const auto force = parent != nullptr && parent->spec->further.get(forced_retry);
+  if (auto obstacle = is_settled(source) ? why_not_resumable(id, force) : std::string{}; !obstacle.empty())
     return refused(id, {ec::invalid, "", std::move(obstacle)});
-  lifecycle_.release_unique_key(*source->spec);
-  return add_retry(*source, *child.spec, true, out);
+  if (force)
+    spec.further.set(forced_retry, true);
+  lifecycle_.release_unique_key(*source.spec);
+  return add_retry(source, std::move(spec), true, out);
 }
 
 // -- retention -------------------------------------------------------------------

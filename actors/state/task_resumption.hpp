@@ -4,6 +4,9 @@
 
 namespace overwatch {
 
+/// Of a retry with `retry_mode::force`: the children that it resumes keep their stale steps too.
+inline constexpr further_field<bool> forced_retry{59};
+
 /// Creates tasks that resume finished ones: a retry with the steps of its original, and the children of such a retry.
 class task_resumption {
 public:
@@ -29,8 +32,13 @@ public:
   /// Whether a retry of the finished task's parent, or of itself, may still need it.
   bool may_be_resumed(const task_entry& x);
 
+  /// Why a retry cannot keep the steps of a settled task; empty if it can. With `force`, stale steps are no reason.
+  std::string why_not_resumable(const task_id& id, bool force);
+
 private:
+  std::string describe_stale_steps(const task_id& id);
   bool is_settled(const task_entry& x);
+  command_result resume_child(task_entry& source, task_spec spec, applied_entry& out);
   void take_over(task_entry& source, task_entry& retry, bool with_signals);
 
   partition_context& context_;
@@ -38,8 +46,5 @@ private:
   step_table& steps_;
   task_lifecycle& lifecycle_;
 };
-
-/// Why a retry cannot keep the steps of a settled task; empty if it can. With `force`, a cleanup is no reason.
-std::string why_not_resumable(step_table& steps, const task_id& id, bool force = false);
 
 } // namespace overwatch

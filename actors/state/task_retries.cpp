@@ -101,6 +101,8 @@ command_result task_retries::run(const retry_command& x, applied_entry& out) {
       break;
     source = next;
   }
+  if (auto fault = undos_.check_entity_allows_retry(*source))
+    return refused(x.id, std::move(fault));
   if (const auto newer = newer_version(*source->spec, mode)) {
     const auto holder = keys_.holder_of(source->spec->unique_key);
     const auto* other = tasks_.lookup(holder.value_or(*newer));
@@ -123,8 +125,14 @@ std::optional<task_id> task_retries::newer_version(const task_spec& x, retry_mod
                                                                             : std::nullopt;
 }
 
+void task_retries::pass_on_force(const retry_options& options, task_spec& retry) const {
+  if (context_.format >= entity_format && options.mode == retry_mode::force)
+    retry.further.set(forced_retry, true);
+}
+
 command_result task_retries::retry_alone(task_entry& source, const retry_command& x, applied_entry& out) {
   auto spec = spec_for_retry(*source.spec, context_.now());
+  pass_on_force(x.options, spec);
   spec.id = tasks_.unused_id(x.retry);
   spec.origin.id = to_string(x.id);
   if (x.delay.count() > 0)
@@ -243,8 +251,12 @@ failure task_retries::rerun(workflow_state& workflow, const task_id& only, const
       return fault;
     if (const auto newer = newer_version(spec, options.mode))
       return cannot_rerun(record, why_outdated(spec, *newer));
-    if (auto fault = undos_.check_undos_allow_retry(*tasks_.lookup(member.id), options))
+    auto own = options;
+    if (context_.format >= entity_format && member.status == task_status::completed) // see `rerun_member`
+      own.fresh = true;
+    if (auto fault = undos_.check_undos_allow_retry(*tasks_.lookup(member.id), own))
       return cannot_rerun(record, fault.message);
+    pass_on_force(options, spec);
     if (!permits_task(options.limits, spec))
       return cannot_rerun(record, "task " + member.name + " is outside the limits of the access key",
                           retry_limits_field);

@@ -26,6 +26,7 @@ private:
 
   task_id newest_parent(const task_id& id);
   std::optional<task_id> newer_version(const task_spec& x, retry_mode mode);
+  void pass_on_force(const retry_options& options, task_spec& retry) const;
   command_result retry_alone(task_entry& source, const retry_command& x, applied_entry& out);
   failure plan_rerun(const workflow_record& record, const workflow_member& member, const planned_ids& ids,
                      task_spec& spec);

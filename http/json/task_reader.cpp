@@ -3,6 +3,7 @@
 #include "config/text/validated_json.hpp"
 #include "http/json/vehicle_task.hpp"
 #include "messages/flow_control.hpp"
+#include "messages/held_tasks.hpp"
 #include "messages/settlement.hpp"
 #include "messages/task_fields.hpp"
 
@@ -385,6 +386,11 @@ std::optional<submission> finish(const input& in, draft& x, timestamp now) {
     return std::nullopt;
   if (!x.has_payload)
     x.payload = "{}";
+  // For an entity, `fail` differs from making no choice, so it is stored although it is the default.
+  if (const auto* policy =
+        x.spec.further.get(submit_signal) ? in.value.get_object().if_contains("on_exhausted") : nullptr;
+      policy != nullptr && if_text(*policy) == name_of(exhaustion_policy::fail))
+    x.spec.further.set(on_exhausted, exhaustion_policy::fail);
   place_vehicle_task(x.payload, x.spec);
   if (x.relative != 0 && !x.is_template)
     x.spec.further.set(relative_times, x.relative);

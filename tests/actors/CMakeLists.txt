@@ -151,6 +151,7 @@ overwatch_test(actors
     scheduling/task_rank_test.cpp
     state/settlement_rule_test.cpp
     state/settlement_test.cpp
+    state/entities_test.cpp
     state/step_replay_test.cpp
     state/steps_test.cpp
     front/retry_answers_test.cpp

@@ -119,7 +119,10 @@ async function explorer(t, node, prefix, { change = (write) => [write], strict =
       ledger.expect(status === 'cancelled' || /Declined|outage|stale|cancelled|dead/.test(error.message), `error: ${error?.message}`);
       if (retries === MAX_RETRIES || ledger.violations.length) break;
       if (ledger.undos) ledger.startOver();
-      handle = await handle.retry();
+      handle = await handle.retry().catch((refusal) => {
+        assert.ok(strict && /were not undone/.test(refusal.message), refusal);
+        return handle.retry({ force: true });
+      });
     }
     return ledger.violations.map((violation) => `${violation} (seed ${seed})`);
   }
