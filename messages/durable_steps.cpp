@@ -20,6 +20,7 @@ constexpr milliseconds longest_backoff_in_place{1'000};
 constexpr uint32_t most_skipped_steps = 1'000;
 
 thread_local std::optional<std::chrono::steady_clock::time_point> step_deadline;
+thread_local bool is_in_step = false; // or in an undo or a cleanup; no replay repeats that code
 
 std::string step_called(const std::string& name) { return "step \"" + name + '"'; }
 
@@ -60,19 +61,23 @@ milliseconds step_backoff(const retry_policy& policy, uint32_t tries) {
                     step_limits::duration);
 }
 
-class step_deadline_scope {
+class step_scope {
 public:
-  explicit step_deadline_scope(std::optional<milliseconds> timeout)
-    : outer_{std::exchange(step_deadline, std::nullopt)} {
+  explicit step_scope(std::optional<milliseconds> timeout)
+    : outer_{std::exchange(step_deadline, std::nullopt)}, was_in_step_{std::exchange(is_in_step, true)} {
     if (timeout)
       step_deadline = std::chrono::steady_clock::now() + *timeout;
   }
-  ~step_deadline_scope() { step_deadline = outer_; }
-  step_deadline_scope(const step_deadline_scope&) = delete;
-  step_deadline_scope& operator=(const step_deadline_scope&) = delete;
+  ~step_scope() {
+    step_deadline = outer_;
+    is_in_step = was_in_step_;
+  }
+  step_scope(const step_scope&) = delete;
+  step_scope& operator=(const step_scope&) = delete;
 
 private:
   std::optional<std::chrono::steady_clock::time_point> outer_;
+  bool was_in_step_;
 };
 
 // Holds a step whose function goes on after the attempt was told to stop, so that its undo waits for it.
@@ -330,11 +335,12 @@ void durable_steps::publish(const std::string& name, std::string value) {
     const std::lock_guard lock{mutex_};
     if (outcome_)
       throw interrupted{};
-    const auto call = ++uses_[{step.kind, name}];
+    const unsigned long call = uses_[{step.kind, name}] += is_in_step ? 0 : 1;
     const auto known = stored_.find({step.kind, name});
-    if (replaying_ || (known != stored_.end() && call <= std::strtoul(known->second.note.c_str(), nullptr, 10)))
+    const auto stored_calls = known != stored_.end() ? std::strtoul(known->second.note.c_str(), nullptr, 10) : 0;
+    if (!is_in_step && (replaying_ || call <= stored_calls))
       return;
-    step.note = std::to_string(call);
+    step.note = std::to_string(std::max(call, stored_calls));
   }
   store({std::move(step)});
 }
@@ -406,7 +412,7 @@ step_write durable_steps::try_step(const std::string& name, const step_options& 
     holder.emplace(host_, name);
   }
   const auto begin = std::chrono::steady_clock::now();
-  const step_deadline_scope deadline{options.timeout};
+  const step_scope scope{options.timeout};
   try {
     auto result = function(key_prefix_ + name);
     if (result.size() > task_limits::result_bytes)
@@ -476,6 +482,7 @@ void durable_steps::roll_back(const handler& function) {
              " is not defined here, and the replay did not reach it (" + replay_end + ")";
     } else {
       try {
+        const step_scope scope{std::nullopt};
         undo(step->result, key_prefix_ + step->name + ":undo");
       } catch (const std::exception& error) {
         if (!step->in_doubt)

@@ -119,7 +119,7 @@ public:
   void defer(const std::string& name, std::function<void(const std::string& key)> cleanup);
 
   /// Stores a value, JSON as text, that clients read with a `values_request`. A name can be published again. Call it
-  /// outside steps, from one thread per name: a replay skips as many calls with that name as have been stored.
+  /// from one thread per name. Outside steps, undos and cleanups, a replay skips as many calls as have been stored.
   void publish(const std::string& name, std::string value);
 
   /// Suspends the task, without a slot, until `duration` (0 to 10 years) after the first call.

@@ -1,4 +1,5 @@
 #include "messages/durable_steps.hpp"
+#include "messages/settlement.hpp"
 
 #include <boost/json.hpp>
 #include <gmock/gmock.h>
@@ -104,6 +105,8 @@ private:
       return record;
     }
     remember(x);
+    if (x.kind == step_kind::value)
+      record.note = x.note;
     if (x.kind == step_kind::undo) {
       record.undone_at = timestamp{};
     } else if (x.kind == step_kind::run && record.status != step_status::completed) {
@@ -112,6 +115,7 @@ private:
       record.in_doubt = x.operation == step_operation::begin || x.in_doubt;
       record.result = x.result;
       record.error = x.error;
+      record.undo = x.undo;
     }
     return record;
   }
@@ -235,6 +239,44 @@ TEST(StepCasesTest, TheCommonCasesHold) {
       ++count;
     }
   EXPECT_GT(count, 10U);
+}
+
+TEST(StepCasesTest, APublishInsideAStepOrAnUndoDoesNotDisturbTheReplay) {
+  step_case_node node{json::array{}};
+  task_spec task;
+  task.further.set(has_step_extensions, true);
+  task.further.set(accepts_settlement, true);
+  const std::string payload = "{}";
+  const auto run_attempt = [&](bool goes_on) {
+    const auto handler = [&](durable_steps& steps) {
+      steps.publish("text", "1");
+      const auto stream = [&](const std::string&) {
+        steps.publish("text", "2");
+        steps.publish("text", "3");
+        return std::string{"null"};
+      };
+      steps.run("stream", stream, [&](const std::string&, const std::string&) { steps.publish("text", "5"); });
+      if (goes_on)
+        steps.publish("text", "4");
+      return std::string{"null"};
+    };
+    durable_steps::execute({task,
+                            payload,
+                            {1, 2},
+                            node.transport(),
+                            [](milliseconds) { return false; },
+                            [](log_level, const std::string&) {}},
+                           handler);
+  };
+  run_attempt(false);
+  run_attempt(true);
+  task.further.set(rollback_of, {1, 1});
+  run_attempt(true);
+  std::vector<int64_t> published;
+  for (const auto& write : node.writes())
+    if (write.at("kind") == "value")
+      published.push_back(write.at("result").as_int64());
+  EXPECT_THAT(published, testing::ElementsAre(1, 2, 3, 4, 5));
 }
 
 } // namespace overwatch::test

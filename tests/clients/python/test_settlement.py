@@ -225,6 +225,41 @@ class EntityTest(StrictNodeTest):
         for handle, error in zip((completed, held, cancelled), errors, strict=True):
             self.assertRaises(error, handle.published, "never", timeout=WAIT)
 
+    def test_a_reader_follows_what_a_step_publishes_and_no_replay_takes_it_back(self):
+        seen = threading.Semaphore(0)
+
+        @self.app.task
+        async def narrates(ctx):
+            async def write():
+                for text in ("once", "once upon"):
+                    await asyncio.to_thread(seen.acquire, timeout=WAIT)
+                    await ctx.publish("text", text)
+
+            await ctx.defer("close", lambda: ctx.publish("closed", True))
+            await ctx.publish("text", "")
+            await ctx.step("write", write)
+            await ctx.wait_for_signal("go")
+            await ctx.publish("text", "the end")
+
+        self.start_worker(self.app)
+        handle, texts = narrates.submit(), []
+        for text in handle.follow("text", timeout=WAIT):
+            texts.append(text)
+            seen.release()
+            if text == "once upon":
+                eventually(lambda: handle.info()["waits_for"] == "signal:go")
+                handle.signal("go")
+        self.assertEqual(texts, ["", "once", "once upon", "the end"])
+        self.assertTrue(handle.published("closed"))
+
+        cancelled = narrates.submit()
+        seen.release(2)
+        eventually(lambda: cancelled.info()["waits_for"] == "signal:go")
+        cancelled.cancel()
+        cancelled.wait_for_rollback(WAIT)
+        self.assertEqual(cancelled.published_values(), {"text": "once upon", "closed": True})
+        self.assertRaises(overwatch.TaskCancelledError, list, cancelled.follow("text"))
+
     def test_a_branch_that_publishes_is_not_cut_off_by_one_that_waits(self):
         @self.app.task
         async def branches(ctx):
@@ -519,7 +554,7 @@ class WithoutNodeTest(TestCase):
             "has no value yet": reads_too_early,
             "not awaited": forgets_to_await,
             "time zone": lambda ctx: ctx.sleep_until("then", datetime.now()),  # noqa: DTZ005
-            "inside step": lambda ctx: ctx.step("work", lambda: ctx.publish("state", 1)),
+            "inside step": lambda ctx: ctx.step("work", ctx.now),
             "not JSON": lambda ctx: ctx.publish("state", object()),
             "submit it inside a step": lambda ctx: ctx.call("chat", self.chat.with_signal("message").spec()),
         }

@@ -12,7 +12,7 @@ import os
 import time
 from collections.abc import AsyncGenerator, Awaitable, Callable, Iterable, Iterator, Mapping, Sequence
 from concurrent.futures import Future
-from contextlib import contextmanager, suppress
+from contextlib import aclosing, contextmanager, suppress
 from typing import TYPE_CHECKING, Any, Generic, TypeVar, cast
 from urllib.parse import quote, urlencode
 
@@ -73,13 +73,13 @@ class _Connections:
         async with self._requests:
             return await self.transport.request(method, path, body, idempotent=idempotent)
 
-    async def wait_for_value(self, path: str, seconds: float) -> Response:
+    async def wait_for_value(self, path: str, after: int, seconds: float) -> Response:
         """Callers that find every connection in use take turns with short waits."""
         deadline = time.monotonic() + min(seconds, _VALUE_WAIT_SECONDS[1])
         async with self._value_waits:
             longest = _VALUE_WAIT_SECONDS[0] if self._value_waits.locked() else math.inf
             wait = max(min(deadline - time.monotonic(), longest), 0)
-            return await self.transport.request("GET", f"{path}?wait={wait:.3f}", wait=wait)
+            return await self.transport.request("GET", f"{path}?wait={wait:.3f}&after={after}", wait=wait)
 
     async def declare(self, task_type: str) -> None:
         """Concurrent calls for one task type share a request."""
@@ -134,25 +134,45 @@ class AsyncTaskHandle(Generic[R]):
         return cast(R, from_json(task["result"], self._result_type, f"the result of task {task_id}"))
 
     async def published(self, name: str, *, timeout: float | None = None, type: Any = None) -> Any:
-        """Waits for a value of `ctx.publish`, and returns its newest version as `type`.
+        """Waits for a value of `ctx.publish`, and returns its newest version as `type`. It follows a successor.
 
         Raises `TimeoutError` after `timeout` seconds. If the task ends or is held without the value, it raises like
-        `result`, or `NotFoundError` for a completed task.
+        `result`. Raises `NotFoundError` if the task has completed without the value, or has dropped it.
         """
+        async with aclosing(self.follow(name, timeout=timeout, type=type)) as values:
+            return await anext(values)
+
+    async def follow(self, name: str, *, timeout: float | None = None, type: Any = None) -> AsyncGenerator[Any, None]:
+        """Yields what `published` returns, and then each change of the value, until its task has completed.
+
+        A slow reader skips versions, but gets the last one. `timeout` applies to each wait. It raises like `published`.
+        """
+        task_id, version, what = self.id, 0, f"the published value {name!r}"
+        while (page := await self._await_change(task_id, name, version, timeout))["values"]:
+            task_id, version, value = page["id"], page["values"][0]["version"], page["values"][0]["value"]
+            yield from_json(value, in_mode(Any if type is None else type, True), what)
+        if not version:
+            raise NotFoundError(f"task {page['id']} has completed without publishing {name!r}", "not_found")
+
+    async def _await_change(self, task_id: str, name: str, after: int, timeout: float | None) -> dict[str, Any]:
+        """Returns the node's response once it has a newer version, or its task has completed."""
         deadline = time.monotonic() + (math.inf if timeout is None else timeout)
-        path, what = self._path + _path("values", name), f"the published value {name!r}"
+        held: TaskInfo | None = None
         while True:
+            path = _path("tasks", task_id) + _path("values", name)
             with _newer_route("GET", path):
-                page = await self._client._wait_for_value(path, deadline - time.monotonic())
-            for entry in page["values"]:
-                return from_json(entry["value"], in_mode(Any if type is None else type, True), what)
-            if page["status"] == "completed":
-                raise NotFoundError(f"task {page['id']} has completed without publishing {name!r}", "not_found")
-            task = await self._client.handle(page["id"]).info()
-            if page["status"] in FINAL or task.get("held"):
+                page = await self._client._wait_for_value(path, after, 0 if held else deadline - time.monotonic())
+            if page["values"] or page["status"] == "completed":
+                return page
+            if held:
+                raise _failure_of(held)
+            task = await self._client.handle(task_id := page["id"]).info()
+            if page["status"] in FINAL:
                 raise _failure_of(task)
-            if time.monotonic() >= deadline:
-                raise TimeoutError(f"task {page['id']} has not published {name!r} after {timeout} s")
+            if task.get("held"):  # it may have published the value since the read
+                held = task
+            elif time.monotonic() >= deadline:
+                raise TimeoutError(f"task {task_id} has not published {name!r} after {timeout} s")
 
     async def published_values(self) -> dict[str, Any]:
         """Returns the values that the task has published so far, by name."""
@@ -602,8 +622,8 @@ class AsyncClient:
         with _newer_route(method, path):
             return await self._object(method, path, body, **options)
 
-    async def _wait_for_value(self, path: str, seconds: float) -> dict[str, Any]:
-        return cast(dict[str, Any], (await self._call(self._io.wait_for_value(path, seconds))).body)
+    async def _wait_for_value(self, path: str, after: int, seconds: float) -> dict[str, Any]:
+        return cast(dict[str, Any], (await self._call(self._io.wait_for_value(path, after, seconds))).body)
 
     async def _delete(self, path: str, version: int | None = None) -> None:
         with suppress(NotFoundError):

@@ -79,12 +79,19 @@ class TaskHandle(Generic[R]):
         return run_inline(self._core.result(timeout, follow=follow))
 
     def published(self, name: str, *, timeout: float | None = None, type: Any = None) -> Any:
-        """Waits for a value of `ctx.publish`, and returns its newest version as `type`.
+        """Waits for a value of `ctx.publish`, and returns its newest version as `type`. It follows a successor.
 
         Raises `TimeoutError` after `timeout` seconds. If the task ends or is held without the value, it raises like
-        `result`, or `NotFoundError` for a completed task.
+        `result`. Raises `NotFoundError` if the task has completed without the value, or has dropped it.
         """
         return run_inline(self._core.published(name, timeout=timeout, type=type))
+
+    def follow(self, name: str, *, timeout: float | None = None, type: Any = None) -> Generator[Any, None, None]:
+        """Yields what `published` returns, and then each change of the value, until its task has completed.
+
+        A slow reader skips versions, but gets the last one. `timeout` applies to each wait. It raises like `published`.
+        """
+        return _iterate(self._core.follow(name, timeout=timeout, type=type))
 
     def published_values(self) -> dict[str, Any]:
         """Returns the values that the task has published so far, by name."""

@@ -185,8 +185,9 @@ class Context:
     def publish(self, name: str, value: object) -> Any:
         """Stores a value that clients read with `handle.published`, and replaces an earlier one. Strict mode only.
 
-        A task has up to 1,000 names and 1 MiB of values. They outlast `continue_as_new` and the end of the task.
-        A replay does not bring back older values.
+        A task has up to 1,000 names and 1 MiB of values. They outlast the end of the task, and `continue_as_new` until
+        newer ones need their room. A replay does not bring back older values. It also works inside a step, an undo or
+        a deferred function, where an `async def` has to await it.
         """
         return self._steps.publish(name, value)
 

@@ -129,8 +129,10 @@ class EagerClient(AsyncClient):
     async def _wait(self, task_id: str, timeout: float | None) -> TaskInfo | None:
         return self._tasks.find(task_id)[0]
 
-    async def _wait_for_value(self, path: str, seconds: float) -> dict[str, Any]:
-        return await self._object("GET", path)
+    async def _wait_for_value(self, path: str, after: int, seconds: float) -> dict[str, Any]:
+        """The task has ended, so its values have one version."""
+        page = await self._object("GET", path)
+        return {**page, "values": [] if after else [{**x, "version": 1} for x in page["values"]]}
 
     async def _send(self, method: str, path: str, *_: Any, **__: Any) -> Response:
         match [method, *path.split("/")[1:]]:

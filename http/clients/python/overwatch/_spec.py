@@ -186,7 +186,8 @@ def task_fields(spec: TaskSpec, parses_payload: bool = True) -> dict[str, Any]:
     fields.update(name=fields.get("name", spec.task_type), task_type=spec.task_type, payload=payload)
     if "max_attempts" in fields:
         fields["retry"] = {**fields.get("retry", {}), "max_attempts": fields.pop("max_attempts")}
-    if fields.get("on_exhausted") == "fail":  # the default, which nodes before 0.4.0 would refuse
+    # Nodes before 0.4.0 would refuse the default. For an entity, it differs from making no choice.
+    if fields.get("on_exhausted") == "fail" and not spec._signal:
         del fields["on_exhausted"]
     if fields.get("keep_locks") is False:  # likewise before 0.5.0
         del fields["keep_locks"]

@@ -30,8 +30,27 @@ class Publications:
             self._withheld[name] = {"kind": "value", "name": name, "result": data, "note": note}
             stored = note_of(history.values.get(name))
             is_repeat = stored.get("scope") == history.scope and stored.get("count", 0) >= self._counts[name]
-            if name not in history.values or not (is_behind or is_repeat):
+            if is_repeat and stored.get("in_step"):  # a step has replaced it since
+                del self._withheld[name]
+            elif name not in history.values or not (is_behind or is_repeat):
                 self._release(name)
+
+    def write_in_step(self, name: str, data: object) -> Record:
+        """Returns the write for a publish in a step, an undo or a deferred function. No replay repeats or counts it."""
+        history = self._history
+        with self._lock:
+            stored = note_of(history.values.get(name))
+            count = max(self._counts[name], stored.get("count", 0) if stored.get("scope") == history.scope else 0)
+            note = {"scope": history.scope, "count": count, "in_step": True}
+            self._withheld.pop(name, None)
+            history.values[name] = {"kind": "value", "name": name, "note": note}  # the write may yet fail
+            return {**history.values[name], "result": data}
+
+    @property
+    def has_shared_name(self) -> bool:
+        """Whether the handler and a step publish one name. Only its stored note tells which of them came last."""
+        with self._lock:
+            return any(note_of(self._history.values.get(name)).get("in_step") for name in self._counts)
 
     def release(self) -> bool:
         """Defers the withheld writes, and returns whether there were any. Call it when the replay is over."""
@@ -42,6 +61,7 @@ class Publications:
 
     def _release(self, name: str) -> None:
         write, stored = self._withheld.pop(name), self._history.values.get(name, {})
-        if "result" not in stored or digest(stored["result"]) != digest(write["result"]):
+        may_be_dropped = note_of(stored).get("scope", self._history.scope) != self._history.scope
+        if may_be_dropped or "result" not in stored or digest(stored["result"]) != digest(write["result"]):
             self._history.values[name] = write
             self._history.defer(write)

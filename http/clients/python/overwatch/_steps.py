@@ -496,20 +496,33 @@ class Steps:
         return self._perform(call, prepare, _Outcome)
 
     def publish(self, name: str, value: object) -> Any:
-        self._check_strict(name, "ctx.publish")
-        what = f"the published value {name!r}"
+        is_in_step = bool((place := place_in(self.history)) and place.key)
+        self._check_strict(name, "ctx.publish", checks_place=not is_in_step)
+        is_dry, what = bool(self._dry_run and not is_in_step), f"the published value {name!r}"
         try:
             check_name(name)
-            encode_result(data := None if self._dry_run else to_json(value, what), what)
+            encode_result(data := None if is_dry else to_json(value, what), what)
         except (ConversionError, NonRetryableError) as error:
             raise self._refuse(str(error)) from None
 
         async def store() -> None:
-            if not self._dry_run:
+            if not is_dry:
                 self._publications.add(name, data, self._is_behind)
                 await self.history.flush(name)
 
-        return self._aside(name, store, is_a_call=False)
+        async def store_in_step() -> None:
+            self.history.raise_if_stopped()
+            try:
+                await self.history.write(name, [self._publications.write_in_step(name, data)])
+            except NonRetryableError as error:  # the node has refused the write
+                raise self._refuse(str(error)) from error.__cause__
+
+        if not is_in_step:
+            return self._aside(name, store, is_a_call=False)
+        if on_event_loop():
+            return store_in_step()
+        run_inline(store_in_step())
+        return None
 
     def now(self, given: str, item: Item) -> Any:
         self._check_strict(given, "ctx.now", needs_0_5=False)
@@ -706,10 +719,11 @@ class Steps:
             while self._owed_marks:
                 self.history.defer(self._owed_marks.pop(0))
 
-    def _check_strict(self, name: str, feature: str, needs_0_5: bool = True) -> None:
+    def _check_strict(self, name: str, feature: str, needs_0_5: bool = True, checks_place: bool = True) -> None:
         if not self.rules.allows_strict_calls:
             raise self._refuse(f"{feature} needs strict mode; set `strict=True` on the task or app")
-        self._check_place(name)
+        if checks_place:
+            self._check_place(name)
         if needs_0_5 and not (self.history.can_settle or self._dry_run):
             raise self._refuse(f"{feature} needs Overwatch 0.5.0 on all nodes; upgrade the cluster")
 
@@ -879,7 +893,8 @@ class Steps:
         try:
             attempt = await stay.next_attempt()
             # Only a handler at the end of a single path is sure to have seen what the attempts in between have seen.
-            if attempt and (history.precedes(attempt) or (order.is_sequential and not self.uncalled)):
+            may_skip = order.is_sequential and not self.uncalled and not self._publications.has_shared_name
+            if attempt and (history.precedes(attempt) or may_skip):
                 if news := await history.catch_up(attempt):
                     self._learn(news[0])
                     order.wake_up(news[1], functools.partial(keeper.resume, attempt))

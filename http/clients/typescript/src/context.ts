@@ -185,7 +185,8 @@ export interface DurableSteps {
   defer(name: string, cleanup: (step: StepInfo) => unknown, options?: ItemOption): Promise<void>;
   /**
    * Stores a JSON value for `TaskHandle.published`, in place of the last one with this name. A task has up to 1,000 names
-   * with 1 MiB in all. A replay does not bring back older values. Needs strict steps.
+   * with 1 MiB in all; those from before `continueAsNew` make room for newer ones. A replay does not bring back older values.
+   * It also works inside a step, an undo or a defer. Needs strict steps.
    */
   publish(name: string, value: unknown): Promise<void>;
   /**

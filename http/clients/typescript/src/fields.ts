@@ -120,7 +120,8 @@ export function taskFields({ taskType, payload, name, maxAttempts, prefixKeys = 
   if (maxAttempts !== undefined) options.retry = { ...options.retry, maxAttempts };
   if (prefixKeys && options.uniqueKey) options.uniqueKey = `${taskType}:${options.uniqueKey}`;
   if (prefixKeys && options.cache?.key) options.cache = { ...options.cache, key: `${taskType}:${options.cache.key}` };
-  if (options.onExhausted === 'fail') options.onExhausted = undefined; // the default, which older nodes do not know
+  // Older nodes do not know the default. For an entity, it differs from making no choice.
+  if (options.onExhausted === 'fail' && !withSignal) options.onExhausted = undefined;
   if (options.keepLocks === false) options.keepLocks = undefined;
   if (options.context) options.context = fitTracing(options.context);
   const fields = toApi(options);

@@ -5,7 +5,7 @@ import { ConflictError, NotFoundError, TaskCancelledError, TaskFailedError, Task
 import { type Fields, fromApi, milliseconds, pathOf, toApi } from './fields';
 import { newMessageId } from './message-ids';
 import { noteReading } from './own-submits';
-import { awaitValue, readValueNow, readValues } from './published-values';
+import { awaitValue, type PublishedValues, readValueNow, readValues, type ValueCursor } from './published-values';
 import { checkSchema, readValue, type Schema } from './schemas';
 import { forwardAbort } from './sync';
 import { isSettled } from './task-waits';
@@ -73,27 +73,50 @@ export class TaskHandle<Result = unknown> {
   }
 
   /**
-   * Returns the value that the task has last stored with `ctx.publish`, and waits for the first. Options and errors are as
-   * for `result`. Throws `NotFoundError` if the task has completed without it. Needs version 0.5.0.
+   * Returns the value that the task or its successor has last stored with `ctx.publish`, and waits for the first. Options and
+   * errors are as for `result`. Throws `NotFoundError` if the task has completed without it, or has dropped it. Needs version 0.5.0.
    */
-  async published<Value = unknown>(name: string, { schema, ...options }: PublishedOptions<Value> = {}): Promise<Value> {
+  async published<Value = unknown>(name: string, options: PublishedOptions<Value> = {}): Promise<Value> {
+    return (await this.follow(name, options).next()).value as Value;
+  }
+
+  /**
+   * Yields what `published` returns, and then each change of the value, until its task has completed. A slow reader skips
+   * versions, but gets the last one. `timeout` applies to each wait. It throws like `published`.
+   */
+  async *follow<Value = unknown>(name: string, { schema, ...options }: PublishedOptions<Value> = {}): AsyncGenerator<Value, void> {
     checkSchema('schema', schema);
+    for (let cursor = { id: this.id, name, after: 0 }; ; ) {
+      const { id, values } = await this.#awaitChange(cursor, options);
+      if (!values[0] && cursor.after) return;
+      if (!values[0]) throw new NotFoundError(`task ${id} has completed without publishing '${name}'`, 'not_found');
+      cursor = { id, name, after: values[0].version };
+      yield (await readValue(values[0].value, 'value', schema)) as Value;
+    }
+  }
+
+  /** Returns the node's response once it has a newer version, or its task has completed. */
+  #awaitChange(first: ValueCursor, options: WaitOptions): Promise<PublishedValues> {
     const connection = this.#connection;
+    const cursor = { ...first };
+    const lastRead = async () => {
+      const page = await readValueNow(connection, cursor).catch(() => undefined);
+      return page?.values.length ? page : undefined;
+    };
     const wait = async (stop: AbortSignal) => {
       for (;;) {
         stop.throwIfAborted();
-        const { id, status, values } = await awaitValue(connection, this.id, name, stop);
-        if (values[0]) return values[0];
-        if (status === 'completed') throw new NotFoundError(`task ${id} has completed without publishing '${name}'`, 'not_found');
-        const task = await connection.call<TaskInfo>('GET', pathOf('tasks', id));
+        const page = await awaitValue(connection, cursor, stop);
+        if (page.values.length || page.status === 'completed') return page;
+        cursor.id = page.id;
+        const task = await connection.call<TaskInfo>('GET', pathOf('tasks', page.id));
         await noteReading(this.id, task);
-        if (task.held || status === 'failed' || status === 'cancelled') throw errorOf(task, id);
+        const beforeHold = task.held && (await lastRead());
+        if (beforeHold) return beforeHold;
+        if (task.held || page.status === 'failed' || page.status === 'cancelled') throw errorOf(task, page.id);
       }
     };
-    const lastRead = async () => (await readValueNow(connection, this.id, name)).values[0];
-    const problem = `task ${this.id} has not published '${name}'`;
-    const { value } = await withinTimeout(problem, options, wait, () => lastRead().catch(() => undefined));
-    return readValue(value, 'value', schema) as Value;
+    return withinTimeout(`task ${this.id} has not published '${cursor.name}'`, options, wait, lastRead);
   }
 
   /** Returns the values that the task has published so far, by name. Needs version 0.5.0. */

@@ -10,11 +10,11 @@ const LONG_POLLS = 64; // each takes a connection, so further callers poll
 const POLL_MS = 500;
 const LAST_READ_MS = 1000;
 
-/** `id` and `status` are those of the task's newest retry. */
+/** `id` and `status` are those of the task that has the value or may yet publish it: the task, its retry or a successor. */
 export interface PublishedValues {
   id: string;
   status: TaskStatus;
-  values: { name: string; value: unknown }[];
+  values: { name: string; value: unknown; version: number }[];
 }
 
 const longPolls = new WeakMap<Connection, number>();
@@ -23,16 +23,23 @@ export function readValues(connection: Connection, taskId: string): Promise<Publ
   return connection.sendNew('GET', `${pathOf('tasks', taskId)}/values`);
 }
 
-const valuePath = (taskId: string, name: string): string => pathOf('tasks', taskId) + pathOf('values', name);
+/** Selects the versions of a value that are newer than `after`. */
+export interface ValueCursor {
+  id: string;
+  name: string;
+  after: number;
+}
+
+const valuePath = ({ id, name, after }: ValueCursor): string => `${pathOf('tasks', id)}${pathOf('values', name)}?after=${after}`;
 
 /** One brief try, for a caller whose time is up. */
-export async function readValueNow({ transport }: Connection, taskId: string, name: string): Promise<PublishedValues> {
-  return (await transport.request<PublishedValues>('GET', valuePath(taskId, name), { timeoutMs: LAST_READ_MS, retry: false })).body;
+export async function readValueNow({ transport }: Connection, cursor: ValueCursor): Promise<PublishedValues> {
+  return (await transport.request<PublishedValues>('GET', valuePath(cursor), { timeoutMs: LAST_READ_MS, retry: false })).body;
 }
 
 /** Returns the value, or none if the task has ended or a few seconds have passed. */
-export async function awaitValue(connection: Connection, taskId: string, name: string, signal: AbortSignal): Promise<PublishedValues> {
-  const path = valuePath(taskId, name);
+export async function awaitValue(connection: Connection, cursor: ValueCursor, signal: AbortSignal): Promise<PublishedValues> {
+  const path = valuePath(cursor);
   const count = (change: number): unknown => longPolls.set(connection, (longPolls.get(connection) ?? 0) + change);
   if (Number(longPolls.get(connection)) >= LONG_POLLS) {
     const page = await connection.sendNew<PublishedValues>('GET', path);
@@ -41,7 +48,7 @@ export async function awaitValue(connection: Connection, taskId: string, name: s
   }
   count(1);
   try {
-    return (await connection.transport.request<PublishedValues>('GET', `${path}?wait=${WAIT_MS}ms`, { waitMs: WAIT_MS, signal })).body;
+    return (await connection.transport.request<PublishedValues>('GET', `${path}&wait=${WAIT_MS}ms`, { waitMs: WAIT_MS, signal })).body;
   } catch (error) {
     throw explainMissingRoute(error, 'GET', path);
   } finally {

@@ -3,6 +3,7 @@
 
 import { inspect } from 'node:util';
 import type { Child, ChildOptions, FirstOptions, ItemOption, SignalOptions, StepInfo, StepOptions } from './context';
+import { scopes } from './current';
 import { NonRetryableError } from './errors';
 import { digest } from './ids';
 import { encode } from './json';
@@ -69,7 +70,7 @@ export class StepCalls {
   /** Prepares a handler that was kept alive for a new attempt. Returns false if the task has to be replayed. */
   async catchUp(): Promise<boolean> {
     const added = await this.records.catchUp();
-    if (!added || !this.scheduler.canContinue || !this.scheduler.catchUp()) return false;
+    if (!added || this.#values.hasSharedName || !this.scheduler.canContinue || !this.scheduler.catchUp()) return false;
     this.#learn(added);
     this.#children.forgetGroups();
     this.#values.isCurrent = false;
@@ -106,11 +107,26 @@ export class StepCalls {
   }
 
   publish(name: string, value: unknown): Promise<void> {
+    if (this.records.host.place && scopes.getStore()?.key) return this.#publishInStep(name, value);
     return this.#enter(name, true, () => {
       this.#requireSettling('ctx.publish');
       checkName(name);
       return this.scheduler.interlude(this.dryRun ? Promise.resolve() : this.#values.publish(name, value));
     });
+  }
+
+  /** It needs no turn among the calls, so it also works after the handler has ended. */
+  async #publishInStep(name: string, value: unknown): Promise<void> {
+    try {
+      this.#requireSettling('ctx.publish');
+      checkName(name);
+      this.records.host.throwIfStopped();
+      await this.#values.publishInStep(name, value);
+    } catch (error) {
+      if (error instanceof ReplayError) this.listener.onMismatch(error);
+      this.listener.onFailure();
+      throw error;
+    }
   }
 
   now(name = 'now', options?: ItemOption): Promise<unknown> {

@@ -2,9 +2,12 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import { decode, encode } from './json';
-import type { StepRecords } from './step-records';
+import type { Note, StepRecords } from './step-records';
 import type { Scheduler } from './step-scheduler';
 import { toJson } from './values';
+
+const valueWrite = (name: string, result: string, note: Note): string =>
+  `{"kind":"value","name":${encode(name)},"result":${result},"note":${encode(note)}}`;
 
 export class Values {
   /** False after a catch-up, which does not read the values that other attempts have changed. */
@@ -17,6 +20,11 @@ export class Values {
     private readonly scheduler: Scheduler,
   ) {}
 
+  /** Whether the handler and a step publish one name. Only its stored note tells which of them came last. */
+  get hasSharedName(): boolean {
+    return [...this.#counts.keys()].some((name) => this.records.get('value', name)?.note?.in_step);
+  }
+
   /** Resolves when the value is stored. Of replayed ones, only the last is stored, with the next write and if it differs. */
   publish(name: string, value: unknown): Promise<void> {
     const { records, scheduler } = this;
@@ -24,14 +32,30 @@ export class Values {
     const result = encode(toJson(value, 'value'));
     const count = (this.#counts.get(name) ?? 0) + 1;
     this.#counts.set(name, count);
-    const write = `{"kind":"value","name":${encode(name)},"result":${result},"note":${encode({ scope, count })}}`;
-    const stored = records.ended('value', name);
+    const write = valueWrite(name, result, { scope, count });
+    const stored = records.get('value', name);
     // The scheduler cannot tell a replay behind the last stored call.
-    const isReplayed = scheduler.replaying || (stored?.note?.scope === scope && count <= Number(stored.note.count));
+    const isRepeat = count <= this.#storedCount(name);
+    const isReplayed = scheduler.replaying || isRepeat;
     scheduler.journal.values.delete(name);
     if (!isReplayed) return records.write(name, [write]);
-    const isStored = this.isCurrent && stored !== undefined && isDeepStrictEqual(stored.result ?? null, decode(result));
+    if (isRepeat && stored?.note?.in_step) return Promise.resolve(); // a step has replaced it since
+    const isStored = this.isCurrent && stored?.status === 'completed' && isDeepStrictEqual(stored.result ?? null, decode(result));
     if (!isStored) scheduler.journal.values.set(name, write);
     return Promise.resolve();
+  }
+
+  /** For a publish in a step, an undo or a defer. No replay repeats or counts it. */
+  publishInStep(name: string, value: unknown): Promise<void> {
+    const { records } = this;
+    const count = Math.max(this.#counts.get(name) ?? 0, this.#storedCount(name));
+    const write = valueWrite(name, encode(toJson(value, 'value')), { scope: records.scope, count, in_step: true });
+    this.scheduler.journal.values.delete(name);
+    return records.write(name, [write]);
+  }
+
+  #storedCount(name: string): number {
+    const note = this.records.get('value', name)?.note;
+    return note?.scope === this.records.scope ? (note.count ?? 0) : 0;
   }
 }

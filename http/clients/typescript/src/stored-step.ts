@@ -22,6 +22,8 @@ export interface Note {
   /** Of a published value: the prefix of the idempotency keys at that time, and how often the handler had published it. */
   scope?: string;
   count?: number;
+  /** Of a published value: a step, an undo or a defer wrote it. */
+  in_step?: boolean;
   /** The fingerprint of a child's type and payload. */
   args?: string;
   /** The codec values in that payload whose form varies, and the fingerprint of the rest. */
