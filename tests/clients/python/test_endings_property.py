@@ -1,17 +1,20 @@
 """When a task ends, every effect, cleanup and signal that it still owes is settled, or is listed on the task.
 
 Each seed gives a handler with steps, children, defers and signals. It is ended in every way, before each of its calls
-and after the last. A ledger of what really ran is the oracle. `ENDING_SEEDS=FIRST:COUNT` selects other seeds.
+and after the last, and some are then retried. Each seed also gives entities, whose steps fail while concurrent callers
+wait. A ledger of what really ran, by idempotency key, is the oracle. `ENDING_SEEDS=FIRST:COUNT` selects other seeds.
 """
 
 import asyncio
+import contextlib
 import functools
 import inspect
 import os
 import random
 import threading
+import time
 import uuid
-from collections import Counter
+from collections import defaultdict
 from concurrent.futures import ThreadPoolExecutor
 from datetime import timedelta
 
@@ -23,7 +26,23 @@ from overwatch.testing import FakeContext, run_task  # isort: skip
 WAITING = ("cancel", "deadline", "replace")  # these end a task that waits
 ENDINGS = ("return", "raise", "stop", "timeout", "hold", "poison", "continue", *WAITING)
 COMPLETING = ("return", "continue")
+RETRIED = ("raise", "poison", "cancel")
 DEADLINE_SECONDS = 4
+
+
+def seeds():
+    first, count = map(int, os.environ.get("ENDING_SEEDS", "0:2").split(":"))
+    return range(first, first + count)
+
+
+def retry_keeping_steps(handle):
+    """Uses `force` if the node asks for a choice."""
+    try:
+        return handle.retry()
+    except overwatch.ConflictError as error:
+        if "`force`" not in str(error):
+            raise
+        return handle.retry(force=True)
 
 
 def generate(chance, depth=0):
@@ -32,6 +51,7 @@ def generate(chance, depth=0):
         kinds = ["step", *chance.choices(["step", "defer", "child" if depth == 1 else "step"], k=chance.randrange(3))]
     else:
         kinds = ["step", "defer", "signal", "child", "child", chance.choice(["step", "defer", "signal", "publish"])]
+    kinds += ["plain"] if not depth or chance.random() < 0.5 else []  # a step without an undo
     chance.shuffle(kinds)
     asks = [True, False] if not depth else []
     chance.shuffle(asks)
@@ -44,12 +64,13 @@ def generate(chance, depth=0):
 class Run:
     """One task. A path such as `/2/0` names a call: the first of the child that the third call submits."""
 
-    def __init__(self, seed, point, ending):
+    def __init__(self, seed, point, ending, seconds):
         chance = random.Random(seed)
         self.label, self.program, self.point, self.ending = (seed, point, ending), generate(chance), point, ending
         self.is_async = (seed + point) % 2 == 0
         self.signals = sum(x[0] == "signal" for x in self.program)
-        self.ledger, self.taken = [], set()
+        self.seconds, self.is_retried = seconds, False
+        self.ledger, self.taken, self.keys = [], set(), defaultdict(set)
         self.signalled, self.arrived = threading.Event(), threading.Event()
 
     def paths(self, event):
@@ -57,6 +78,18 @@ class Run:
 
     def note(self, event, path):
         return lambda: self.ledger.append((event, path))
+
+    def note_key(self, event, path):
+        return lambda: self.keys[event, path].add(overwatch.step_key()) or self.ledger.append((event, path))
+
+    def retry_violations(self):
+        """After a retry has completed, each step has had its effect under one key that was not undone."""
+        standing = {
+            path: self.keys[event, path] - self.keys["undone", path]
+            for event in ("effect", "plain")
+            for path in self.paths(event)
+        }
+        return [f"{path} has its effect under {len(keys)} keys" for path, keys in standing.items() if len(keys) != 1]
 
     def violations(self, task, completed_children):
         """`completed_children` has the paths of the children that have completed."""
@@ -106,7 +139,9 @@ async def interpret(ctx, run, number, child, program, prefix):
         path = f"{prefix}/{index}"
         match operation:
             case ["step"]:
-                await resolved(ctx.step(path, run.note("effect", path), undo_by_key=run.note("undone", path)))
+                await resolved(ctx.step(path, run.note_key("effect", path), undo_by_key=run.note_key("undone", path)))
+            case ["plain"]:
+                await resolved(ctx.step(path, run.note_key("plain", path)))
             case ["defer"]:
                 await resolved(ctx.defer(path, run.note("cleaned", path)))
                 if not ctx.rolling_back:
@@ -125,6 +160,8 @@ async def interpret(ctx, run, number, child, program, prefix):
 
 
 async def end(ctx, run):
+    if run.is_retried:
+        return
     if not ctx.rolling_back:
         while not run.signalled.is_set():
             await pause(0.02)
@@ -170,11 +207,10 @@ class EndingsPropertyTest(NodeTestCase):
             False: register(f"{prefix}.sync", rollback=hook)(lambda ctx, number: run_inline(root(ctx, number))),
         }
 
-    def add_runs(self, endings):
-        first, count = map(int, os.environ.get("ENDING_SEEDS", "0:2").split(":"))
-        for seed in range(first, first + count):
+    def add_runs(self, endings, seconds=DEADLINE_SECONDS):
+        for seed in seeds():
             points = range(len(generate(random.Random(seed))) + 1)
-            self.runs += [Run(seed, point, ending) for point in points for ending in endings]
+            self.runs += [Run(seed, point, ending, seconds) for point in points for ending in endings]
 
     def at_rest(self, handle):
         handle.wait_for_rollback(WAIT)
@@ -191,15 +227,20 @@ class EndingsPropertyTest(NodeTestCase):
     def run_on_node(self, number):
         run, key = self.runs[number], uuid.uuid4().hex
         options = {
-            "deadline": {"deadline": timedelta(seconds=DEADLINE_SECONDS)},
-            "timeout": {"timeout": DEADLINE_SECONDS},
+            "deadline": {"deadline": timedelta(seconds=run.seconds)},
+            "timeout": {"timeout": run.seconds},
             "hold": {"on_exhausted": "hold"},
             "poison": {"retry": {"max_attempts": 2, "base": 0.01}},
             "replace": {"unique_key": key, "prefix_keys": False},
         }
         handle = self.roots[run.is_async].options(**options.get(run.ending, {})).submit(number)
         for message in range(run.signals):
-            handle.signal("message", message)
+            try:
+                handle.signal("message", message)
+            except overwatch.ConflictError:  # on a busy machine, the time can be up before the signals are sent
+                self.assertIn(run.ending, ("deadline", "timeout"))
+                run.signals = message
+                break
         run.signalled.set()
         if run.ending in ("stop", "cancel", "replace", "hold"):
             self.assertTrue(run.arrived.wait(WAIT), run.label)
@@ -216,16 +257,25 @@ class EndingsPropertyTest(NodeTestCase):
         found = run.violations(task, completed)
         if (task["status"] == "completed") != (run.ending in COMPLETING) or task["rollback"] == "failed":
             found.append(f"it is {task['status']}, and its rollback {task['rollback']}: {task['error']}")
+        if run.ending in RETRIED:
+            run.is_retried = True
+            retry_keeping_steps(handle).result(WAIT)
+            found += run.retry_violations()
         return found
 
     def test_the_node_settles_or_lists_everything(self):
-        self.add_runs(ENDINGS)
         self.start_worker(self.app)
-        with ThreadPoolExecutor(30) as pool:
-            results = list(pool.map(self.run_on_node, range(len(self.runs))))
-        self.assertEqual({x.label: found for x, found in zip(self.runs, results, strict=True) if found}, {})
-        arrivals = Counter(x.ending for x in self.runs if x.arrived.is_set())
-        self.assertEqual(set(arrivals), set(ENDINGS))
+        # A run whose time is up early is checked too, but each ending must also be reached where it was planned.
+        endings, seconds = ENDINGS, DEADLINE_SECONDS
+        while endings:
+            self.assertLess(seconds, WAIT, endings)
+            first = len(self.runs)
+            self.add_runs(endings, seconds)
+            with ThreadPoolExecutor(30) as pool:
+                results = {self.runs[x].label: pool.submit(self.run_on_node, x) for x in range(first, len(self.runs))}
+            self.assertEqual({label: x.result() for label, x in results.items() if x.result()}, {})
+            reached = {x.ending for x in self.runs if x.arrived.is_set()}
+            endings, seconds = [x for x in endings if x not in reached], seconds * 2
 
     def test_the_testing_helpers_do_the_same(self):
         self.add_runs(["return", "raise", "continue"])
@@ -239,3 +289,87 @@ class EndingsPropertyTest(NodeTestCase):
             children = {path.rpartition("/")[0] for path in run.paths("effect")}
             self.assertEqual(status == "completed", run.ending in COMPLETING, run.label)
             self.assertEqual(run.violations({"status": status, "unsettled": ctx.unsettled}, children), [], run.label)
+
+
+class Entity:
+    """One unique key. Each message is charged and then shipped, in a sandbox that a cleanup deletes."""
+
+    def __init__(self, seed, policy):
+        chance = random.Random(f"{seed} {policy}")
+        self.name, self.policy = f"{seed}-{policy}", policy
+        self.turns, self.continues = chance.randrange(1, 5), chance.random() < 0.5
+        self.messages = [f"message-{x}" for x in range(12)]
+        self.outages = {self.messages[0], *chance.sample(self.messages, 4)}  # each fails once
+        self.keys, self.sandboxes, self.found = defaultdict(set), set(), []
+
+    def act(self, effect, message):
+        scope = overwatch.step_key().partition(":")[0]
+        self.keys[effect, message].add(overwatch.step_key())
+        if self.sandboxes - {scope}:
+            self.found.append(f"{message} was handled before the cleanup of an earlier task")
+        self.sandboxes.add(scope)
+        if effect == "ship" and message in self.outages:
+            self.outages.remove(message)
+            raise ConnectionError("the carrier is down")
+
+    def clean_up(self):
+        time.sleep(0.05)
+        self.sandboxes.discard(overwatch.step_key().partition(":")[0])
+
+    def handle(self, ctx):
+        """It ends when it is idle, so that the key becomes free for a retry."""
+        ctx.defer("delete", self.clean_up)
+        for turn in range(self.turns):
+            try:
+                message = ctx.wait_for_signal("order", timeout=0.3)
+            except overwatch.SignalTimeoutError:
+                return
+            for effect in ("charge", "ship"):
+                ctx.step(effect, functools.partial(self.act, effect, message), item=turn)
+            ctx.publish(message, "shipped")
+        if self.continues:
+            ctx.continue_as_new(name=self.name)
+
+    def violations(self, tasks):
+        effects = [(effect, message) for message in self.messages for effect in ("charge", "ship")]
+        found = self.found + [f"{x} has {len(self.keys[x])} keys" for x in effects if len(self.keys[x]) != 1]
+        for task in (x for x in tasks if x.info()["status"] == "failed" and self.policy != "fail"):
+            if self.policy or task.info().get("generation") or sum(x["kind"] == "wait" for x in task.steps()) > 1:
+                found.append(f"task {task.id} failed and lost its state")
+        return found
+
+
+class EntitiesPropertyTest(NodeTestCase):
+    maxDiff = None
+
+    def order(self, entity, message):
+        """A caller whose task fails or is held retries that task, until it has its reply."""
+        options = {"on_exhausted": entity.policy} if entity.policy else {}
+        task = self.task.options(unique_key=entity.name, **options)
+        handle = task.with_signal("order", message, message_id=message).submit(entity.name)
+
+        def reply():
+            try:
+                return handle.published(message, timeout=0.5)
+            except overwatch.TaskFailedError as error:
+                with contextlib.suppress(overwatch.ConflictError):  # its cleanup runs, or another task has the key
+                    retry_keeping_steps(self.client.handle(error.task_id))
+            except TimeoutError:
+                pass
+            return None
+
+        return eventually(reply)
+
+    def test_every_caller_gets_its_reply_and_no_effect_has_two_keys(self):
+        entities = {x.name: x for x in (Entity(seed, policy) for seed in seeds() for policy in (None, "hold", "fail"))}
+        app = overwatch.App(self.node.url, timeout=WAIT, strict=True)
+        self.task = app.task("entity", slots=50)(lambda ctx, name: entities[name].handle(ctx))
+        self.start_worker(app)
+        with ThreadPoolExecutor(30) as pool:
+            orders = [pool.submit(self.order, x, x.messages[index]) for index in range(12) for x in entities.values()]
+        self.assertEqual({x.result() for x in orders}, {"shipped"})
+        tasks = list(self.client.list_tasks(task_type="entity"))
+        for name, entity in entities.items():
+            own = [self.client.handle(x["id"]) for x in tasks if x["unique_key"] == f"entity:{name}"]
+            self.assertEqual(entity.violations(own), [], name)
+        self.assertTrue(any(x["successor"] for x in tasks) and any(x["retry_of"] for x in tasks))
