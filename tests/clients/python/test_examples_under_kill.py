@@ -1,4 +1,4 @@
-"""The saga and the entity of `examples/`, with their worker and their node killed in the middle of a step."""
+"""The saga of `examples/`, with its worker and its node killed in the middle of a step."""
 
 import subprocess
 import sys
@@ -52,13 +52,3 @@ class KilledExampleTest(TestCase):
             "Open quotes: 0",
         ]
         self.assertEqual(program.communicate(timeout=WAIT)[0].splitlines(), expected)
-
-    def test_a_chat_answers_every_message_once_and_in_order(self):
-        program = self.start("chat")
-        eventually(lambda: len(self.stored("replies/")) >= 2)
-        self.kill_worker(and_node=True)
-        eventually(lambda: len(self.stored("replies/")) >= 4)
-        self.kill_worker()
-        expected = [f"You said: {x}" for x in ("hello", "yes", "yes", "one more thing")]
-        self.assertEqual(program.communicate(timeout=WAIT)[0].splitlines(), expected)
-        self.assertEqual([x["id"] for x in self.client.list_tasks(task_type="chat") if x["unsettled"]], [])

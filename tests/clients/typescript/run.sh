@@ -67,7 +67,7 @@ run_suite() {
   enter_temporary_project
   cp -a "$1/project/." .
   [[ $2 != tools ]] || install_tools "$1"
-  cp "$here"/*.mjs "$here/../step_cases.json" .
+  cp "$here"/*.mjs "$here/../step_cases.json" "$here/../../../docs/typescript.md" .
   if [[ -f $here/../scenario/$2.test.mjs ]]; then
     NGINX_BINARY=$(PATH=$PATH:/usr/sbin command -v nginx) || skip "nginx is not installed"
     export NGINX_BINARY PYTHONPATH=$package/../python

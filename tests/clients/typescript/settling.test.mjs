@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { randomUUID } from 'node:crypto';
+import { readFileSync } from 'node:fs';
 import { after, before, describe, test } from 'node:test';
 import { App, ConflictError, NonRetryableError, NotFoundError, ReplayError, TaskCancelledError, TaskHeldError, Worker } from '@overwatch/client';
 import { LocalNode, replayTask, runTask } from '@overwatch/client/testing';
@@ -248,6 +249,80 @@ describe('entities', { concurrency: true }, () => {
     assert.equal(front.served.filter(({ body }) => body.includes('"kind":"value"')).length, 4);
     assert.deepEqual(await handle.publishedValues(), { state: { dueAt: new Date(0).toISOString() }, link: 'https://pay' });
     assert.deepEqual(await replayTask(app, handle), []);
+  });
+
+  test('a reader follows what a step publishes, and no replay takes it back', async (t) => {
+    const seen = { '': gate(), once: gate() };
+    const { task } = await deploy(t, 'narrator', async (ctx) => {
+      await ctx.defer('close', () => ctx.publish('closed', true));
+      await ctx.publish('text', '');
+      await ctx.step('write', async () => {
+        await seen[''].opened.then(() => ctx.publish('text', 'once'));
+        await seen.once.opened.then(() => ctx.publish('text', 'once upon'));
+      });
+      await ctx.waitForSignal('go');
+    });
+    const handle = await task.submit();
+    const texts = [];
+    for await (const text of handle.follow('text')) {
+      texts.push(text);
+      seen[text]?.open();
+      if (text === 'once upon') await suspended(handle, 'signal').then(() => handle.signal('go'));
+    }
+    assert.deepEqual(texts, ['', 'once', 'once upon']);
+    assert.deepEqual(await handle.publishedValues(), { text: 'once upon', closed: true });
+
+    const cancelled = await task.submit();
+    await suspended(cancelled, 'signal');
+    await cancelled.cancel();
+    await cancelled.waitForRollback();
+    assert.deepEqual(await cancelled.publishedValues(), { text: 'once upon', closed: true });
+    await assert.rejects(collect(cancelled.follow('text')), TaskCancelledError);
+  });
+
+  test('a forced retry repeats only the undone steps, also among concurrent ones', async (t) => {
+    const keys = { charge: [], mail: [], ship: [] };
+    const note = ({ key }) => keys[key.split(':')[1]].push(key);
+    const { task } = await deploy(t, 'forced', async (ctx) => {
+      await Promise.all([ctx.step('charge', note, { undo() {} }), ctx.sleep('pause', '10ms')]);
+      await ctx.step('mail', note);
+      await ctx.step('ship', (step) => assert.equal(note(step), 2));
+    });
+    const handle = await task.submit();
+    await handle.waitForRollback();
+    await assert.rejects(handle.retry(), /"mail".*`force`.*`fresh`/);
+    await (await handle.retry({ force: true })).result();
+    assert.deepEqual([new Set(keys.charge).size, keys.mail.length], [2, 1]);
+  });
+
+  test('the chat of the manual answers 2,000 requests through an outage', async (t) => {
+    let isDown = false;
+    const answer = (turn, text) => (isDown ? assert.fail('the model is down') : `${turn}: ${text}`);
+    const app = createApp();
+    const [, code] = /### Entities\n\n```ts\n(.*?)```/s.exec(readFileSync('typescript.md', 'utf8'));
+    const ask = new Function('app', 'answer', `${code.replace(/: (string|\{ turns: number \})|<(Question|string)>|^type .*/gm, '')}; return ask;`)(app, answer);
+    await start(t, app);
+    const turns = [];
+    let next = 0;
+    const call = async (id) => {
+      try {
+        turns.push(Number.parseInt(await ask('ann', 'hello', id), 10));
+      } catch (error) {
+        assert.ok(error instanceof TaskHeldError, error);
+        isDown = false;
+        await app.client.handle(error.taskId).retry().catch((refusal) => assert.ok(refusal instanceof ConflictError));
+        await call(id);
+      }
+    };
+    const caller = async () => {
+      while (next < 2000) {
+        isDown ||= next === 500;
+        await call(`request-${next++}`);
+      }
+    };
+    await Promise.all(Array.from({ length: 50 }, caller));
+    assert.deepEqual(turns.sort((a, b) => a - b), [...Array(2000).keys()]);
+    await assert.rejects(ask('ann', 'hello', 'request-0'), /was dropped/);
   });
 
   test('more readers than long polls get the value', async (t) => {
@@ -569,7 +644,7 @@ describe('runTask', () => {
 
   test('refuses wrong calls', async () => {
     await assert.rejects(define((ctx) => ctx.sleepUntil('local', '2030-01-01T00:00:00'))(), /give a Date, or an RFC 3339 string with a UTC offset/);
-    await assert.rejects(define((ctx) => ctx.step('a', () => ctx.publish('b', 1)))(), ReplayError);
+    await assert.rejects(define((ctx) => ctx.step('a', () => ctx.now()))(), ReplayError);
     await assert.rejects(define((ctx) => ctx.cancelChild('flight'))(), /give the value of await ctx.submit/);
     await assert.rejects(define((ctx) => ctx.call('chat', { taskType: 'task', withSignal: { name: 'hi' } }))(), /inside a step/);
     await assert.rejects(define((ctx) => ctx.now(), { strict: false })(), /ctx.now needs strict steps/);
