@@ -1,7 +1,5 @@
 #include "actors/execution/worker_sessions.hpp"
 
-#include "actors/state/format.hpp"
-
 #include <caf/event_based_actor.hpp>
 #include <caf/typed_response_promise.hpp>
 
@@ -132,28 +130,15 @@ caf::result<worker_registration> worker_sessions_state::add(const attach_request
   else if (no_partition_has_leader())
     promise.deliver(refuse_leaderless());
   else
-    check_drained([this, x, promise]() mutable {
+    check_drained([this, x = x, promise]() mutable {
+      if (keeper_) // with several partitions, no scheduler knows which slots are free
+        x.prefetch = 0;
       if (drained_)
         promise.deliver(refuse_drained());
-      else if (x.prefetch > 0)
-        grant_prefetch(x, promise);
       else
         declare_types(x, promise);
     });
   return promise;
-}
-
-// With several partitions (`keeper_`), no scheduler knows which slots are free. One of 0.2.0 would prefetch any task.
-void worker_sessions_state::grant_prefetch(attach_request x, caf::typed_response_promise<worker_registration> promise) {
-  self_->request(front_, options_.request_timeout, cluster_request{})
-    .then(
-      [this, x = std::move(x), promise](const cluster_status& cluster) mutable {
-        auto is_older = [](const node_summary& node) { return node.format > 0 && node.format < replay_format; };
-        if (keeper_ || std::any_of(cluster.nodes.begin(), cluster.nodes.end(), is_older))
-          x.prefetch = 0;
-        declare_types(x, promise);
-      },
-      [promise](caf::error& error) mutable { promise.deliver(std::move(error)); });
 }
 
 void worker_sessions_state::check_drained(std::function<void()> then) {

@@ -140,7 +140,6 @@ private:
   caf::error refuse_drained() const;
   session* find(const std::string& id);
   bool ends_with_node(const register_worker_request& x) const;
-  void grant_prefetch(attach_request x, caf::typed_response_promise<worker_registration> promise);
   void declare_types(const attach_request& x, caf::typed_response_promise<worker_registration> promise);
   void open(const attach_request& x, caf::typed_response_promise<worker_registration> promise);
   void check_drained(std::function<void()> then);

@@ -8,8 +8,6 @@ namespace overwatch {
 
 namespace {
 
-constexpr uint64_t stable_hash_prime = 1099511628211ULL;
-
 uint64_t bits_of_share(double x) {
   uint64_t bits = 0;
   std::memcpy(&bits, &x, sizeof(bits));
@@ -20,15 +18,14 @@ uint64_t bits_of_share(double x) {
 
 stable_hash& stable_hash::add(uint64_t x) {
   for (; x >= 0x80; x >>= 7)
-    value_ = (value_ ^ ((x & 0x7F) | 0x80)) * stable_hash_prime;
-  value_ = (value_ ^ x) * stable_hash_prime;
+    hash_.add(static_cast<char>(x | 0x80));
+  hash_.add(static_cast<char>(x));
   return *this;
 }
 
 stable_hash& stable_hash::add(std::string_view x) {
   add(uint64_t{x.size()});
-  for (auto c : x)
-    value_ = (value_ ^ static_cast<uint8_t>(c)) * stable_hash_prime;
+  hash_.add(x);
   return *this;
 }
 

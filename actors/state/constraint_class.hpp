@@ -1,5 +1,6 @@
 #pragma once
 
+#include "messages/fnv1a.hpp"
 #include "messages/task.hpp"
 
 #include <cstdint>
@@ -13,10 +14,10 @@ class stable_hash {
 public:
   stable_hash& add(uint64_t x);
   stable_hash& add(std::string_view x);
-  uint64_t value() const { return value_; }
+  uint64_t value() const { return hash_.value(); }
 
 private:
-  uint64_t value_ = 1469598103934665603ULL;
+  fnv1a hash_{fnv1a::truncated_basis};
 };
 
 /// A hash of what decides where a task fits: its subsystem, placement, required gates and size. If the first task of a

@@ -1,5 +1,6 @@
 #include "actors/state/format.hpp"
 #include "actors/state/step_table.hpp"
+#include "messages/fnv1a.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -16,11 +17,8 @@ std::string_view comparable_signal_data(const std::string& data) {
 
 // Lists the signals that may have this data or message id. FNV-1a, because every replica must compute the same key.
 std::string signal_content_key(const task_id& id, const std::string& name, const std::string& content) {
-  uint64_t hash = 0xCBF29CE484222325;
-  for (const auto byte : comparable_signal_data(content))
-    hash = (hash ^ static_cast<uint8_t>(byte)) * 0x100000001B3;
   auto key = row_name(id) + 'm' + name;
-  keys::append_u64(key, hash);
+  keys::append_u64(key, fnv1a{}.add(comparable_signal_data(content)).value());
   return key;
 }
 

@@ -747,9 +747,9 @@ protected:
     start();
     auto front = keep(system_.spawn([this](caf::event_based_actor* self) -> caf::behavior {
       auto gateway = caf::actor_cast<caf::actor>(gateway_handle);
-      return {[this](const cluster_request&) {
+      return {[](const cluster_request&) {
                 cluster_status cluster;
-                cluster.nodes.emplace_back().format = peer_format;
+                cluster.nodes.emplace_back().format = newest_format;
                 return cluster;
               },
               [self, gateway](settings_request& x) { return self->delegate(gateway, std::move(x)); },
@@ -762,8 +762,6 @@ protected:
     attach_request request{{{"resizer", {{"resize", 1}}, {}, {}}, {}}, lease, {}, prefetch};
     return ask<worker_registration>(gateway_handle, request).worker;
   }
-
-  uint32_t peer_format = newest_format;
 };
 
 } // namespace
@@ -777,15 +775,6 @@ TEST_F(WorkerPrefetchTest, WorkerGetsItsSlotsAndItsPrefetchAndNoMore) {
   EXPECT_EQ(claim(worker, 5).attempts.size(), 3u);
   auto pool = ask<pools_reply>(sessions, pools_request{}).pools.at(0);
   EXPECT_EQ(std::tuple(pool.slots, pool.busy, pool.waiting), std::tuple(1u, 1u, 2u));
-}
-
-TEST_F(WorkerPrefetchTest, ClusterWithAnOlderNodeGrantsNone) {
-  peer_format = edge_format;
-  auto worker = attach_ahead();
-  EXPECT_EQ(prefetch_of(worker), 0u);
-  submit_resize();
-  submit_resize();
-  EXPECT_EQ(claim(worker, 3).attempts.size(), 1u);
 }
 
 TEST_F(WorkerPrefetchTest, TaskThatHoldsSomethingWaitsForAFreeSlotAndIsNotOvertaken) {
