@@ -740,7 +740,7 @@ TEST_F(WorkerSessionsTest, PoolsAndWorkersShowWhoIsAttached) {
 
 namespace {
 
-/// The sessions see a cluster whose other node has the storage format `peer_format`.
+/// The sessions see a cluster whose other node has the newest storage format.
 class WorkerPrefetchTest : public WorkerSessionsTest {
 protected:
   void SetUp() override {
