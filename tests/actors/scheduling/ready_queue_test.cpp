@@ -64,12 +64,15 @@ protected:
     auto* all = queue->queues_of("noop");
     if (all == nullptr)
       return 0;
-    for (auto& [id, lanes] : *all)
+    for (auto& [id, lanes] : *all) {
+      while (lanes.next() != nullptr && lanes.turn() < last_starts[lanes.next()->tenant]) // as `contenders` does
+        lanes.postpone(last_starts[lanes.next()->tenant]);
       if (const auto* next = lanes.next()) {
         const auto number = next->id.high >> 16;
-        lanes.pop({queue->newest_arrival(), ++starts});
+        lanes.pop(last_starts[next->tenant] = {queue->newest_arrival(), ++starts});
         return partition.starts(number) ? number : start_next();
       }
+    }
     return 0;
   }
 
@@ -95,6 +98,7 @@ protected:
   std::optional<ready_queue> queue;
   uint64_t submitted = 0;
   uint64_t starts = 0;
+  std::map<uint64_t, turn_time> last_starts; // by tenant
 };
 
 } // namespace
