@@ -33,7 +33,7 @@ void attempt_owners::check(service& s, const client_ptr& client, const caller& w
                            const fencing_token& fence, std::function<void(const std::optional<problem>&)> then) {
   if (manages_all_workers(who))
     return then(std::nullopt);
-  auto entry = (who.key ? who.key->hash : std::string{}) + to_string(id) + std::to_string(fence.attempt);
+  std::tuple entry{who.key ? who.key->hash : std::string{}, id, fence.attempt};
   if (permitted_.count(entry) > 0)
     return then(std::nullopt);
   auto with_task = [this, who, attempt = fence.attempt, entry = std::move(entry),

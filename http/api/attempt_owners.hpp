@@ -4,8 +4,9 @@
 
 #include <functional>
 #include <optional>
+#include <set>
 #include <string>
-#include <unordered_set>
+#include <tuple>
 
 namespace overwatch::http {
 
@@ -22,7 +23,7 @@ public:
 private:
   static constexpr size_t max_permitted = 50'000; // about 8 MB; all are then forgotten, and looked up again
 
-  std::unordered_set<std::string> permitted_; // a key's hash, a task and an attempt
+  std::set<std::tuple<std::string, task_id, uint32_t>> permitted_; // a key's hash, a task and an attempt
 };
 
 } // namespace overwatch::http

@@ -24,10 +24,14 @@ const member_lag* find_lag(const lag_reply& lag, const group_status& group, cons
 }
 
 std::vector<metric_family> replication_metrics(service& s) {
-  const auto cluster = s.gateway.ask<cluster_status>(cluster_request{}, replication_timeout);
+  const auto deadline = std::chrono::steady_clock::now() + replication_timeout;
+  const auto view = std::make_shared<reply_slot<cluster_status>>();
+  s.gateway.ask_for<cluster_status>(cluster_request{},
+                                    [view](caf::expected<cluster_status> x) { view->set(std::move(x)); });
+  const auto lag = ask_for_lag(s);
+  const auto cluster = view->wait(std::chrono::ceil<milliseconds>(deadline - std::chrono::steady_clock::now()));
   if (!cluster)
     return {};
-  const auto lag = ask_for_lag(s);
   metric_family has_leader{
     "overwatch_raft_has_leader", "1 if this node knows the partition's leader.", metric_type::gauge, {}};
   metric_family is_leader{"overwatch_raft_is_leader", "1 if this node leads the partition.", metric_type::gauge, {}};
