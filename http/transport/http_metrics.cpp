@@ -1,5 +1,8 @@
 #include "http/transport/http_metrics.hpp"
 
+#include "config/text/encoding.hpp"
+#include "config/text/percent.hpp"
+
 #include <algorithm>
 #include <charconv>
 #include <cmath>
@@ -20,9 +23,14 @@ void append_value(std::string& out, double value) {
 }
 
 // Escapes of label values; those of help texts are the same but for the quote.
+// Prometheus drops a whole scrape for one byte that is not UTF-8, which a task's or a file's name may have. Percent
+// escapes keep such names distinct.
 void append_escaped(std::string& out, const std::string& text, bool quotes) {
+  const auto is_valid = is_utf8(text);
   for (char c : text) {
-    if (c == '\\')
+    if (!is_valid && static_cast<unsigned char>(c) >= 0x80)
+      out += percent_encode({&c, 1});
+    else if (c == '\\')
       out += "\\\\";
     else if (c == '\n')
       out += "\\n";
