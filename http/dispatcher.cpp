@@ -133,7 +133,7 @@ std::optional<response> dispatcher::respond(routed_exchange& x) {
                               : handle(x, *row);
   hooks_.translate_error(head.method(), head.path(), row != nullptr, out);
   out.headers += admitted.headers;
-  service_.entrance.record(x.client, admitted.who, row != nullptr && row->log == audited::no, out.status, out.audit);
+  service_.entrance.record(x.client, admitted.who, row != nullptr && !row->is_audited, out.status, out.audit);
   return out;
 }
 

@@ -26,7 +26,7 @@ namespace overwatch {
 namespace {
 
 constexpr std::chrono::milliseconds heartbeat{500};
-constexpr std::chrono::seconds silence{2}; // then a connection ends
+constexpr std::chrono::seconds longest_silence{2}; // then a connection ends
 constexpr std::chrono::milliseconds listen_interval{200};
 constexpr uint32_t pid_limit = 1U << 22; // PID_MAX_LIMIT of Linux
 
@@ -117,7 +117,7 @@ private:
 
 void load_network(caf::actor_system_config& config) {
   config.set("middleman.heartbeat-interval", caf::timespan{heartbeat});
-  config.set("middleman.connection-timeout", caf::timespan{silence});
+  config.set("middleman.connection-timeout", caf::timespan{longest_silence});
   config.load<caf::io::middleman>();
   config.module_factories.emplace_back(
     [](caf::actor_system& system) -> caf::actor_system::module* { return new network_supplement{system}; });

@@ -2,6 +2,7 @@
 
 #include "messages/compensation.hpp"
 #include "messages/edge.hpp"
+#include "messages/fields/tables.hpp"
 #include "messages/flow_control.hpp"
 #include "messages/held_tasks.hpp"
 #include "messages/retry.hpp"
@@ -16,6 +17,39 @@
 namespace overwatch {
 
 namespace {
+
+// A row, and its description if the row alone gives its JSON, its check and its schema.
+struct task_row : task_field {
+  std::optional<fields::row> described;
+
+  task_row(std::string_view field_name, uint32_t field_number, field_type field_kind = field_type::binary,
+           unsigned field_uses = 0, std::string_view text = {}, int64_t low = 0, int64_t high = 0)
+    : task_field{field_name, field_number, field_kind, field_uses, text, low, high} {}
+
+  task_row(task_field listed) : task_field{std::move(listed)} {}
+
+  task_row(task_field listed, fields::row x) : task_field{std::move(listed)} {
+    x.name = name;
+    x.text = summary;
+    x.choices = choices;
+    if (type == field_type::strings)
+      x.entries(0, static_cast<size_t>(max)).bytes(1, task_limits::label_bytes);
+    else if (max > 0)
+      x.between(static_cast<double>(min), static_cast<double>(max));
+    described = std::move(x);
+  }
+};
+
+// A field that is a member of the spec. `traits` are bits of `fields::trait`.
+template <auto Member>
+task_row spec_member(task_field row, unsigned traits = 0) {
+  return {std::move(row), fields::field<Member>({}, {}).with(traits)};
+}
+
+template <auto Member>
+task_row spec_member(task_field row, const fields::any_table& parts, unsigned traits = 0) {
+  return {std::move(row), fields::field<Member>({}, {}).of(parts).with(traits)};
+}
 
 template <size_t N>
 task_field choice_field(std::string_view name, uint32_t number, unsigned uses, std::string_view summary,
@@ -43,30 +77,43 @@ T from_option(option_value x) {
 
 // A plain option that is a member of the spec.
 template <auto Member>
-task_field plain_member(task_field row) {
+task_row plain_member(task_field row, unsigned traits = 0) {
   row.plain.get = [](const task_spec& spec) { return to_option(spec.*Member); };
   row.plain.set = [](task_spec& spec, option_value x) {
     spec.*Member = from_option<std::decay_t<decltype(spec.*Member)>>(std::move(x));
   };
-  return row;
+  return spec_member<Member>(std::move(row), traits);
 }
 
-// A plain option that is an extension field. Its default is zero or empty and is not stored, so nodes of earlier
-// releases accept a task that names the default.
 template <const auto& Field>
-task_field plain_extension(task_field row) {
-  using value = typename std::decay_t<decltype(Field)>::type;
-  row.number = Field.number;
-  row.plain.get = [](const task_spec& spec) { return to_option(spec.further.get(Field).value_or(value{})); };
-  row.plain.set = [](task_spec& spec, option_value x) {
-    if (const auto given = from_option<value>(std::move(x)); given != value{})
-      spec.further.set(Field, given);
-  };
-  return row;
+using extension_type = typename std::decay_t<decltype(Field)>::type;
+
+template <const auto& Field>
+extension_type<Field> get_extension(const task_spec& spec) {
+  return spec.further.get(Field).value_or(extension_type<Field>{});
 }
 
-std::vector<task_field> make_task_fields() {
+// The default is zero or empty and is not stored, so nodes of earlier releases accept a task that names the default.
+template <const auto& Field>
+void set_extension(task_spec& spec, extension_type<Field> x) {
+  if (x != extension_type<Field>{})
+    spec.further.set(Field, x);
+}
+
+// A plain option that is an extension field.
+template <const auto& Field>
+task_row plain_extension(task_field row) {
+  row.number = Field.number;
+  row.plain.get = [](const task_spec& spec) { return to_option(get_extension<Field>(spec)); };
+  row.plain.set = [](task_spec& spec, option_value x) {
+    set_extension<Field>(spec, from_option<extension_type<Field>>(std::move(x)));
+  };
+  return {std::move(row), fields::view<get_extension<Field>, set_extension<Field>>({}, {})};
+}
+
+std::vector<task_row> make_task_rows() {
   using type = field_type;
+  namespace trait = fields::trait;
   using namespace taken_by;
   constexpr auto once = submits | clients | imports; // describes one run
   constexpr auto option = once | retries | templates;
@@ -76,28 +123,36 @@ std::vector<task_field> make_task_fields() {
   constexpr int64_t month = task_limits::max_timeout.count();
   return {
     {"id", 0, type::id, submits | clients, "A client-chosen UUID that makes the submit idempotent."},
-    {"name", 0, type::string, option, "A short display name.", 1, task_limits::name_bytes},
-    {"description", 0, type::string, option, "A longer, human-readable description.", 0,
-     task_limits::description_bytes},
-    {"task_type", 0, type::string, option | filters, "Selects the handler.", 1, task_limits::type_bytes},
+    spec_member<&task_spec::name>(
+      {"name", 0, type::string, option, "A short display name.", 1, task_limits::name_bytes}, trait::required),
+    spec_member<&task_spec::description>({"description", 0, type::string, option,
+                                          "A longer, human-readable description.", 0, task_limits::description_bytes}),
+    spec_member<&task_spec::task_type>(
+      {"task_type", 0, type::string, option | filters, "Selects the handler.", 1, task_limits::type_bytes}),
     {"payload", 0, type::object, option, "Input for the handler. Its fields depend on the task type."},
-    choice_field("priority", 0, option | filters, "Critical tasks run before all others.", priority_names, 2),
-    {"subsystem", 0, type::string, option | filters, "A label for routing and filtering.", 1, label},
-    {"tags", 0, type::strings, option | filters, "Labels for filtering.", 0, entries},
-    {"assigned_to", 0, type::string, option | filters, "The assignee.", 0, label},
+    spec_member<&task_spec::importance>(
+      choice_field("priority", 0, option | filters, "Critical tasks run before all others.", priority_names, 2)),
+    spec_member<&task_spec::subsystem>(
+      {"subsystem", 0, type::string, option | filters, "A label for routing and filtering.", 1, label}),
+    spec_member<&task_spec::tags>({"tags", 0, type::strings, option | filters, "Labels for filtering.", 0, entries}),
+    spec_member<&task_spec::assigned_to>({"assigned_to", 0, type::string, option | filters, "The assignee.", 0, label},
+                                         trait::takes_null),
     {"context", 0, type::object, option, "Named strings, such as a session id, that are added to every log line."},
     {"origin", 0, type::object, submits | clients | filters, "The task that submits this one: kind task, and its id."},
     {"scheduled_at", 0, type::time, once, "Earliest start time."},
     {"deadline", 0, type::time, once | templates, "The task fails if it has not finished by this time."},
     plain_member<&task_spec::timeout>(
       {"timeout", 0, type::duration, option, "Timeout per attempt.", 1, month, task_spec{}.timeout.count()}),
-    {"retry", 0, type::object, option, "Retry policy for failed attempts."},
+    spec_member<&task_spec::retry>({"retry", 0, type::object, option, "Retry policy for failed attempts."},
+                                   fields::retry_policy_fields()),
     plain_extension<on_exhausted>(choice_field(
       "on_exhausted", 0, option, "After the last attempt: fail, or hold the task until it is retried or cancelled.",
       exhaustion_policy_names)),
-    {"required_gates", 0, type::strings, option,
-     "Gates that must be open for the task to start. An approval gate opens for this task when a person approves it.",
-     0, entries},
+    spec_member<&task_spec::required_gates>(
+      {"required_gates", 0, type::strings, option,
+       "Gates that must be open for the task to start. An approval gate opens for this task when a person approves it.",
+       0, entries},
+      trait::store_key),
     plain_member<&task_spec::on_closed_gate>(
       choice_field("on_closed_gate", 0, option, "What to do if a required gate is closed.", gate_policy_names)),
     plain_member<&task_spec::cancel_on_gate_close>(
@@ -105,8 +160,10 @@ std::vector<task_field> make_task_fields() {
     {"depends_on", 0, type::ids, option, "Ids of tasks that must finish first.", 0, task_limits::workflow_tasks},
     plain_member<&task_spec::on_dependency_failure>(
       choice_field("on_dependency_failure", 0, option, "What to do if a dependency fails.", dependency_policy_names)),
-    {"unique_key", 0, type::string, once | retries | filters,
-     "Deduplication key: while a task holds it, another submit returns that task.", 0, label},
+    spec_member<&task_spec::unique_key>({"unique_key", 0, type::string, once | retries | filters,
+                                         "Deduplication key: while a task holds it, another submit returns that task.",
+                                         0, label},
+                                        trait::nullable | trait::store_key),
     {"unique_for", 0, type::duration, once | retries, "How long the unique key is held.", 1, month},
     // A retry must not displace newer work.
     choice_field("on_conflict", on_conflict.number, once | templates,
@@ -115,18 +172,27 @@ std::vector<task_field> make_task_fields() {
      month},
     {"signal", submit_signal.number, type::object, submits | clients,
      "A signal (name, data, message_id) for the holder of the unique key, or else for the new task."},
-    {"resources", 0, type::object, option,
-     "What an attempt reserves: cpu and io (0 to 1), memory_mb, and exclusive names."},
+    spec_member<&task_spec::resources>(
+      {"resources", 0, type::object, option,
+       "What an attempt reserves: cpu and io (0 to 1), memory_mb, and exclusive names."},
+      fields::reservation_fields()),
     {"concurrency", more_concurrency.number, type::object, option, "At most limit running tasks share key."},
     plain_extension<keep_locks>({"keep_locks", 0, type::boolean, option,
                                  "Keep exclusive names and concurrency keys with limit 1 while the task waits."}),
     {"rate", more_rates.number, type::object, option, "At most limit tasks with key start in each period per."},
     plain_member<&task_spec::fairness_key>({"fairness_key", 0, type::string, option | filters,
-                                            "The tenant. Tenants take turns within a priority.", 0, label}),
-    {"cache", 0, type::object, option,
-     "Completes at once with the result of an earlier task with key, if younger than ttl."},
-    {"placement", 0, type::object, option, "Runs only on the given node, or on nodes with the given labels."},
-    {"snapshot", 0, type::object, option, "The KV keys and files that are restored if an attempt fails."},
+                                            "The tenant. Tenants take turns within a priority.", 0, label},
+                                           trait::nullable | trait::store_key),
+    spec_member<&task_spec::cache>(
+      {"cache", 0, type::object, option,
+       "Completes at once with the result of an earlier task with key, if younger than ttl."},
+      fields::cache_fields(), trait::nullable),
+    spec_member<&task_spec::placement>(
+      {"placement", 0, type::object, option, "Runs only on the given node, or on nodes with the given labels."},
+      fields::placement_fields(), trait::nullable),
+    spec_member<&task_spec::snapshot>(
+      {"snapshot", 0, type::object, option, "The KV keys and files that are restored if an attempt fails."},
+      fields::snapshot_fields(), trait::nullable),
     plain_member<&task_spec::keep_snapshot>(
       {"keep_snapshot", 0, type::duration, option, "How long a completed task can be rolled back.", 0, month}),
 
@@ -178,8 +244,22 @@ std::vector<task_field> make_task_fields() {
 } // namespace
 
 const std::vector<task_field>& task_fields() {
-  static const auto table = make_task_fields();
+  static const auto table = [] {
+    const auto rows = make_task_rows();
+    return std::vector<task_field>{rows.begin(), rows.end()};
+  }();
   return table;
+}
+
+const fields::table<task_spec>& fields::task_spec_fields() {
+  static const auto all = [] {
+    std::vector<row> rows;
+    for (const auto& x : make_task_rows())
+      if (x.described)
+        rows.push_back(*x.described);
+    return table<task_spec>{"task", std::move(rows)};
+  }();
+  return all;
 }
 
 const std::vector<task_field>& plain_options() {

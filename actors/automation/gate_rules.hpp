@@ -8,9 +8,6 @@ namespace overwatch {
 
 /// What a gate shall be, and what it becomes by a request. Plain values: the gate_manager makes them durable.
 
-/// What is wrong with a definition; the field is a JSON pointer below it, such as `/closes_while/metric`.
-failure check_gate(const gate_definition& x);
-
 /// The gate after the request: `present` with what is set, or a new one. A gate that begins to judge by itself is open
 /// until it was judged, but for kind window. The same record as before when the request changes nothing and has no
 /// reason.
@@ -20,7 +17,5 @@ caf::expected<gate_record> changed_gate(const gate_record* present, const set_ga
 void switch_gate(gate_record& gate, bool open, std::string by, std::string reason, timestamp now);
 
 inline constexpr size_t max_gate_name_bytes = 256;
-inline constexpr size_t max_gate_reason_bytes = 1024;
-inline constexpr size_t max_metric_name_bytes = 4096; ///< of a resource, in whose name a path may be
 
 } // namespace overwatch

@@ -1,6 +1,8 @@
 #include "actors/automation/rule_book.hpp"
 
+#include "actors/state/described_checks.hpp"
 #include "actors/state/document_name.hpp"
+#include "messages/fields/tables.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -21,23 +23,10 @@ timestamp::duration since(const std::optional<timestamp>& begin, timestamp now) 
   return begin && *begin < now ? now - *begin : timestamp::duration::zero();
 }
 
-failure check_chunk(const std::string& text, const char* field) {
-  if (text.size() <= max_chunk_bytes)
-    return {};
-  return {ec::invalid, field,
-          "has " + std::to_string(text.size()) + " bytes; at most " + std::to_string(max_chunk_bytes) + " are allowed"};
-}
-
-failure check_duration(milliseconds x, const char* field) {
-  if (x.count() >= 0 && x <= task_limits::max_timeout)
-    return {};
-  return {ec::invalid, field, "must be between 0 and 30 days"};
-}
-
 failure check_events(const std::vector<event_kind>& kinds) {
   for (size_t i = 0; i < kinds.size(); ++i) {
     auto field = "/on/" + std::to_string(i);
-    if (static_cast<size_t>(kinds[i]) >= event_kind_names.size() || !can_trigger_rules(kinds[i]))
+    if (!can_trigger_rules(kinds[i]))
       return {ec::invalid, field, "this event cannot trigger a rule, because it is not in the Raft log"};
     if (std::find(kinds.begin(), kinds.begin() + static_cast<std::ptrdiff_t>(i), kinds[i]) !=
         kinds.begin() + static_cast<std::ptrdiff_t>(i))
@@ -50,17 +39,7 @@ failure check_definition(const rule_definition& x) {
   if (x.make.empty() && x.task_json.empty())
     return {ec::invalid, "/task",
             "is missing: a rule needs `task` (a task in the format of POST /tasks) or `make` (Lua that returns tasks)"};
-  if (!x.make.empty() && !x.task_json.empty())
-    return {ec::invalid, "/make", "a rule has `task` or `make`, not both"};
-  if (x.description.size() > task_limits::description_bytes)
-    return {ec::invalid, "/description",
-            "at most " + std::to_string(task_limits::description_bytes) + " bytes are allowed"};
-  for (const auto& fault :
-       {check_chunk(x.condition, "/condition"), check_chunk(x.make, "/make"), check_duration(x.holds_for, "/for"),
-        check_duration(x.cooldown, "/cooldown"), check_events(x.on)})
-    if (fault)
-      return fault;
-  return {};
+  return check_events(x.on);
 }
 
 // What is left out stays as it is.
@@ -128,6 +107,8 @@ void rule_book::load(rule_record x) {
 caf::expected<rule_record> rule_book::put(const std::string& name, rule_definition definition) const {
   if (auto fault = check_document_name(name, max_rule_name_bytes))
     return make_error(fault);
+  if (auto fault = check_fields(fields::rule_fields(), definition))
+    return make_error(fault);
   rule_record result;
   result.name = name;
   if (const auto* known = find(name)) {
@@ -143,10 +124,6 @@ caf::expected<rule_record> rule_book::put(const std::string& name, rule_definiti
   if (result.built_in) {
     if (auto fault = check_unchanged(result.definition, definition))
       return make_error(fault);
-    for (const auto& fault :
-         {check_duration(definition.holds_for, "/for"), check_duration(definition.cooldown, "/cooldown")})
-      if (fault)
-        return make_error(fault);
     result.definition.enabled = definition.enabled;
     result.definition.holds_for = definition.holds_for;
     result.definition.cooldown = definition.cooldown;

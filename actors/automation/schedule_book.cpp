@@ -2,8 +2,10 @@
 
 #include "actors/automation/schedule_slots.hpp"
 #include "actors/automation/schedule_targets.hpp"
+#include "actors/state/described_checks.hpp"
 #include "actors/state/document_name.hpp"
 #include "actors/state/wrong_clock.hpp"
+#include "messages/fields/tables.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -35,11 +37,15 @@ size_t slots_of_policy(missed_policy x) { return x == missed_policy::all ? max_m
 
 caf::expected<schedule_definition> checked(schedule_definition definition, timestamp now) {
   auto& task = definition.task;
-  if (!task.spec || !task.payload)
+  if (auto fault = check_fields(fields::schedule_fields(), definition))
+    return make_error(fault);
+  if (!task.payload)
     return make_error(ec::invalid, "is missing: specify the task to submit on each run", "/task");
-  if (task.spec->deadline && *task.spec->deadline <= now)
-    return make_error(ec::invalid, "is in the past", "/task/deadline");
   auto spec = std::make_shared<task_spec>(*task.spec);
+  if (spec->deadline && spec->created_at != timestamp{}) // a template that was read keeps the length of its deadline
+    *spec->deadline += now - spec->created_at;
+  if (spec->deadline && *spec->deadline <= now)
+    return make_error(ec::invalid, "is in the past", "/task/deadline");
   spec->id = {};
   spec->scheduled_at.reset();
   spec->created_at = now;

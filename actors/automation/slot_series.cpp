@@ -1,5 +1,7 @@
 #include "actors/automation/slot_series.hpp"
 
+#include "messages/fields/tables.hpp"
+
 #include <algorithm>
 
 namespace overwatch {
@@ -19,12 +21,10 @@ int64_t floor_divide(microseconds x, microseconds by) {
 } // namespace
 
 caf::expected<slot_series> slot_series::make(const schedule_definition& x, timestamp created_at) {
-  if (x.cron.empty() == (x.interval == milliseconds{0}))
-    return make_error(
-      ec::invalid,
-      x.cron.empty() ? "a schedule needs `cron` or `interval`" : "set either `cron` or `interval`, not both", "/cron");
-  if (x.ends_at && *x.ends_at <= x.starts_at.value_or(timestamp::min()))
-    return make_error(ec::invalid, "must be after `starts_at`", "/ends_at");
+  fields::faults faults;
+  fields::check_run_times(x, faults);
+  if (!faults.empty())
+    return make_error(ec::invalid, faults.front().message, '/' + std::string{faults.front().field});
   slot_series result;
   auto zone = time_zone::find(x.time_zone);
   if (!zone)
@@ -35,7 +35,7 @@ caf::expected<slot_series> slot_series::make(const schedule_definition& x, times
     if (!cron)
       return cron.error();
     result.cron_ = *cron;
-  } else if (x.interval < min_schedule_interval || x.interval > max_schedule_interval) {
+  } else if (x.interval < fields::min_schedule_interval || x.interval > fields::max_schedule_interval) {
     return make_error(ec::invalid, "must be from 1 second to 10 years", "/interval");
   }
   result.interval_ = x.interval;

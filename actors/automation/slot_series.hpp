@@ -41,7 +41,4 @@ private:
 };
 
 inline constexpr size_t max_counted_slots = 10'000;
-inline constexpr auto min_schedule_interval = milliseconds{1'000};
-inline constexpr auto max_schedule_interval = milliseconds{std::chrono::hours{24 * 3660}};
-
 } // namespace overwatch

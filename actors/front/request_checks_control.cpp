@@ -1,7 +1,10 @@
 #include "actors/front/request_checks.hpp"
 
+#include "actors/state/described_checks.hpp"
 #include "actors/state/field_checker.hpp"
 #include "actors/state/submission_rules.hpp"
+#include "messages/fields/tables.hpp"
+#include "messages/heartbeat.hpp"
 
 /// The checks of requests about limits, gates, schedules, rules, monitors, alerts, access keys and nodes. The owners of
 /// these definitions evaluate their meaning, such as a cron expression.
@@ -10,56 +13,29 @@ namespace overwatch {
 namespace {
 
 constexpr milliseconds one_year = std::chrono::hours{24 * 366};
-constexpr milliseconds longest_monitor_interval = std::chrono::hours{24 * 32};
 constexpr std::array<std::string_view, 2> alert_action_names{"acknowledge", "resolve"};
 constexpr std::array<std::string_view, 2> rollout_action_names{"cancel", "resume"};
 
 field_checker made_by(const std::string& by) { return field_checker{}.text("/by", by, task_limits::label_bytes); }
 
-failure check_metric_limits(const metric_limits& x) {
-  return field_checker{}
-    .named("/side", x.side, comparison_names)
-    .finite("/warning", x.warning)
-    .finite("/critical", x.critical)
-    .finite("/clear", x.clear)
-    .duration("/for", x.lasting, {}, std::chrono::hours{24});
-}
-
 failure check_monitor_definition(const monitor_definition& x) {
   return field_checker{}
-    .named("/kind", x.kind, monitor_kind_names)
-    .duration("/interval", x.interval, {}, longest_monitor_interval)
-    .duration("/timeout", x.timeout, {}, std::chrono::hours{24})
-    .each("/limits", x.limits, [](const metric_rule& rule) { return check_metric_limits(rule.limits); })
+    .part({}, check_fields(fields::monitor_fields(), x))
     .require(x.repair.task.spec || x.repair.task_json.empty(), "/repair/task",
              "is missing: set task, not only task_json")
     .part("/repair/task", check_template(x.repair.task, x.repair.task_json));
 }
 
 failure check_rule_definition(const rule_definition& x) {
-  return field_checker{}
-    .named("/on", x.on, event_kind_names)
-    .duration("/for", x.holds_for, {}, task_limits::max_timeout)
-    .duration("/cooldown", x.cooldown, {}, task_limits::max_timeout)
-    .json_object("/task", x.task_json);
+  return field_checker{}.part({}, check_fields(fields::rule_fields(), x)).json_object("/task", x.task_json);
 }
 
-failure check_pushed_metric(const pushed_metric& x) {
+failure check_pushed_metric(pushed_metric x) {
+  if (x.metric == ping_fail || x.metric == ping_exit)
+    x.unit.clear(); // it has the run's output, which the health manager bounds
   return field_checker{}
-    .finite("/value", x.value)
-    .time("/time", x.time)
-    .part("/limits", x.limits ? check_metric_limits(*x.limits) : failure{});
-}
-
-failure check_receiver_size(const std::string& kind, const std::map<std::string, std::string>& options) {
-  size_t bytes = 0;
-  for (const auto& [name, value] : options)
-    bytes += name.size() + value.size();
-  return field_checker{}
-    .text("/kind", kind, max_receiver_name_bytes)
-    .require(options.size() <= max_receiver_options && bytes <= max_receiver_option_bytes, "/options",
-             "may have at most " + std::to_string(max_receiver_options) + " entries and " +
-               std::to_string(max_receiver_option_bytes) + " bytes");
+    .part({}, check_fields(fields::pushed_value_fields(), x))
+    .part("/limits", x.limits ? check_fields(fields::threshold_fields(), *x.limits) : failure{});
 }
 
 // A node reports what it measured, so only what would be unreadable is refused.
@@ -89,27 +65,20 @@ failure check_request(const pause_tenant_request& x) {
     .text("/fairness_key", x.fairness_key, task_limits::label_bytes);
 }
 
+// CAF cannot forward an infinity, not even in a condition that is not in use.
 failure check_request(const set_gate_request& x) {
-  if (!x.definition)
-    return {};
-  const auto& condition = x.definition->closes_while;
+  const auto definition = x.definition.value_or(gate_definition{});
   return field_checker{}
-    .named("/kind", x.definition->kind, gate_kind_names)
-    .named("/closes_while/side", condition.side, comparison_names)
-    .finite("/closes_while/threshold", condition.threshold)
-    .finite("/closes_while/margin", condition.margin);
+    .part({}, check_fields(fields::gate_fields(), definition))
+    .finite("/closes_while/threshold", definition.closes_while.threshold)
+    .finite("/closes_while/margin", definition.closes_while.margin)
+    .part({}, check_fields(fields::gate_switch_fields(), x));
 }
 
 failure check_request(const put_schedule_request& x) {
-  const auto& schedule = x.definition;
   return field_checker{}
-    .text("/description", schedule.description, task_limits::description_bytes)
-    .text("/cron", schedule.cron, task_limits::label_bytes)
-    .named("/missed", schedule.missed, missed_policy_names)
-    .named("/overlap", schedule.overlap, overlap_policy_names)
-    .time("/starts_at", schedule.starts_at)
-    .time("/ends_at", schedule.ends_at)
-    .part("/task", check_template(schedule.task, schedule.task_json));
+    .part({}, check_fields(fields::schedule_fields(), x.definition))
+    .part("/task", check_template(x.definition.task, x.definition.task_json));
 }
 
 failure check_request(const control_schedule_request& x) {
@@ -158,14 +127,14 @@ failure check_request(const resolve_alert_request& x) {
 }
 
 failure check_request(const put_receiver_request& x) {
-  return made_by(x.by).part({}, check_receiver_size(x.kind, x.options));
+  return made_by(x.by).part({}, check_fields(fields::receiver_change_fields(), x));
 }
 
-failure check_request(const test_receiver_request& x) { return check_receiver_size(x.kind, x.options); }
-
-failure check_request(const put_silence_request& x) {
-  return made_by(x.what.by).time("/starts_at", x.what.starts_at).time("/ends_at", x.what.ends_at);
+failure check_request(const test_receiver_request& x) {
+  return check_fields(fields::receiver_change_fields(), {x.name, x.kind, x.options});
 }
+
+failure check_request(const put_silence_request& x) { return check_fields(fields::silence_fields(), x.what); }
 
 failure check_request(const remove_silence_request& x) { return made_by(x.by); }
 

@@ -1,9 +1,11 @@
 #include "actors/front/request_checks.hpp"
 
 #include "actors/seams/handler.hpp"
+#include "actors/state/described_checks.hpp"
 #include "actors/state/field_checker.hpp"
 #include "actors/state/submission_rules.hpp"
 #include "messages/compensation.hpp"
+#include "messages/fields/tables.hpp"
 #include "messages/front_bytes.hpp"
 #include "messages/settlement.hpp"
 
@@ -135,7 +137,12 @@ failure check_log_entry(const log_entry& x) {
 }
 
 failure check_template(const submission& task, const std::string& json) {
-  return field_checker{}.part({}, check_embedded_task(task)).json_object({}, json);
+  field_checker checker;
+  if (task.spec)
+    checker.part({}, check_fields(fields::task_spec_fields(), *task.spec))
+      .require(task.spec->unique_key.empty(), "/unique_key",
+               "is set for each task that is created from the template: omit it");
+  return checker.part({}, check_embedded_task(task)).json_object({}, json);
 }
 
 // -- new tasks -------------------------------------------------------------------

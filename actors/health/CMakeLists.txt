@@ -2,7 +2,6 @@ overwatch_library(actors_health
   SOURCES
     alerts/alert_book.cpp
     alerts/alert_text.cpp
-    checks/field_checks.cpp
     alerts/flapping.cpp
     health_book.cpp
     health_manager.cpp

@@ -59,4 +59,5 @@ overwatch_library(actors_state LOOPS
     workflow_order.cpp
     workflow_table.cpp
     wrong_clock.cpp
+    described_checks.cpp
   LINK overwatch::actors_seams overwatch::messages overwatch::config)

@@ -1,5 +1,7 @@
 #include "actors/state/document_name.hpp"
 
+#include "actors/state/field_checker.hpp"
+
 #include <algorithm>
 
 namespace overwatch {
@@ -11,7 +13,7 @@ failure check_document_name(std::string_view name, size_t max_bytes) {
   auto unfit = [](char c) { return static_cast<unsigned char>(c) < 0x20 || c == 0x7F || c == '/'; };
   if (std::any_of(name.begin(), name.end(), unfit))
     return {ec::invalid, "/name", "has a '/' or a non-printable character; use letters, digits, '-', '_' and '.'"};
-  return {};
+  return field_checker{}.utf8("/name", name);
 }
 
 } // namespace overwatch

@@ -1,5 +1,6 @@
 #include "actors/state/field_checker.hpp"
 
+#include "config/text/encoding.hpp"
 #include "config/text/json_scan.hpp"
 
 #include <cmath>
@@ -42,6 +43,10 @@ field_checker& field_checker::text(std::string_view field, std::string_view x, s
     return *this;
   return refuse(field,
                 "has " + std::to_string(x.size()) + " bytes; at most " + std::to_string(max_bytes) + " are allowed");
+}
+
+field_checker& field_checker::utf8(std::string_view field, std::string_view x) {
+  return require(is_utf8(x), field, "is not UTF-8: convert the text from its encoding");
 }
 
 field_checker& field_checker::count(std::string_view field, uint64_t x, uint64_t min, uint64_t max) {

@@ -21,6 +21,7 @@ public:
 
   field_checker& require(bool condition, std::string_view field, std::string_view message);
   field_checker& text(std::string_view field, std::string_view x, size_t max_bytes);
+  field_checker& utf8(std::string_view field, std::string_view x);
   field_checker& count(std::string_view field, uint64_t x, uint64_t min, uint64_t max);
   field_checker& time(std::string_view field, const std::optional<timestamp>& x);
   field_checker& finite(std::string_view field, std::optional<double> x);

@@ -1,11 +1,12 @@
 #include "actors/state/submission_rules.hpp"
 
+#include "actors/state/described_checks.hpp"
 #include "actors/state/field_checker.hpp"
 #include "actors/state/shared_limit.hpp"
 #include "config/text/validated_json.hpp"
+#include "messages/fields/tables.hpp"
 #include "messages/held_tasks.hpp"
 #include "messages/settlement.hpp"
-#include "messages/task_fields.hpp"
 #include "messages/worker.hpp"
 
 #include <algorithm>
@@ -53,53 +54,10 @@ failure check_context(const task_spec& spec) {
   return {};
 }
 
-failure check_number(std::string_view field, double value, double low, double high) {
-  if (value >= low && value <= high) // false for NaN too
-    return {};
-  return {ec::invalid, std::string{field},
-          std::to_string(value) + " is not between " + std::to_string(low) + " and " + std::to_string(high)};
-}
-
-failure check_retry(const retry_policy& retry) {
-  if (retry.max_attempts < 1 || retry.max_attempts > limits::max_attempts)
-    return {ec::invalid, "/retry/max_attempts",
-            std::to_string(retry.max_attempts) + " is not between 1 and " + std::to_string(limits::max_attempts)};
-  if (retry.base.count() < 0 || retry.base > limits::max_timeout)
-    return {ec::invalid, "/retry/base", "must be between 0 and 30 days"};
-  if (retry.max.count() < 0 || retry.max > limits::max_timeout)
-    return {ec::invalid, "/retry/max", "must be between 0 and 30 days"};
-  return check_number("/retry/jitter", retry.jitter, 0, 1);
-}
-
-failure check_resources(const resource_request& resources) {
-  if (auto fault = check_number("/resources/cpu", resources.cpu, 0, 1))
-    return fault;
-  if (auto fault = check_number("/resources/io", resources.io, 0, 1))
-    return fault;
-  return check_list("/resources/exclusive", resources.exclusive);
-}
-
-// What is part of a key in the store ends at a byte 0.
-failure check_key(std::string_view field, const std::string& text) {
-  if (text.find('\0') != std::string::npos)
-    return {ec::invalid, std::string{field}, "contains a NUL byte: remove it"};
-  return check_text(field, text, limits::label_bytes);
-}
-
 failure check_duration(std::string_view field, milliseconds value) {
   if (value.count() >= 0 && value <= limits::max_timeout)
     return {};
   return {ec::invalid, std::string{field}, "must be between 0 and 30 days"};
-}
-
-failure check_placement(const task_placement& placement) {
-  if (placement.labels.size() > limits::list_entries)
-    return {ec::invalid, "/placement/labels", "at most " + std::to_string(limits::list_entries) + " are allowed"};
-  for (const auto& [name, value] : placement.labels)
-    if (name.empty() || name.size() > limits::label_bytes || value.size() > limits::label_bytes)
-      return {ec::invalid, "/placement/labels/" + name.substr(0, 64),
-              "a label needs a name of 1 to 256 bytes and a value of at most 256 bytes"};
-  return check_text("/placement/node", placement.node, limits::label_bytes);
 }
 
 template <class Enum, size_t N>
@@ -107,23 +65,9 @@ failure check_named(std::string_view field, Enum x, const std::array<std::string
   return field_checker{}.named(field, x, names);
 }
 
-failure check_concurrency(const std::string& field, const concurrency_limit& x) {
-  if (x.limit < 1)
-    return {ec::invalid, field + "/limit", "must be at least 1"};
-  return check_key(field + "/key", x.key);
-}
-
-failure check_rate(const std::string& field, const rate_limit& x) {
-  if (x.limit < 1 || x.limit > limits::max_rate)
-    return {ec::invalid, field + "/limit",
-            std::to_string(x.limit) + " is not between 1 and " + std::to_string(limits::max_rate)};
-  if (x.per.count() < 1 || x.per > limits::max_timeout)
-    return {ec::invalid, field + "/per", "must be between 1 ms and 30 days"};
-  return check_key(field + "/key", x.key);
-}
-
-template <class Limit, class Check>
-failure check_limit_list(const char* field, const Limit& first, const std::vector<Limit>& all, Check check) {
+template <class Limit>
+failure check_limit_list(const char* field, const Limit& first, const std::vector<Limit>& all,
+                         const fields::table<Limit>& table) {
   if (all.size() > max_limits_of_a_kind)
     return {ec::invalid, field, "at most " + std::to_string(max_limits_of_a_kind) + " limits are allowed"};
   for (size_t i = 0; i < all.size(); ++i) {
@@ -133,8 +77,8 @@ failure check_limit_list(const char* field, const Limit& first, const std::vecto
     for (size_t earlier = 0; earlier < i; ++earlier)
       if (all[earlier].key == all[i].key)
         return {ec::invalid, at + "/key", '"' + all[i].key + "\" is in the list twice: give each limit its own key"};
-    if (auto fault = check(at, all[i]))
-      return fault;
+    if (auto fault = check_fields(table, all[i], text_encoding::any))
+      return field_checker{}.part(at, fault);
   }
   return {};
 }
@@ -150,22 +94,6 @@ failure check_conflict_rule(const task_spec& spec) {
   if (rule->max_delay && rule->policy == conflict_policy::keep)
     return {ec::invalid, "/max_delay", "it limits how long replacements delay a task: set on_conflict to replace"};
   return rule->max_delay ? check_duration("/max_delay", *rule->max_delay) : failure{};
-}
-
-failure check_plain_options(const task_spec& spec) {
-  for (const auto& row : plain_options()) {
-    const auto value = row.plain.get(spec);
-    field_checker checker;
-    if (row.type == field_type::choice)
-      checker.named({}, static_cast<size_t>(value.number), row.choices);
-    else if (row.type == field_type::string)
-      checker.text({}, value.text, static_cast<size_t>(row.max));
-    else if (row.type == field_type::duration && value.number != row.usual)
-      checker.duration({}, milliseconds{value.number}, milliseconds{row.min}, milliseconds{row.max});
-    if (const failure fault = checker)
-      return {fault.code, '/' + std::string{row.name}, fault.message};
-  }
-  return {};
 }
 
 failure check_submit_signal(const task_spec& spec) {
@@ -194,26 +122,10 @@ failure check_kept_locks(const task_spec& spec) {
 }
 
 failure check_control(const task_spec& spec) {
-  if (spec.snapshot.files.size() > limits::list_entries)
-    return {ec::invalid, "/snapshot/files", "at most " + std::to_string(limits::list_entries) + " are allowed"};
-  if (auto fault = check_limit_list("/concurrency", spec.concurrency, concurrency_limits_of(spec), check_concurrency))
-    return fault;
-  if (auto fault = check_limit_list("/rate", spec.rate, rate_limits_of(spec), check_rate))
-    return fault;
-  if (!spec.cache.key.empty() && (spec.cache.ttl.count() < 1 || spec.cache.ttl > limits::max_timeout))
-    return {ec::invalid, "/cache/ttl", "must be between 1 ms and 30 days"};
-  for (size_t i = 0; i < spec.resources.exclusive.size(); ++i)
-    if (auto fault = check_key("/resources/exclusive/" + std::to_string(i), spec.resources.exclusive[i]))
-      return fault;
-  for (size_t i = 0; i < spec.required_gates.size(); ++i)
-    if (auto fault = check_key("/required_gates/" + std::to_string(i), spec.required_gates[i]))
-      return fault;
-  for (size_t i = 0; i < spec.snapshot.keys.size(); ++i)
-    if (auto fault = check_key("/snapshot/keys/" + std::to_string(i), spec.snapshot.keys[i]))
-      return fault;
-  for (const auto& fault : {check_key("/fairness_key", spec.fairness_key), check_conflict_rule(spec),
-                            check_submit_signal(spec), check_kept_locks(spec), check_key("/cache/key", spec.cache.key),
-                            check_key("/unique_key", spec.unique_key), check_placement(spec.placement)})
+  for (const auto& fault :
+       {check_limit_list("/concurrency", spec.concurrency, concurrency_limits_of(spec), fields::concurrency_fields()),
+        check_limit_list("/rate", spec.rate, rate_limits_of(spec), fields::rate_fields()), check_conflict_rule(spec),
+        check_submit_signal(spec), check_kept_locks(spec)})
     if (fault)
       return fault;
   return {};
@@ -268,16 +180,8 @@ failure check_submission(const submission& x, const std::set<std::string>& types
     return {ec::invalid, "/depends_on",
             "has " + std::to_string(spec.depends_on.size()) + " tasks; at most " +
               std::to_string(limits::workflow_tasks) + " are allowed: group them behind intermediate tasks"};
-  for (const auto& fault :
-       {check_named("/priority", spec.importance, priority_names), check_plain_options(spec),
-        check_named("/retry/backoff", spec.retry.backoff, backoff_kind_names),
-        check_named("/origin/kind", spec.origin.kind, origin_kind_names),
-        check_text("/name", spec.name, limits::name_bytes),
-        check_text("/description", spec.description, limits::description_bytes),
-        check_text("/subsystem", spec.subsystem, limits::label_bytes),
-        check_text("/assigned_to", spec.assigned_to, limits::label_bytes), check_list("/tags", spec.tags),
-        check_context(spec), check_list("/required_gates", spec.required_gates), check_retry(spec.retry),
-        check_resources(spec.resources), check_list("/snapshot/keys", spec.snapshot.keys)})
+  for (const auto& fault : {check_fields(fields::task_spec_fields(), spec, text_encoding::any),
+                            check_named("/origin/kind", spec.origin.kind, origin_kind_names), check_context(spec)})
     if (fault)
       return fault;
   return check_control(spec);
@@ -288,6 +192,7 @@ failure check_new_task(const submission& x) {
     return {};
   const auto& spec = *x.spec;
   constexpr milliseconds shortest{1};
+  constexpr auto keyless = "is missing: a limit has no effect without a key";
   field_checker fields;
   if (x.payload->size() <= limits::payload_bytes && !is_validated_object(x.payload))
     fields.json_object("/payload", *x.payload);
@@ -297,7 +202,10 @@ failure check_new_task(const submission& x) {
     .time("/deadline", spec.deadline)
     .time("/imported_at", spec.further.get(imported_at))
     .duration("/unique_for", spec.unique_for.value_or(shortest), shortest, limits::max_timeout)
-    .text("/origin/id", spec.origin.id, limits::label_bytes);
+    .text("/origin/id", spec.origin.id, limits::label_bytes)
+    .require(!spec.concurrency.key.empty() || spec.concurrency.limit == concurrency_limit{}.limit, "/concurrency/key",
+             keyless)
+    .require(!spec.rate.key.empty() || spec.rate.limit == rate_limit{}.limit, "/rate/key", keyless);
 }
 
 // An alert, a rule or a schedule derives its ids, and may have changed its task since.
@@ -357,13 +265,14 @@ failure check_limit_change(const change_limit_request& x) {
     return fault;
   if (x.key.empty())
     return {ec::invalid, "/key", "the key is empty: name the key that the tasks use"};
-  if (x.hold && (x.hold->count() < 1 || *x.hold > limits::max_timeout))
-    return {ec::invalid, "/hold", "must be between 1 ms and 30 days"};
+  if (auto fault = check_fields(fields::limit_change_fields(), x))
+    return fault;
   if (x.limit && x.kind == limit_kind::exclusive)
     return {ec::invalid, "/limit", "an exclusive name always has a limit of 1: it can only be paused or held"};
   if (x.per.has_value() != (x.limit && x.kind == limit_kind::rate))
     return {ec::invalid, "/per", "a rate needs both limit and per, and a concurrency key has only a limit"};
-  return x.per ? check_rate({}, {x.key, *x.limit, *x.per}) : check_concurrency({}, {x.key, x.limit.value_or(1)});
+  return x.per ? check_fields(fields::rate_fields(), {x.key, *x.limit, *x.per}, text_encoding::any)
+               : check_fields(fields::concurrency_fields(), {x.key, x.limit.value_or(1)}, text_encoding::any);
 }
 
 } // namespace overwatch

@@ -25,7 +25,7 @@ endif()
 set(package_directory ${CMAKE_INSTALL_LIBDIR}/cmake/overwatch)
 
 install(DIRECTORY messages DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/overwatch COMPONENT development
-  FILES_MATCHING PATTERN "*.hpp")
+  FILES_MATCHING PATTERN "*.hpp" PATTERN fields EXCLUDE)
 install(TARGETS overwatch_messages overwatch_client EXPORT overwatch
   ARCHIVE DESTINATION ${CMAKE_INSTALL_LIBDIR} COMPONENT development
   INCLUDES DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/overwatch)

@@ -1,3 +1,4 @@
+#include "http/api/shared_parameters.hpp"
 #include "http/auth/access_secret.hpp"
 #include "http/json/json_text.hpp"
 #include "http/api/service.hpp"
@@ -154,13 +155,38 @@ response revoke_access_key(service& s, const request& x) {
 } // namespace
 
 std::vector<route> access_routes() {
-  return {
-    {"GET", "/api/overwatch/access", needs::admin, "", get_access},
-    {"PUT", "/api/overwatch/access", needs::admin, "", put_access},
-    {"POST", "/api/overwatch/access/keys", needs::admin, "", create_access_key},
-    {"GET", "/api/overwatch/access/keys/{name}", needs::admin, "", get_access_key},
-    {"DELETE", "/api/overwatch/access/keys/{name}", needs::admin, "by", revoke_access_key},
+  std::vector<route> rows{
+    route{"GET", "/api/overwatch/access", needs::admin, get_access}
+      .named("getAccess", "Get the authentication mode and access keys")
+      .returns(200, "Access", "All keys, without their secrets."),
+    route{"PUT", "/api/overwatch/access", needs::admin, put_access}
+      .named("setAccess", "Enable or disable authentication")
+      .details("In a closed cluster, remote clients need an access key.")
+      .needs_body("AccessChange")
+      .example(R"({"mode": "closed", "by": "ann"})")
+      .returns(200, "Access", "The new state.")
+      .fails_with({507}),
+    route{"POST", "/api/overwatch/access/keys", needs::admin, create_access_key}
+      .named("createAccessKey", "Create an access key")
+      .details("The first key enables authentication in an open cluster. The secret appears only in this response.")
+      .needs_body("NewAccessKey")
+      .example(R"({"name": "ci", "role": "operator", "task_types": ["build"], "expires_at": "+90d"})")
+      .returns(200, "CreatedAccessKey", "The key, with its secret.")
+      .with_header(in_header("Cache-Control", R"({"type": "string", "const": "no-store"})"))
+      .fails_with({409, 507}),
+    route{"GET", "/api/overwatch/access/keys/{name}", needs::admin, get_access_key}
+      .named("getAccessKey", "Get an access key")
+      .takes(name_parameter())
+      .returns(200, "AccessKey", "The key, without its secret.")
+      .fails_with({404}),
+    route{"DELETE", "/api/overwatch/access/keys/{name}", needs::admin, revoke_access_key}
+      .named("revokeAccessKey", "Revoke an access key")
+      .details("Takes effect on all connected nodes within a second.")
+      .takes(by_parameter())
+      .returns(200, "AccessKey", "The revoked key.")
+      .fails_with({404, 507}),
   };
+  return tagged("access", std::move(rows));
 }
 
 } // namespace overwatch::http

@@ -1,3 +1,4 @@
+#include "http/api/shared_parameters.hpp"
 #include "http/json/json_text.hpp"
 #include "http/json/monitor_json.hpp"
 #include "http/api/service.hpp"
@@ -163,13 +164,40 @@ response resolve_alert(service& s, const request& x) { return change_alert(s, x,
 } // namespace
 
 std::vector<route> alert_routes() {
-  return {
-    {"GET", "/api/overwatch/alerts", needs::viewer, "state resource_type resource_id monitor limit cursor",
-     list_alerts},
-    {"GET", "/api/overwatch/alerts/{id}", needs::viewer, "", get_alert},
-    {"POST", "/api/overwatch/alerts/{id}/ack", needs::operator_, "", acknowledge_alert},
-    {"POST", "/api/overwatch/alerts/{id}/resolve", needs::operator_, "", resolve_alert},
+  std::vector<route> rows{
+    route{"GET", "/api/overwatch/alerts", needs::viewer, list_alerts}
+      .named("listAlerts", "List alerts, newest first")
+      .takes(in_query(
+        "state", "AlertState[]",
+        "Filter by state; default: all unresolved alerts. Repeat the parameter or separate values with commas."))
+      .takes(in_query("resource_type", "string",
+                      "Filter by resource type. `*` is a wildcard, here and in the following filters."))
+      .takes(in_query("resource_id", "string", "Filter by resource id."))
+      .takes(in_query("monitor", "string", "Filter by monitor."))
+      .takes(in_query("limit", "integer", "Maximum number of alerts per page.").between(1, 1000).by_default("100"))
+      .takes(cursor_parameter())
+      .returns(200, "Alerts", "One page of alerts."),
+    route{"GET", "/api/overwatch/alerts/{id}", needs::viewer, get_alert}
+      .named("getAlert", "Get an alert with its timeline")
+      .takes(alert_id_parameter())
+      .returns(200, "Alert", "The alert.")
+      .fails_with({404}),
+    route{"POST", "/api/overwatch/alerts/{id}/ack", needs::operator_, acknowledge_alert}
+      .named("acknowledgeAlert", "Acknowledge an alert, which stops further notifications")
+      .takes(alert_id_parameter())
+      .allows_body("AlertChange")
+      .example("ann", R"({"by": "ann", "reason": "I look at it"})")
+      .returns(200, "Alert", "The alert.")
+      .fails_with({404, 409, 507}),
+    route{"POST", "/api/overwatch/alerts/{id}/resolve", needs::operator_, resolve_alert}
+      .named("resolveAlert", "Resolve an alert")
+      .takes(alert_id_parameter())
+      .allows_body("AlertResolution")
+      .example("ann", R"({"by": "ann", "reason": "I look at it"})")
+      .returns(200, "Alert", "The alert.")
+      .fails_with({404, 409, 507}),
   };
+  return tagged("monitors", std::move(rows));
 }
 
 } // namespace overwatch::http

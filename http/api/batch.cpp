@@ -214,8 +214,27 @@ std::optional<std::vector<std::string_view>> split_batch(std::string_view body, 
 }
 
 std::vector<route> batch_routes() {
-  return {{"POST", "/api/overwatch/tasks/batch", needs::task_operator, "", create_tasks, body_size::batch,
-           last_segment::one, audited::no, create_tasks_promptly}};
+  return {
+    route{"POST", "/api/overwatch/tasks/batch", needs::task_operator, create_tasks}
+      .named("createTasks", "Submit up to 10,000 tasks")
+      .tagged("tasks")
+      .details("Responds once all accepted tasks are durable. If every task is rejected for the same lack of disk "
+               "space or capacity, that error is returned.")
+      .needs_body("CreateTasksRequest")
+      .example(R"([{"name": "One", "task_type": "noop"}, {"name": "Two", "task_type": "noop", "priority": 1}])")
+      .as("application/x-ndjson",
+          R"({"type": "string", "description": "One task (NewTask) per line; empty lines are skipped."})")
+      .example(R"("{\"name\":\"One\",\"task_type\":\"noop\"}\n{\"name\":\"Two\",\"task_type\":\"noop\"}\n")")
+      .returns(200, "BatchReply", "Each task is accepted or rejected individually.")
+      .example(R"({"accepted": 1, "refused": 1, "tasks": [{"id": "01a201dd-1ea5-7000-8000-3530ffd7c7f1",
+        "status": "queued", "existing": false, "index": 0}, {"error": {"code": "invalid",
+        "message": "/name: this field is needed", "errors": [{"field": "/name",
+        "message": "this field is needed", "value": null, "allowed": []}]}, "index": 1}]})")
+      .fails_with({507})
+      .with_body_size(body_size::batch)
+      .unaudited()
+      .with_fast_path(create_tasks_promptly),
+  };
 }
 
 } // namespace overwatch::http

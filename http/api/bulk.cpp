@@ -507,8 +507,33 @@ response retry_group(service& s, const request& x) {
 } // namespace
 
 std::vector<route> bulk_routes() {
-  return {{"POST", "/api/overwatch/tasks/bulk", needs::task_operator, "", change_tasks},
-          {"POST", "/api/overwatch/failures/{group}/retry", needs::task_operator, "", retry_group}};
+  std::vector<route> rows{
+    route{"POST", "/api/overwatch/tasks/bulk", needs::task_operator, change_tasks}
+      .named("changeTasks", "Cancel, retry, delete or run many tasks, or change their priority")
+      .details("Applies to the listed tasks, or to all that match the filter and whose status allows the action: "
+               "unfinished tasks for `cancel` and `priority`, finished tasks for `retry` and `delete`, and for "
+               "`run_now` those that wait for their start time or a backoff, oldest first. One request handles up to "
+               "10,000 tasks (100,000 with `dry_run`) and stops after a few seconds. A retry that matches over 200,000 "
+               "tasks handles up to five times as many. It takes the oldest tasks first, and also resumes held tasks "
+               "that are listed or selected with `held`. `next` indicates that more remain.")
+      .needs_body("BulkChange")
+      .example("count", R"({"action": "retry", "filter": {"status": "failed", "task_type": "mail"},
+        "dry_run": true})")
+      .example("named", R"({"action": "cancel", "ids": ["01a201dd-1ea5-7000-8000-3530ffd7c7f1"],
+        "reason": "too late"})")
+      .returns(200, "BulkReply", "The result of the action.")
+      .example(R"({"action": "retry", "dry_run": true, "matched": 12, "done": 0, "failed": 0, "failures": [],
+        "next": null, "skipped": 2})")
+      .fails_with({507}),
+    route{"POST", "/api/overwatch/failures/{group}/retry", needs::task_operator, retry_group}
+      .named("retryFailures", "Retry the tasks of a failure group")
+      .details("A bulk retry, with the limits of `POST /tasks/bulk`. A group without tasks matches none.")
+      .takes(in_path("group", "FailureGroupId", "Id of the group."))
+      .allows_body("GroupRetry")
+      .returns(200, "BulkReply", "The result of the retry.")
+      .fails_with({404, 507}),
+  };
+  return tagged("tasks", std::move(rows));
 }
 
 } // namespace overwatch::http

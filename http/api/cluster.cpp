@@ -1,3 +1,4 @@
+#include "http/api/shared_parameters.hpp"
 #include "http/json/json_text.hpp"
 #include "http/api/replication.hpp"
 #include "http/api/service.hpp"
@@ -147,12 +148,49 @@ response transfer(service& s, const request& x) {
 } // namespace
 
 std::vector<route> cluster_routes() {
-  return {{"GET", "/api/overwatch/cluster", needs::viewer, "", show_cluster},
-          {"PUT", "/api/overwatch/cluster/nodes/{name}", needs::admin, "", add_node},
-          {"DELETE", "/api/overwatch/cluster/nodes/{name}", needs::admin, "", remove_node},
-          {"POST", "/api/overwatch/cluster/nodes/{name}/drain", needs::admin, "", drain_node},
-          {"POST", "/api/overwatch/cluster/nodes/{name}/resume", needs::admin, "", resume_node},
-          {"POST", "/api/overwatch/cluster/partitions/{number}/transfer", needs::admin, "", transfer}};
+  std::vector<route> rows{
+    route{"GET", "/api/overwatch/cluster", needs::viewer, show_cluster}
+      .named("getCluster", "Get the cluster's nodes and leaders")
+      .details("Returns the queried node's view, even without a quorum.")
+      .returns(200, "Cluster", "The cluster."),
+    route{"PUT", "/api/overwatch/cluster/nodes/{name}", needs::admin, add_node}
+      .named("addNode", "Add a node")
+      .details("Also readmits a removed node. Its replicas receive a Raft snapshot and the log, then become voters.")
+      .takes(name_parameter())
+      .needs_body("AddNodeRequest")
+      .example(R"({"address": "10.0.0.4:4242"})")
+      .returns(200, "Cluster", "The cluster.")
+      .fails_with({507}),
+    route{"DELETE", "/api/overwatch/cluster/nodes/{name}", needs::admin, remove_node}
+      .named("removeNode", "Remove a node")
+      .details("Its replicas are removed, and it is rejected until it is added again. A removal that would end the "
+               "quorum gets 409. An edge node is removed as by DELETE /edges/{name}.")
+      .returns(200, "Cluster", "The cluster.")
+      .fails_with({404, 409, 507}),
+    route{"POST", "/api/overwatch/cluster/nodes/{name}/drain", needs::admin, drain_node}
+      .named("drainNode", "Drain a node")
+      .details("No new tasks start on the node. Running tasks may finish.")
+      .takes(name_parameter())
+      .allows_body("DrainNodeRequest")
+      .example(R"({"limit": "10m"})")
+      .returns(200, "Cluster", "The cluster.")
+      .fails_with({404, 507}),
+    route{"POST", "/api/overwatch/cluster/nodes/{name}/resume", needs::admin, resume_node}
+      .named("resumeNode", "Resume a drained node")
+      .details("The node starts tasks again.")
+      .takes(name_parameter())
+      .returns(200, "Cluster", "The cluster.")
+      .fails_with({404, 507}),
+    route{"POST", "/api/overwatch/cluster/partitions/{number}/transfer", needs::admin, transfer}
+      .named("transferLeadership", "Transfer the leadership of a partition")
+      .details("The target must be a voter that has caught up. Returns 507 if its disk is nearly full.")
+      .takes(in_path("number", "integer", "Partition number.").between(0, 65535))
+      .allows_body("TransferLeadershipRequest")
+      .example(R"({"node": "b"})")
+      .returns(200, "Group", "The partition, while the transfer is in progress.")
+      .fails_with({404, 409, 507}),
+  };
+  return tagged("cluster", std::move(rows));
 }
 
 } // namespace overwatch::http

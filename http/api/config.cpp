@@ -1,5 +1,6 @@
 #include "config/settings/options.hpp"
 #include "http/api/definitions.hpp"
+#include "http/api/shared_parameters.hpp"
 #include "http/json/json_text.hpp"
 #include "http/api/service.hpp"
 
@@ -229,11 +230,29 @@ response get_config(service& s, const request&) {
 } // namespace
 
 std::vector<route> config_routes() {
-  return {
-    {"GET", "/api/overwatch/config", needs::viewer, "", get_config},
+  std::vector<route> rows{
+    route{"GET", "/api/overwatch/config", needs::viewer, get_config}
+      .named("getConfig", "Get the effective settings")
+      .returns(200, "Config", "The settings.")
+      .with_header(definition_tag_header()),
     // Its parameters are settings: unknown ones are reported by the handler.
-    {"PUT", "/api/overwatch/config", needs::admin, "*", put_config},
+    route{"PUT", "/api/overwatch/config", needs::admin, put_config}
+      .named("changeConfig", "Change settings")
+      .details("Settings may be in the body, the query or both. The body takes precedence. If-Match takes the ETag of "
+               "`GET /config`, which covers all live settings.")
+      .takes(if_match_parameter())
+      .takes(in_query("*", R"({"type": ["integer", "string"]})",
+                      "One parameter per setting: `generation_interval=120`. The names are the same as in the body; "
+                      "use `tasks.slots.<type>` for slots.")
+               .grouped_as("settings"))
+      .allows_body("ConfigChange")
+      .example("interval", R"({"tasks.generation-interval": "2m", "tasks.slots": {"system_health": 2}})")
+      .returns(200, "ConfigReply", "The settings now in effect.")
+      .example(R"({"message": "Configuration updated successfully", "updated": {"tasks.generation-interval": 120,
+        "tasks.slots.system_health": 2}, "needs_restart": []})")
+      .fails_with({404, 412, 507}),
   };
+  return tagged("node", std::move(rows));
 }
 
 } // namespace overwatch::http

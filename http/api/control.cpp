@@ -140,11 +140,26 @@ response status(service& s, const request&) {
 } // namespace
 
 std::vector<route> control_routes() {
-  return {
-    {"GET", "/api/overwatch/status", needs::viewer, "", status},
-    {"POST", "/api/overwatch/start", needs::operator_, "", start_dispatch},
-    {"POST", "/api/overwatch/stop", needs::operator_, "now", stop_dispatch},
+  std::vector<route> rows{
+    route{"GET", "/api/overwatch/status", needs::viewer, status}
+      .named("getStatus", "Get the status of the node and its dispatch")
+      .returns(200, "Status", "The status."),
+    route{"POST", "/api/overwatch/start", needs::operator_, start_dispatch}
+      .named("startDispatch", "Resume dispatch")
+      .details("Persists across restarts.")
+      .returns(200, "Message", "The requested state is in effect, whether or not it changed.")
+      .example(R"({"message": "Overwatch system starting", "changed": true})")
+      .fails_with({507}),
+    route{"POST", "/api/overwatch/stop", needs::operator_, stop_dispatch}
+      .named("stopDispatch", "Pause dispatch")
+      .details("Persists across restarts. Running tasks continue unless `now` is true.")
+      .takes(
+        in_query("now", "boolean", "Also cancel running tasks. `1` and `0` are also accepted.").by_default("false"))
+      .returns(200, "Message", "The requested state is in effect, whether or not it changed.")
+      .example(R"({"message": "Overwatch system stopped", "changed": true})")
+      .fails_with({507}),
   };
+  return tagged("node", std::move(rows));
 }
 
 } // namespace overwatch::http

@@ -7,37 +7,28 @@ namespace overwatch::http {
 
 namespace {
 
-const json::value* definition_member(const json::value* value, std::string_view name) {
-  return value != nullptr && value->is_object() ? value->get_object().if_contains(name) : nullptr;
-}
-
 // Of the task template of a schedule, a rule or a monitor's repair. Empty: it runs no named command.
 std::string_view command_of_definition(const json::value& definition) {
-  const auto* repair = definition_member(&definition, "repair");
-  const auto* task = definition_member(repair != nullptr ? repair : &definition, "task");
-  if (const auto* type = definition_member(task, "task_type"); type != nullptr && if_text(*type) != "user_task")
+  const auto* repair = member_of(&definition, "repair");
+  const auto* task = member_of(repair != nullptr ? repair : &definition, "task");
+  if (const auto* type = member_of(task, "task_type"); type != nullptr && if_text(*type) != "user_task")
     return {};
   for (const auto* payload : {"payload", "metadata"})
-    if (const auto* command = definition_member(definition_member(task, payload), "command"))
+    if (const auto* command = member_of(member_of(task, payload), "command"))
       return if_text(*command).value_or("");
   return {};
 }
 
 // Such nodes have configurations of their own, so that of this node proves nothing.
 bool targets_fleet(service& s, const json::value& definition) {
-  const auto* each_node = definition_member(&definition, "each_node");
-  const auto* labels = definition_member(&definition, "node_labels");
+  const auto* each_node = member_of(&definition, "each_node");
+  const auto* labels = member_of(&definition, "node_labels");
   if ((each_node != nullptr && *each_node == true) || (labels != nullptr && labels->is_object()))
     return true;
-  const auto* placement = definition_member(definition_member(&definition, "task"), "placement");
-  const auto* node = definition_member(placement != nullptr ? placement : &definition, "node");
+  const auto* placement = member_of(member_of(&definition, "task"), "placement");
+  const auto* node = member_of(placement != nullptr ? placement : &definition, "node");
   const std::string name{node == nullptr ? "" : if_text(*node).value_or("")};
   return !name.empty() && s.ask<edges_reply>(edges_request{name});
-}
-
-std::string definition_text(const json::value* value, std::string_view name) {
-  const auto* member = definition_member(value, name);
-  return std::string{member == nullptr ? "" : if_text(*member).value_or("")};
 }
 
 std::string unknown_command_warning(service& s, const json::value& definition) {
@@ -51,10 +42,10 @@ std::string unknown_command_warning(service& s, const json::value& definition) {
 
 // Built-in rules and repairs place their tasks themselves.
 std::string unplaced_task_warning(service& s, const json::value& definition) {
-  const auto* task = definition_member(&definition, "task");
-  const auto* placement = definition_member(task, "placement");
-  const auto* built_in = definition_member(&definition, "built_in");
-  const auto task_type = definition_text(task, "task_type");
+  const auto* task = member_of(&definition, "task");
+  const auto* placement = member_of(task, "placement");
+  const auto* built_in = member_of(&definition, "built_in");
+  const auto task_type = std::string{member_text(task, "task_type")};
   if (!is_machine_task(task_type) || (placement != nullptr && !placement->is_null()) ||
       (built_in != nullptr && *built_in == true) || targets_fleet(s, definition))
     return {};
@@ -68,14 +59,14 @@ std::string unplaced_task_warning(service& s, const json::value& definition) {
 // The periodic evaluation has no event. A dry run shows what the rule does then, assuming that a condition which does
 // not name `event` is met.
 std::string eventless_firing_warning(service& s, const json::value& definition) {
-  const auto* on = definition_member(&definition, "on");
+  const auto* on = member_of(&definition, "on");
   if (on == nullptr || !on->is_array() || on->get_array().empty())
     return {};
   rule_definition trial;
-  if (auto condition = definition_text(&definition, "condition"); condition.find("event") != std::string::npos)
+  if (auto condition = std::string{member_text(&definition, "condition")}; condition.find("event") != std::string::npos)
     trial.condition = std::move(condition);
-  trial.make = definition_text(&definition, "make");
-  if (const auto* task = definition_member(&definition, "task"); task != nullptr && trial.make.empty())
+  trial.make = std::string{member_text(&definition, "make")};
+  if (const auto* task = member_of(&definition, "task"); task != nullptr && trial.make.empty())
     append_json(trial.task_json, *task);
   const auto result = s.ask<test_rule_reply>(test_rule_request{{}, std::move(trial)});
   if (!result || (result->tasks.empty() && result->error.empty()))

@@ -62,13 +62,33 @@ response access_log(service& s, const request& x) {
 } // namespace
 
 std::vector<route> door_routes() {
-  return {
-    {"POST", session_path, needs::nothing, "", sign_in, body_size::usual, last_segment::one,
-     audited::no}, // the door notes it, with the key
-    {"GET", session_path, needs::any_role, "", show_caller},
-    {"DELETE", session_path, needs::nothing, "", sign_out},
-    {"GET", "/api/overwatch/access/log", needs::admin, "limit", access_log},
+  std::vector<route> rows{
+    // The door writes this audit entry itself, with the key.
+    route{"POST", session_path, needs::nothing, sign_in}
+      .named("signIn", "Sign in with an access key")
+      .details("For browsers: sets a session cookie for this node. The session ends on sign-out, when its key becomes "
+               "invalid, or after 12 hours of inactivity.")
+      .needs_body("SignInRequest")
+      .returns(200, "SignInResponse", "Signed in.")
+      .with_header(in_header("Set-Cookie", "string", "The session cookie."))
+      .never_returns({504})
+      .unaudited(),
+    route{"GET", session_path, needs::any_role, show_caller}
+      .named("getCaller", "Get the caller's identity")
+      .returns(200, "GetCallerResponse", "The caller, as identified by the node.")
+      .never_returns({504}),
+    route{"DELETE", session_path, needs::nothing, sign_out}
+      .named("signOut", "Sign out")
+      .returns(204, "The session has ended.")
+      .never_returns({504}),
+    route{"GET", "/api/overwatch/access/log", needs::admin, access_log}
+      .named("getAccessLog", "Get this node's audit log of changes and rejected requests")
+      .details("Newest first. Submits, claims and outcomes are omitted, because the tasks record them.")
+      .takes(in_query("limit", "integer", "Maximum number of entries.").between(1, 10000).by_default("100"))
+      .returns(200, "GetAccessLogResponse", "The entries.")
+      .never_returns({504}),
   };
+  return tagged("access", std::move(rows));
 }
 
 } // namespace overwatch::http

@@ -1,6 +1,7 @@
 #include "http/api/edges.hpp"
 
 #include "config/settings/cluster_nodes.hpp"
+#include "http/api/shared_parameters.hpp"
 #include "http/auth/access_secret.hpp"
 #include "http/auth/sessions.hpp"
 #include "http/json/json_text.hpp"
@@ -237,15 +238,48 @@ std::vector<metric_family> edge_metrics(service& s) {
 }
 
 std::vector<route> edge_routes() {
-  return {
-    {"GET", "/api/overwatch/edges", needs::viewer, "", list_edges},
-    {"POST", "/api/overwatch/edges/tokens", needs::admin, "", create_join_token},
-    {"GET", "/api/overwatch/edges/{name}", needs::viewer, "", get_edge},
-    {"PATCH", "/api/overwatch/edges/{name}", needs::admin, "", change_edge},
-    {"DELETE", "/api/overwatch/edges/{name}", needs::admin, "by", remove_edge},
-    {"GET", "/api/overwatch/join-tokens", needs::admin, "", list_join_tokens},
-    {"DELETE", "/api/overwatch/join-tokens/{token}", needs::admin, "by", revoke_join_token},
+  std::vector<route> rows{
+    route{"GET", "/api/overwatch/edges", needs::viewer, list_edges}
+      .named("listEdges", "List the edge nodes")
+      .returns(200, "Edges", "All edge nodes, by name."),
+    route{"POST", "/api/overwatch/edges/tokens", needs::admin, create_join_token}
+      .named("createJoinToken", "Create a join token")
+      .details("Only this response contains the token; the cluster stores a hash. Returns 409 while no server listens "
+               "for edge nodes.")
+      .allows_body("NewJoinToken")
+      .example(R"({"labels": {"role": "web"}, "uses": 20, "expires_in": "1d"})")
+      .returns(200, "JoinToken", "The token.")
+      .fails_with({409, 507}),
+    route{"GET", "/api/overwatch/edges/{name}", needs::viewer, get_edge}
+      .named("getEdge", "Get an edge node")
+      .takes(name_parameter())
+      .returns(200, "Edge", "The edge node.")
+      .fails_with({404}),
+    route{"PATCH", "/api/overwatch/edges/{name}", needs::admin, change_edge}
+      .named("changeEdge", "Change an edge node")
+      .details("Fields that are omitted keep their values.")
+      .needs_body("EdgeChange")
+      .example(R"({"offline": "72h"})")
+      .returns(200, "Edge", "The edge node.")
+      .fails_with({404, 409, 507}),
+    route{"DELETE", "/api/overwatch/edges/{name}", needs::admin, remove_edge}
+      .named("removeEdge", "Remove an edge node")
+      .details("Revokes its credential and disconnects it. Its running attempts are lost.")
+      .takes(by_parameter())
+      .returns(200, "Edge", "The removed edge node.")
+      .fails_with({404, 507}),
+    route{"GET", "/api/overwatch/join-tokens", needs::admin, list_join_tokens}
+      .named("listJoinTokens", "List the join tokens that have not expired")
+      .returns(200, "JoinTokens", "The tokens, without their secrets."),
+    route{"DELETE", "/api/overwatch/join-tokens/{token}", needs::admin, revoke_join_token}
+      .named("revokeJoinToken", "Revoke a join token")
+      .details("Nodes that have joined with it stay.")
+      .takes(in_path("token", "string", "The id of the token."))
+      .takes(by_parameter())
+      .returns(200, "JoinTokens", "The revoked token.")
+      .fails_with({404}),
   };
+  return tagged("cluster", std::move(rows));
 }
 
 } // namespace overwatch::http

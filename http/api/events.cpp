@@ -145,7 +145,27 @@ response events(service& s, const request& x) {
 } // namespace
 
 std::vector<route> event_routes() {
-  return {{"GET", "/api/overwatch/events", needs::viewer, "from kinds task", events}};
+  return {
+    route{"GET", "/api/overwatch/events", needs::viewer, events}
+      .named("watchEvents", "Stream events")
+      .tagged("observation")
+      .details("Without a cursor, the stream starts now. A client that reconnects to any node with its last cursor "
+               "receives each event in the Raft log exactly once, or a `gap` event. For progress and task log events, "
+               "this holds only on the same node. A partition that the cursor omits starts now.")
+      .takes(in_query("from", R"({"type": "string", "pattern": "^\\d+\\.\\d+\\.\\d+(-\\d+\\.\\d+\\.\\d+)*$"})",
+                      "Start after this cursor. The header takes precedence."))
+      .takes(
+        in_query("kinds", "EventKind[]", "Filter by event kind. Repeat the parameter or separate values with commas."))
+      .takes(in_query("task", "TaskId", "Filter by task id."))
+      .takes(in_header("Last-Event-ID",
+                       R"({"type": "string", "pattern": "^\\d+\\.\\d+\\.\\d+(-\\d+\\.\\d+\\.\\d+)*$"})",
+                       "The cursor of the last message received, as browsers send it."))
+      .returns(200, "Server-sent events, until the client or the node closes the stream. A heartbeat is sent after 15 "
+                    "s without events. If a fault ends the stream, a final `event: error` message carries a Problem.")
+      .as("text/event-stream", "WatchEventsResponseStream")
+      .example(R"("retry: 1000\n\nid: 0.12.0\nevent: task_completed\ndata: {\"cursor\":\"0.12.0\",\"time\":\"2026-11-22T06:06:38.245026Z\",\"kind\":\"task_completed\",\"task\":{...},\"status\":\"completed\",\"attempt\":1,\"progress\":{\"percent\":100.0,\"message\":\"\"},\"error\":null,\"message\":\"\",\"execution_time\":0.2}\n\n: heartbeat\nid: 0.12.0\n\n")")
+      .never_returns({504}),
+  };
 }
 
 } // namespace overwatch::http

@@ -1,4 +1,5 @@
 #include "http/api/retries.hpp"
+#include "http/api/shared_parameters.hpp"
 #include "http/json/json_text.hpp"
 #include "http/api/service.hpp"
 #include "http/json/task_conditions.hpp"
@@ -114,11 +115,24 @@ response list_failures(service& s, const request& x) {
 } // namespace
 
 std::vector<route> failure_routes() {
-  constexpr std::string_view status = "status ";
-  static_assert(task_conditions.substr(0, status.size()) == status);
-  static const auto parameters =
-    std::string{task_conditions.substr(status.size())} + " group scan_time limit consistency";
-  return {{"GET", "/api/overwatch/failures", needs::viewer, parameters, list_failures}};
+  return {
+    route{"GET", "/api/overwatch/failures", needs::viewer, list_failures}
+      .named("listFailures", "List failed tasks, grouped by type and normalized error")
+      .tagged("tasks")
+      .details("Held tasks are included. Tasks whose retry has completed are left out. A retry that has failed counts "
+               "in place of its original. The filters work as in `GET /tasks`.")
+      .takes(consistency_parameter())
+      .takes(task_filter_parameters())
+      .takes(
+        in_query("q", "string", "Text in the error message, the name or the output, ignoring ASCII case.").at_most(256))
+      .takes(in_query("group", "FailureGroupId", "Only this group."))
+      .takes(
+        in_query("scan_time", "DurationInput",
+                 "Time limit of the search, up to 20 s. Default: 120 ms, or 2 s with `q`. It does not apply if only "
+                 "`task_type`, `group` and the creation time are filtered, because an index answers such requests."))
+      .takes(in_query("limit", "integer", "Maximum number of groups.").between(1, 1000).by_default("100"))
+      .returns(200, "Failures", "The groups, largest first."),
+  };
 }
 
 } // namespace overwatch::http

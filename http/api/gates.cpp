@@ -1,187 +1,20 @@
 #include "http/api/definitions.hpp"
-#include "http/json/gate_windows.hpp"
-#include "http/json/json_text.hpp"
+#include "http/api/shared_parameters.hpp"
 #include "http/api/service.hpp"
-
-#include <algorithm>
-#include <cfloat>
+#include "http/json/described_json.hpp"
+#include "messages/fields/tables.hpp"
 
 /// Gates: list, get, declare, switch and forget.
 namespace overwatch::http {
 
 namespace {
 
-namespace limits = task_limits;
-
-constexpr milliseconds max_lasting = std::chrono::hours{24};
-
-// A body of PUT, and which of its parts were sent.
-struct gate_change_body {
-  gate_definition definition;
-  std::optional<double> above;
-  std::optional<double> below;
-  std::optional<bool> open;
-  std::string by;
-  std::string reason;
-  bool has_kind = false;
-  std::vector<std::string_view> defining; // fields beside `kind` that define a gate
-};
-
-/// One of those that gates know, or `TYPE/ID/METRIC` of a monitored resource.
-void read_metric(const input& in, gate_change_body& x) {
-  constexpr size_t max_bytes = 4'096;
-  const auto* text = in.value.if_string();
-  if (text != nullptr && std::count(text->begin(), text->end(), '/') >= 2) {
-    read_text(in, 1, max_bytes, x.definition.closes_while.metric);
-    return;
-  }
-  size_t position = 0;
-  if (find_name(in, health_metric_names.data(), health_metric_names.size(), position))
-    x.definition.closes_while.metric = health_metric_names[position];
-}
-
-void read_threshold(const input& in, std::optional<double>& out) {
-  double number = 0;
-  if (read_number(in, -DBL_MAX, DBL_MAX, number))
-    out = number;
-}
-
-constexpr std::array<field_rule<gate_change_body>, 5> condition_rules{{
-  {"metric", read_metric},
-  {"above", [](const input& in, gate_change_body& x) { read_threshold(in, x.above); }},
-  {"below", [](const input& in, gate_change_body& x) { read_threshold(in, x.below); }},
-  {"margin",
-   [](const input& in, gate_change_body& x) { read_number(in, 0, DBL_MAX, x.definition.closes_while.margin); }},
-  {"for",
-   [](const input& in, gate_change_body& x) {
-     read_duration(in, milliseconds{0}, max_lasting, x.definition.closes_while.lasting);
-   }},
-}};
-
-void read_condition(const input& in, gate_change_body& x) {
-  if (in.value.is_null())
-    return;
-  x.defining.emplace_back("condition");
-  auto before = in.errors.count();
-  if (!read_object(in, condition_rules, x) || in.errors.count() != before)
-    return;
-  auto& condition = x.definition.closes_while;
-  if (condition.metric.empty())
-    refuse_missing(in.at, in.errors, "metric");
-  if (x.above.has_value() == x.below.has_value()) {
-    in.errors.add(in.at, "value_error", "expected exactly one of above and below");
-    return;
-  }
-  condition.side = x.above ? comparison::above : comparison::below;
-  condition.threshold = x.above ? *x.above : *x.below;
-  if (auto why = why_always_reached(condition); !why.empty())
-    in.errors.add(in.at.child(x.above ? "above" : "below"), "value_error", std::string{why});
-}
-
-constexpr std::array<field_rule<gate_change_body>, 8> gate_rules{{
-  {"kind",
-   [](const input& in, gate_change_body& x) {
-     x.has_kind = true;
-     read_name(in, gate_kind_names, x.definition.kind);
-   }},
-  {"description",
-   [](const input& in, gate_change_body& x) {
-     x.defining.emplace_back("description");
-     read_text(in, 0, limits::description_bytes, x.definition.description);
-   }},
-  {"open",
-   [](const input& in, gate_change_body& x) {
-     bool open = true;
-     if (read_boolean(in, open))
-       x.open = open;
-   }},
-  {"by", [](const input& in, gate_change_body& x) { read_text(in, 0, limits::label_bytes, x.by); }},
-  {"reason", [](const input& in, gate_change_body& x) { read_text(in, 0, limits::message_bytes, x.reason); }},
-  {"condition", read_condition},
-  {"windows",
-   [](const input& in, gate_change_body& x) {
-     x.defining.emplace_back("windows");
-     read_windows(in, x.definition.windows);
-   }},
-  {"time_zone",
-   [](const input& in, gate_change_body& x) {
-     x.defining.emplace_back("time_zone");
-     read_text(in, 1, limits::label_bytes, x.definition.time_zone);
-   }},
-}};
-
-bool defines(const gate_change_body& x, std::string_view field) {
-  return std::find(x.defining.begin(), x.defining.end(), field) != x.defining.end();
-}
-
-// What belongs to one kind is needed there and refused elsewhere.
-void check_field_of_kind(const gate_change_body& x, std::string_view field, gate_kind kind, bool needed,
-                         error_list& errors) {
-  place root;
-  if (x.definition.kind == kind) {
-    if (needed && !defines(x, field))
-      refuse_missing(root, errors, field);
-  } else if (defines(x, field)) {
-    errors.add(root.child(field), "value_error",
-               "only gates of kind " + std::string{name_of(kind)} + " have this field; omit it or change the kind");
-  }
-}
-
-void check_definition(const gate_change_body& x, error_list& errors) {
-  place root;
-  if (!x.has_kind) {
-    if (!x.defining.empty())
-      errors.add(root.child("kind"), "missing",
-                 "kind is required to define a gate; without it, only open, by and reason are allowed");
-    return;
-  }
-  check_field_of_kind(x, "condition", gate_kind::health, true, errors);
-  check_field_of_kind(x, "windows", gate_kind::window, true, errors);
-  check_field_of_kind(x, "time_zone", gate_kind::window, false, errors);
-  if (x.definition.kind == gate_kind::window && defines(x, "windows") && x.definition.windows.empty())
-    errors.add(root.child("windows"), "value_error", "expected at least one window");
-  if (x.open && x.definition.kind != gate_kind::manual)
-    errors.add(root.child("open"), "value_error",
-               std::string{name_of(x.definition.kind)} + " gates cannot be opened or closed manually; omit this field");
-}
-
-void append_condition(std::string& out, const metric_condition& x) {
-  object_writer json{out};
-  json.text("metric", x.metric)
-    .number(name_of(x.side), x.threshold)
-    .number("margin", x.margin)
-    .seconds("for", x.lasting)
-    .close();
-}
-
-void append_change(std::string& out, const gate_change& x) {
-  object_writer json{out};
-  json.time("time", x.time).boolean("open", x.open).text_or_null("by", x.by).text_or_null("reason", x.reason).close();
-}
-
 void append_gate(std::string& out, const gate_record& gate, bool whole) {
-  const auto& definition = gate.definition;
   object_writer json{out};
-  json.text("name", gate.name)
-    .text("kind", name_of(definition.kind))
-    .boolean("open", gate.open)
-    .text("description", definition.description);
-  if (gate.history.empty()) {
-    json.null("since").null("by").null("reason");
-  } else {
-    const auto& newest = gate.history.front();
-    json.time("since", newest.time).text_or_null("by", newest.by).text_or_null("reason", newest.reason);
-  }
-  if (definition.kind == gate_kind::health)
-    append_condition(json.member("condition"), definition.closes_while);
-  else
-    json.null("condition");
-  append_windows(json.member("windows"), definition.windows);
-  json.text("time_zone", definition.time_zone);
-  if (whole) {
-    auto& history = json.member("history");
-    append_array(history, gate.history, [&](const gate_change& x) { append_change(history, x); });
-  }
+  add_fields(json, fields::gate_state_fields(), gate);
+  add_fields(json, fields::gate_fields(), gate.definition);
+  if (whole)
+    append_fields(json.member("history"), fields::gate_change_fields(), gate.history);
   json.close();
 }
 
@@ -219,17 +52,14 @@ response get_gate(service& s, const request& x) {
 }
 
 response put_gate(service& s, const request& x) {
-  gate_change_body body;
-  if (!x.body.empty())
-    if (auto error = read_body(x, gate_rules, body, check_definition))
-      return std::move(*error);
   set_gate_request change;
+  const auto read = [&](const input& in) {
+    read_fields(in, {{fields::gate_fields(), change.definition}, {fields::gate_switch_fields(), change}}, now());
+  };
+  if (auto error = x.body.empty() ? std::nullopt : read_body(x, read))
+    return std::move(*error);
   change.name = x.values.front();
-  if (body.has_kind)
-    change.definition = std::move(body.definition);
-  change.open = body.open;
-  change.by = author(x.who, std::move(body.by));
-  change.reason = std::move(body.reason);
+  change.by = author(x.who, std::move(change.by));
   return gate_response(put_definition(s, x, std::move(change)));
 }
 
@@ -240,12 +70,38 @@ response remove_gate(service& s, const request& x) {
 } // namespace
 
 std::vector<route> gate_routes() {
-  return {
-    {"GET", "/api/overwatch/gates", needs::viewer, "", list_gates},
-    {"GET", "/api/overwatch/gates/{name}", needs::viewer, "", get_gate},
-    {"PUT", "/api/overwatch/gates/{name}", needs::operator_, "dry_run", definition_handler<put_gate>},
-    {"DELETE", "/api/overwatch/gates/{name}", needs::operator_, "", remove_gate},
+  std::vector<route> rows{
+    route{"GET", "/api/overwatch/gates", needs::viewer, list_gates}
+      .named("listGates", "List gates")
+      .returns(200, "Gates", "All declared gates."),
+    route{"GET", "/api/overwatch/gates/{name}", needs::viewer, get_gate}
+      .named("getGate", "Get a gate with its history")
+      .takes(name_parameter())
+      .returns(200, "Gate", "The gate.")
+      .with_header(definition_tag_header())
+      .fails_with({404}),
+    route{"PUT", "/api/overwatch/gates/{name}", needs::operator_, definition_handler<put_gate>}
+      .named("setGate", "Create or update a gate")
+      .details("With `kind`, the body replaces the definition, and omitted fields get their defaults. Without it, the "
+               "body only switches the gate. A new gate is manual and open by default.")
+      .takes({dry_run_parameter(), if_match_parameter(), if_none_match_parameter()})
+      .allows_body("GateChange")
+      .example("switch", R"({"open": false, "by": "ann", "reason": "release"})")
+      .example("health", R"({"kind": "health", "condition": {"metric": "cpu_percent", "above": 90, "margin": 5,
+        "for": "30s"}})")
+      .example("window", R"({"kind": "window", "windows": [{"days": ["mon-fri"], "from": "22:00",
+        "to": "06:00"}], "time_zone": "Europe/Berlin"})")
+      .returns(200, "Gate", "The gate.")
+      .with_header(definition_tag_header())
+      .fails_with({412, 507}),
+    route{"DELETE", "/api/overwatch/gates/{name}", needs::operator_, remove_gate}
+      .named("removeGate", "Delete a gate")
+      .details("An undeclared gate is treated as open.")
+      .takes({if_match_parameter(), if_none_match_parameter()})
+      .returns(200, "Gate", "The deleted gate.")
+      .fails_with({404, 412, 507}),
   };
+  return tagged("gates", std::move(rows));
 }
 
 } // namespace overwatch::http

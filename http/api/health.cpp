@@ -106,13 +106,28 @@ std::string_view health_of(const node_status& status) {
 }
 
 std::vector<route> health_routes() {
-  return {
-    {"GET", "/api/overwatch/health", needs::any_role, "", health},
-    {"GET", "/api/overwatch/health/live", needs::nothing, "", live, body_size::usual, last_segment::one, audited::yes,
-     live},
-    {"GET", "/api/overwatch/health/ready", needs::nothing, "", ready},
-    {"GET", "/", needs::any_role, "", root},
+  std::vector<route> rows{
+    route{"GET", "/api/overwatch/health", needs::any_role, health}
+      .named("getHealth", "Get the node's health")
+      .returns(200, "Health", "Returns 200 even if the node is unhealthy. Load balancers should use `/health/ready`.")
+      .never_returns({504}),
+    route{"GET", "/api/overwatch/health/live", needs::nothing, live}
+      .named("getLive", "Check liveness")
+      .returns(200, "Live", "The process is responding.")
+      .never_returns({401, 504})
+      .with_fast_path(live),
+    route{"GET", "/api/overwatch/health/ready", needs::nothing, ready}
+      .named("getReady", "Check readiness")
+      .returns(200, "Ready", "The node is serving requests. Otherwise the status is 503.")
+      .never_returns({401, 504}),
+    route{"GET", "/", needs::any_role, root}
+      .named("getRoot", "Get the API index or the web UI")
+      .details("Clients that list `text/html` in `Accept`, such as browsers, get the web UI, which requires no role.")
+      .returns(200, "Root", "Name, version and links.")
+      .as("text/html", "string")
+      .never_returns({504}),
   };
+  return tagged("observation", std::move(rows));
 }
 
 } // namespace overwatch::http

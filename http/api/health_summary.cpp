@@ -91,7 +91,13 @@ response health_summary(service& s, const request&) {
 } // namespace
 
 std::vector<route> health_summary_routes() {
-  return {{"GET", "/api/overwatch/health/summary", needs::viewer, "", health_summary}};
+  return {
+    route{"GET", "/api/overwatch/health/summary", needs::viewer, health_summary}
+      .named("getHealthSummary", "Get a summary of current problems")
+      .tagged("monitors")
+      .details("Compatible with HealthMonitor's `get_health_summary`.")
+      .returns(200, "HealthSummary", "Counts and open alerts."),
+  };
 }
 
 } // namespace overwatch::http

@@ -2,6 +2,7 @@
 
 #include "http/api/door_limits.hpp"
 #include "http/api/service.hpp"
+#include "http/api/shared_parameters.hpp"
 #include "http/json/json_text.hpp"
 
 #include <algorithm>
@@ -55,13 +56,35 @@ response remove_tenant_pause(service& s, const request& x) { return switch_tenan
 
 // A tenant has tasks of any type and subsystem, so only unlimited keys pause it.
 std::vector<route> incident_routes() {
-  constexpr auto tenant = "/api/overwatch/paused-tenants/{key}";
-  return {
-    {"POST", "/api/overwatch/tasks/{id}/run-now", needs::task_operator, "", run_task_now},
-    {"GET", "/api/overwatch/paused-tenants", needs::viewer, "prefix", list_tenant_pauses},
-    {"PUT", tenant, needs::operator_, "", put_tenant_pause, body_size::usual, last_segment::rest},
-    {"DELETE", tenant, needs::operator_, "", remove_tenant_pause, body_size::usual, last_segment::rest},
+  std::vector<route> rows{
+    route{"POST", "/api/overwatch/tasks/{id}/run-now", needs::task_operator, run_task_now}
+      .named("runTaskNow", "End the delay or backoff of a task")
+      .tagged("tasks")
+      .details("Dependencies, gates, limits and pauses still apply. A task that waits for neither its start time nor a "
+               "backoff is a conflict, and so is one in a durable sleep.")
+      .takes(task_id_parameter())
+      .returns(200, "WholeTask", "The complete task.")
+      .fails_with({404, 409}),
+    route{"GET", "/api/overwatch/paused-tenants", needs::viewer, list_tenant_pauses}
+      .named("listPausedTenants", "List the paused tenants")
+      .takes(in_query("prefix", "string", "Only fairness keys with this prefix."))
+      .returns(200, "PausedTenants", "The tenants."),
+    route{"PUT", "/api/overwatch/paused-tenants/{key}", needs::operator_, put_tenant_pause}
+      .named("pauseTenant", "Pause a tenant")
+      .details("No task with this fairness key starts, whatever its type. Running attempts finish, and submits are "
+               "still accepted. The pause survives restarts. At most 1,000 tenants can be paused.")
+      .takes(in_path("key", "string", "A fairness key of 1 to 256 bytes. No task needs to have it yet.")
+               .example(R"("tenant-7")"))
+      .returns(200, "TenantPause", "The tenant.")
+      .with_slashes(),
+    route{"DELETE", "/api/overwatch/paused-tenants/{key}", needs::operator_, remove_tenant_pause}
+      .named("resumeTenant", "Resume a tenant")
+      .details(
+        "Its tasks take turns with those of other tenants again. Resuming a tenant that is not paused changes nothing.")
+      .returns(200, "TenantPause", "The tenant.")
+      .with_slashes(),
   };
+  return tagged("limits", std::move(rows));
 }
 
 } // namespace overwatch::http

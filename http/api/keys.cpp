@@ -1,3 +1,4 @@
+#include "http/api/shared_parameters.hpp"
 #include "http/json/base64.hpp"
 #include "http/json/json_text.hpp"
 #include "http/api/preconditions.hpp"
@@ -194,14 +195,59 @@ response list_keys(service& s, const request& x) {
 } // namespace
 
 std::vector<route> key_routes() {
-  return {
-    {"GET", "/api/overwatch/keys", needs::viewer, "prefix after limit values consistency", list_keys},
-    {"GET", "/api/overwatch/keys/{key}", needs::viewer, "raw consistency", get_key, body_size::usual,
-     last_segment::rest},
-    {"PUT", "/api/overwatch/keys/{key}", needs::operator_, "version", put_key, body_size::usual, last_segment::rest},
-    {"DELETE", "/api/overwatch/keys/{key}", needs::operator_, "version", remove_key, body_size::usual,
-     last_segment::rest},
+  std::vector<route> rows{
+    route{"GET", "/api/overwatch/keys", needs::viewer, list_keys}
+      .named("listKeys", "List keys in order")
+      .takes(consistency_parameter())
+      .takes(in_query("prefix", "string", "Only keys with this prefix."))
+      .takes(in_query("after", "string", "Only keys after this one; pass the `next` value of the previous page."))
+      .takes(in_query("limit", "integer", "Maximum number of keys per page.").between(1, 1000).by_default("100"))
+      .takes(in_query("values", "boolean", "False omits the values.").by_default("true"))
+      .returns(200, "Keys", "One page of results."),
+    route{"GET", "/api/overwatch/keys/{key}", needs::viewer, get_key}
+      .named("getKey", "Get a key")
+      .details("Returns the raw bytes with `raw` or `Accept: application/octet-stream`.")
+      .takes(in_path("key", "string", "The key: the rest of the path, so slashes need no encoding. Up to 512 bytes.")
+               .example(R"("app/mode")"))
+      .takes(consistency_parameter())
+      .takes(in_query("raw", "boolean", "Return the raw bytes of the value.").by_default("false"))
+      .returns(200, "Key", "The key.")
+      .as("application/octet-stream", R"({"description": "The value."})")
+      .with_header(key_version_header())
+      .fails_with({404})
+      .with_slashes(),
+    route{"PUT", "/api/overwatch/keys/{key}", needs::operator_, put_key}
+      .named("putKey", "Set a key")
+      .details("The body is the value, for any content type except `application/json`, where the value is a field of "
+               "the body.")
+      .takes(key_version_parameter())
+      .takes(if_version_parameter())
+      .takes(in_header("If-None-Match", R"({"type": "string", "enum": ["*"]})",
+                       "Set the key only if it does not exist. Cannot be combined with `version` or If-Match."))
+      .needs_body("NewValue")
+      .example("text", R"({"value": "blue"})")
+      .as("application/octet-stream", R"({"description": "The value."})")
+      .returns(200, "Key", "The key.")
+      .with_header(key_version_header())
+      .returns(
+        409, "Error",
+        "The key's version does not match. ETag has the current version, and is absent if the key does not exist.")
+      .with_header(key_version_header())
+      .fails_with({412, 507})
+      .with_slashes(),
+    route{"DELETE", "/api/overwatch/keys/{key}", needs::operator_, remove_key}
+      .named("removeKey", "Delete a key")
+      .takes({key_version_parameter(), if_version_parameter()})
+      .returns(200, "Key", "The deleted key.")
+      .with_header(key_version_header())
+      .returns(
+        409, "Error",
+        "The key's version does not match. ETag has the current version, and is absent if the key does not exist.")
+      .with_header(key_version_header())
+      .fails_with({404, 507})
+      .with_slashes(),
   };
+  return tagged("keys", std::move(rows));
 }
 
 } // namespace overwatch::http

@@ -1,7 +1,8 @@
 #include "http/api/door_limits.hpp"
 #include "http/api/service.hpp"
-#include "http/json/json_text.hpp"
-#include "messages/flow_control.hpp"
+#include "http/api/shared_parameters.hpp"
+#include "http/json/described_json.hpp"
+#include "messages/fields/tables.hpp"
 
 #include <algorithm>
 
@@ -12,33 +13,9 @@ namespace {
 
 std::string limit_name(limit_kind kind, const std::string& key) { return std::string{name_of(kind)} + ':' + key; }
 
-void append_period(object_writer& json, milliseconds per) {
-  if (per.count() > 0)
-    json.seconds("per", per);
-  else
-    json.null("per");
-}
-
 void append_limit_record(std::string& out, const limit_record& x) {
   object_writer json{out};
-  json.text("name", limit_name(x.kind, x.key)).text("kind", name_of(x.kind)).text("key", x.key);
-  if (x.limit > 0)
-    json.integer("limit", x.limit);
-  else
-    json.null("limit");
-  append_period(json, x.per);
-  json.boolean("overridden", x.overridden)
-    .boolean("paused", x.paused)
-    .time("held_until", x.held_until)
-    .integer("waiting", x.waiting)
-    .integer("running", x.running);
-  auto& stated = json.member("stated");
-  append_array(stated, x.stated, [&](const stated_limit& one) {
-    object_writer number{stated};
-    append_period(number.integer("limit", one.limit), one.per);
-    number.integer("waiting", one.waiting).integer("running", one.running).close();
-  });
-  json.close();
+  add_fields(json.text("name", limit_name(x.kind, x.key)), fields::limit_state_fields(), x).close();
 }
 
 response list_limits(service& s, const request& x) {
@@ -80,24 +57,13 @@ response apply_limit_change(service& s, const std::string& name, change_limit_re
   return out;
 }
 
-void read_limit_period(const input& in, std::optional<milliseconds>& out) {
-  read_duration(in, milliseconds{1}, task_limits::max_timeout, out.emplace());
-}
-
-constexpr std::array<field_rule<change_limit_request>, 4> limit_change_rules{{
-  {"limit", [](const input& in, change_limit_request& x) { read_unsigned(in, 1, UINT32_MAX, x.limit.emplace()); }},
-  {"per", [](const input& in, change_limit_request& x) { read_limit_period(in, x.per); }},
-  {"paused", [](const input& in, change_limit_request& x) { read_boolean(in, x.paused.emplace()); }},
-  {"hold", [](const input& in, change_limit_request& x) { read_limit_period(in, x.hold); }},
-}};
-
 response patch_limit(service& s, const request& x) {
   change_limit_request change;
-  auto check = [](const change_limit_request& read, error_list& errors) {
-    if (!read.limit && !read.per && !read.paused && !read.hold)
-      errors.add(place{}, "missing", "nothing to change: send limit, paused or hold");
+  const auto read = [&](const input& in) {
+    if (read_fields(in, {{fields::limit_change_fields(), change}}, now()) && in.value.get_object().empty())
+      in.errors.add(in.at, "missing", "nothing to change: send limit, paused or hold");
   };
-  if (auto error = read_body(x, limit_change_rules, change, check))
+  if (auto error = read_body(x, read))
     return std::move(*error);
   return apply_limit_change(s, x.values.front(), std::move(change));
 }
@@ -114,7 +80,8 @@ struct limit_hold {
 };
 
 constexpr std::array<field_rule<limit_hold>, 2> limit_hold_rules{{
-  {"for", [](const input& in, limit_hold& x) { read_limit_period(in, x.duration); }},
+  {"for", [](const input& in,
+             limit_hold& x) { read_duration(in, milliseconds{1}, task_limits::max_timeout, x.duration.emplace()); }},
   {"name", [](const input& in, limit_hold& x) { read_text(in, 1, 2 * task_limits::label_bytes, x.name); }},
 }};
 
@@ -167,12 +134,40 @@ response hold_limit_of_task(service& s, const request& x) {
 } // namespace
 
 std::vector<route> limit_routes() {
-  return {
-    {"GET", "/api/overwatch/limits", needs::viewer, "prefix after limit", list_limits},
-    {"PATCH", "/api/overwatch/limits/{name}", needs::operator_, "", patch_limit, body_size::usual, last_segment::rest},
-    {"DELETE", "/api/overwatch/limits/{name}", needs::operator_, "", reset_limit, body_size::usual, last_segment::rest},
-    {"POST", "/api/overwatch/tasks/{id}/hold-limit", needs::worker, "", hold_limit_of_task},
+  std::vector<route> rows{
+    route{"GET", "/api/overwatch/limits", needs::viewer, list_limits}
+      .named("listLimits", "List limits in name order")
+      .details("Lists the limits that have waiting or running tasks, an override, a pause or a hold.")
+      .takes(in_query("prefix", "string", "Only names with this prefix, such as `rate:`."))
+      .takes(in_query("after", "string", "Only names after this one; pass the `next` value of the previous page."))
+      .takes(in_query("limit", "integer", "Maximum number of limits per page.").between(1, 1000).by_default("100"))
+      .returns(200, "SharedLimits", "One page of results."),
+    route{"PATCH", "/api/overwatch/limits/{name}", needs::operator_, patch_limit}
+      .named("changeLimit", "Override, pause or hold a limit")
+      .details("The change also applies to the tasks that already wait. Running attempts finish.")
+      .takes(
+        in_path("name", "string", "`concurrency:KEY`, `exclusive:NAME` or `rate:KEY`. No task needs to use it yet.")
+          .example(R"("rate:mail")"))
+      .needs_body("SharedLimitChange")
+      .example("rate", R"({"limit": 100, "per": "1m"})")
+      .returns(200, "SharedLimit", "The limit.")
+      .with_slashes(),
+    route{"DELETE", "/api/overwatch/limits/{name}", needs::operator_, reset_limit}
+      .named("resetLimit", "Remove a limit's override, pause and hold")
+      .returns(200, "SharedLimit", "The limit.")
+      .with_slashes(),
+    route{"POST", "/api/overwatch/tasks/{id}/hold-limit", needs::worker, hold_limit_of_task}
+      .named("holdLimitOfTask", "Hold a limit of a running task")
+      .details("No task with that limit starts for the given time. A handler that got a 429 calls this, and then "
+               "releases its attempt. Except for an operator key without limits, the key must have registered the "
+               "worker that runs the task (403).")
+      .takes(task_id_parameter())
+      .needs_body("SharedLimitHold")
+      .example("short", R"({"for": "30s"})")
+      .returns(200, "SharedLimit", "The limit.")
+      .fails_with({404, 409}),
   };
+  return tagged("limits", std::move(rows));
 }
 
 } // namespace overwatch::http

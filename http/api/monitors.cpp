@@ -2,15 +2,16 @@
 #include "config/text/monitor_options.hpp"
 #include "http/api/definitions.hpp"
 #include "http/api/heartbeat_ping.hpp"
-#include "http/json/json_text.hpp"
+#include "http/api/shared_parameters.hpp"
+#include "http/json/described_json.hpp"
 #include "http/json/monitor_json.hpp"
 #include "http/json/monitor_limits.hpp"
 #include "http/api/monitor_privileges.hpp"
 #include "http/api/monitor_uptime.hpp"
 #include "http/api/routing.hpp"
 #include "http/api/service.hpp"
-#include "http/json/task_json.hpp"
-#include "http/json/task_reader.hpp"
+#include "http/json/task_template.hpp"
+#include "messages/fields/tables.hpp"
 #include "messages/heartbeat.hpp"
 
 #include <algorithm>
@@ -23,15 +24,7 @@ namespace {
 
 namespace limits = task_limits;
 
-constexpr milliseconds shortest_interval{1'000};
-// Of a heartbeat. The node bounds that of the other kinds.
-constexpr milliseconds longest_interval = std::chrono::hours{24 * 32};
-constexpr milliseconds shortest_timeout{1};
-constexpr milliseconds longest_timeout = std::chrono::minutes{5};
-constexpr milliseconds longest_check_after = std::chrono::hours{24};
-constexpr int64_t most_repairs_per_hour = 60;
-constexpr size_t max_options = 64;
-constexpr size_t max_parents = 64; // monitors that one depends on
+constexpr milliseconds longest_trial = std::chrono::minutes{5}; // it holds a place among the long requests
 
 struct monitor_body {
   std::string name;
@@ -43,9 +36,10 @@ struct monitor_body {
 
 // Named options are changed, null removes one. Values are texts; numbers and truth values become such.
 void read_options(const input& in, std::map<std::string, std::string>& out) {
+  const auto& row = *fields::monitor_fields().find("options");
   const auto* object = in.value.if_object();
-  if (object == nullptr || object->size() > max_options) {
-    in.refuse("an object of at most " + std::to_string(max_options) + " options");
+  if (object == nullptr || object->size() > row.max_entries) {
+    in.refuse("an object of at most " + std::to_string(row.max_entries) + " options");
     return;
   }
   for (const auto& member : *object) {
@@ -57,7 +51,7 @@ void read_options(const input& in, std::map<std::string, std::string>& out) {
       out.erase(name);
     else if (one.value.is_bool() || number_of(one.value))
       out[name] = json_of(one.value);
-    else if (read_text(one, 0, limits::message_bytes, text))
+    else if (read_text(one, 0, row.max_bytes(), text))
       out[name] = std::move(text);
   }
 }
@@ -90,12 +84,8 @@ void read_node_labels(const input& in, monitor_definition& out) {
 }
 
 void set_repair_task(const input& in, repair_plan& x) {
-  auto task = read_template(in, now());
-  if (!task)
-    return;
-  x.task = std::move(*task);
-  x.task_json.clear();
-  append_json(x.task_json, in.value);
+  x.task = {};
+  read_spelled_template(in, x.task, x.task_json);
 }
 
 // A command that the nodes' configuration names, as a task.
@@ -107,13 +97,9 @@ void read_repair_command(const input& in, repair_plan& x) {
   set_repair_task({task, in.at, in.errors}, x);
 }
 
-constexpr std::array<field_rule<repair_plan>, 4> repair_rules{{
+constexpr std::array<field_rule<repair_plan>, 2> own_repair_members{{
   {"command", read_repair_command},
   {"task", set_repair_task},
-  {"most_per_hour",
-   [](const input& in, repair_plan& x) { read_unsigned(in, 1, most_repairs_per_hour, x.most_per_hour); }},
-  {"check_after",
-   [](const input& in, repair_plan& x) { read_duration(in, milliseconds{0}, longest_check_after, x.check_after); }},
 }};
 
 void read_repair(const input& in, repair_plan& x) {
@@ -121,8 +107,7 @@ void read_repair(const input& in, repair_plan& x) {
     x = {};
     return;
   }
-  const auto before = in.errors.count();
-  if (!read_object(in, repair_rules, x) || in.errors.count() != before)
+  if (!read_fields(in, {{fields::repair_fields(), x}}, now(), {own_repair_members, x}))
     return;
   const auto& object = in.value.get_object();
   if (object.contains("command") && object.contains("task"))
@@ -131,32 +116,12 @@ void read_repair(const input& in, repair_plan& x) {
     refuse_missing(in.at, in.errors, "command");
 }
 
-constexpr std::array<field_rule<monitor_body>, 15> monitor_rules{{
+constexpr std::array<field_rule<monitor_body>, 6> own_monitor_members{{
   {"name", [](const input& in, monitor_body& x) { read_text(in, 1, limits::name_bytes, x.name); }},
-  {"kind", [](const input& in, monitor_body& x) { read_name(in, monitor_kind_names, x.definition.kind); }},
-  {"description",
-   [](const input& in, monitor_body& x) { read_text(in, 0, limits::description_bytes, x.definition.description); }},
-  {"target", [](const input& in, monitor_body& x) { read_text(in, 0, limits::path_bytes, x.definition.target); }},
   {"options", [](const input& in, monitor_body& x) { read_options(in, x.definition.options); }},
-  {"node",
-   [](const input& in, monitor_body& x) {
-     if (in.value.is_null())
-       x.definition.node.clear();
-     else
-       read_text(in, 0, limits::label_bytes, x.definition.node);
-   }},
   {"node_labels", [](const input& in, monitor_body& x) { read_node_labels(in, x.definition); }},
-  {"interval", [](const input& in,
-                  monitor_body& x) { read_duration(in, shortest_interval, longest_interval, x.definition.interval); }},
-  {"timeout", [](const input& in,
-                 monitor_body& x) { read_duration(in, shortest_timeout, longest_timeout, x.definition.timeout); }},
   {"thresholds", [](const input& in, monitor_body& x) { read_thresholds(in, x.definition.limits, x.sides); }},
-  {"time_zone",
-   [](const input& in, monitor_body& x) { read_text(in, 1, limits::label_bytes, x.definition.time_zone); }},
-  {"depends_on",
-   [](const input& in, monitor_body& x) { read_texts(in, max_parents, limits::name_bytes, x.definition.depends_on); }},
   {"repair", [](const input& in, monitor_body& x) { read_repair(in, x.definition.repair); }},
-  {"paused", [](const input& in, monitor_body& x) { read_boolean(in, x.definition.paused); }},
   {"by", [](const input& in, monitor_body& x) { read_text(in, 0, limits::label_bytes, x.by); }},
 }};
 
@@ -193,12 +158,6 @@ caf::expected<std::optional<monitor_definition>> stored_definition(service& s, c
   return std::optional{std::move(stored->monitors.front().definition)};
 }
 
-std::string text_member(const json::object* object, std::string_view name) {
-  const auto* member = object == nullptr ? nullptr : object->if_contains(name);
-  const auto text = member == nullptr ? std::nullopt : if_text(*member);
-  return text ? std::string{*text} : std::string{};
-}
-
 // A `dns:` check asks DNS, but a stored one without the option `lookup` keeps the system's lookup.
 bool implies_dns_lookup(const monitor_definition& x, const std::optional<monitor_definition>& stored) {
   auto lacks_lookup = [](const monitor_definition& y) {
@@ -216,7 +175,7 @@ std::optional<response> read_monitor(service& s, const request& x, std::string n
   const auto* object = value.if_object();
   const bool in_path = !name.empty();
   if (!in_path)
-    name = text_member(object, "name");
+    name = member_text(object, "name");
   auto stored = stored_definition(s, name);
   if (!stored)
     return error_response(stored.error());
@@ -235,7 +194,7 @@ std::optional<response> read_monitor(service& s, const request& x, std::string n
                  nullptr, {monitor_kind_names.begin(), monitor_kind_names.end()});
   }
   out.definition.options.erase(ping_token_option); // the health manager keeps it
-  read_object({value, root, errors}, monitor_rules, out);
+  read_fields({value, root, errors}, {{fields::monitor_fields(), out.definition}}, now(), {own_monitor_members, out});
   if (in_path && !out.name.empty() && out.name != name)
     errors.add(root.child("name"), "value_error", "the name differs from the one in the path; omit this field");
   out.has_implied_lookup = implies_dns_lookup(out.definition, *stored);
@@ -260,7 +219,7 @@ void append_repair(std::string& out, const repair_plan& x) {
     return;
   }
   object_writer json{out};
-  json.raw("task", task).integer("most_per_hour", x.most_per_hour).seconds("check_after", x.check_after).close();
+  add_fields(json.raw("task", task), fields::repair_fields(), x).close();
 }
 
 // `uptime` may be null, and `heartbeat` and `receivers` empty.
@@ -270,23 +229,14 @@ void append_monitor(std::string& out, monitor_record x, const caller& who, uptim
   x.definition.options.erase(ping_token_option);
   const auto node_labels = labels_in_options(x.definition.options);
   x.definition.options.erase(node_labels_option);
-  const auto& definition = x.definition;
+  auto definition = x.definition;
+  definition.target = with_hidden_secrets(definition.target);
   object_writer json{out};
-  json.text("name", x.name)
-    .text("kind", name_of(definition.kind))
-    .text("description", definition.description)
-    .text("target", with_hidden_secrets(definition.target))
-    .map("options", shown_options(definition))
-    .text_or_null("node", definition.node)
-    .seconds("interval", definition.interval)
-    .seconds("timeout", definition.timeout);
+  add_fields(json, fields::monitor_state_fields(), x);
+  add_fields(json, fields::monitor_fields(), definition).map("options", shown_options(definition));
   append_thresholds(json.member("thresholds"), definition.limits);
-  json.text("time_zone", definition.time_zone).texts("depends_on", definition.depends_on);
   append_repair(json.member("repair"), definition.repair);
-  json.boolean("paused", definition.paused)
-    .text_or_null("by", x.by)
-    .time("created_at", x.created_at == timestamp{} ? std::nullopt : std::optional{x.created_at})
-    .text("status", name_of(worst_of(x.resources)));
+  json.text("status", name_of(worst_of(x.resources)));
   append_resources(json.member("resources"), x.resources);
   json.text_or_null("ping_path", ping_path);
   if (!heartbeat.empty())
@@ -389,6 +339,9 @@ response try_monitor(service& s, const request& x) {
   if (auto error = read_monitor(s, x, {}, body))
     return std::move(*error);
   const auto limit = body.definition.timeout;
+  if (limit > longest_trial)
+    return error_response(
+      make_error(ec::invalid, "a test waits for at most 5 minutes: use a shorter timeout", "/timeout"));
   return wait_for<resources_state_reply>(
     s, try_monitor_request{std::move(body.definition)}, limit, [](const caf::expected<resources_state_reply>& reply) {
       return reply ? resources_response(*reply) : refused_definition(reply.error());
@@ -399,52 +352,20 @@ response try_monitor(service& s, const request& x) {
 
 constexpr size_t max_pushed = 1'000;
 
-struct push_body {
+void read_pushed(const input& in, timestamp now, std::vector<pushed_metric>& out) {
   pushed_metric metric;
   limits_draft draft;
-  bool limited = false;
-  timestamp now;
-};
-
-constexpr std::array<field_rule<push_body>, 11> push_rules{{
-  {"resource_type",
-   [](const input& in, push_body& x) { read_text(in, 1, limits::label_bytes, x.metric.resource_type); }},
-  {"resource_id", [](const input& in, push_body& x) { read_text(in, 1, limits::label_bytes, x.metric.resource_id); }},
-  {"name", [](const input& in, push_body& x) { read_text(in, 1, limits::label_bytes, x.metric.metric); }},
-  {"value", [](const input& in, push_body& x) { read_limit(in, x.metric.value); }},
-  {"unit", [](const input& in, push_body& x) { read_text(in, 0, limits::label_bytes, x.metric.unit); }},
-  {"warning",
-   [](const input& in, push_body& x) {
-     x.limited = true;
-     read_limit(in, x.draft.limits.warning);
-   }},
-  {"critical",
-   [](const input& in, push_body& x) {
-     x.limited = true;
-     read_limit(in, x.draft.limits.critical);
-   }},
-  {"clear", [](const input& in, push_body& x) { read_limit(in, x.draft.limits.clear); }},
-  {"for", [](const input& in, push_body& x) { read_lasting(in, x.draft); }},
-  {"bad_when", [](const input& in, push_body& x) { read_bad_side(in, x.draft); }},
-  {"time", [](const input& in, push_body& x) { read_optional_time(in, x.now, x.metric.time); }},
-}};
-
-void read_pushed(const input& in, timestamp now, std::vector<pushed_metric>& out) {
-  push_body x;
-  x.now = now;
-  auto before = in.errors.count();
-  if (!read_object(in, push_rules, x) || in.errors.count() != before)
+  if (!read_members(in, {{fields::pushed_value_fields(), metric}, {fields::threshold_fields(), draft.limits}}, now))
     return;
-  if (x.metric.resource_id.empty())
-    refuse_missing(in.at, in.errors, "resource_id");
-  if (x.metric.metric.empty() && x.metric.value) // without a value it is a sign of life
-    refuse_missing(in.at, in.errors, "name");
-  if (!x.limited && (x.draft.limits.clear || x.draft.sided || x.draft.limits.lasting.count() > 0))
+  check_members(in, {fields::pushed_value_fields(), metric});
+  const auto& object = in.value.get_object();
+  const auto has_limits = object.contains("warning") || object.contains("critical");
+  if (!has_limits && (draft.limits.clear || object.contains("bad_when") || draft.limits.lasting.count() > 0))
     refuse_missing(in.at, in.errors, "warning");
-  settle_limits(x.draft, in.at, in.errors);
-  if (x.limited)
-    x.metric.limits = x.draft.limits;
-  out.push_back(std::move(x.metric));
+  settle_limits(in, draft);
+  if (has_limits)
+    metric.limits = draft.limits;
+  out.push_back(std::move(metric));
 }
 
 response refused_values(const caf::error& error, bool is_list) {
@@ -478,29 +399,105 @@ response push_values(service& s, const request& x) {
   return reply ? resources_response(*reply) : refused_values(reply.error(), list != nullptr);
 }
 
+// The audit log must not hold tokens.
+route ping_route(std::string_view method, std::string_view pattern) {
+  return route{method, pattern, needs::nothing, ping_heartbeat}
+    .takes(in_query("rid", "string", "The run's id, up to 128 bytes."))
+    .takes(in_query("status", "string", "As in Uptime Kuma: anything but `up` reports a failure."))
+    .takes(in_query("msg", "string", "A message, kept with the ping."))
+    .takes(in_query("ping", "string", "Recorded as the metric `latency_ms`, if it is a number."))
+    .ignores_unknown_parameters()
+    .returns(200, R"({"type": "object", "required": ["ok"], "properties": {"ok": {"type": "boolean"}}})",
+             "Recorded. JSON with `status`, `msg` or `ping`; else `OK` with `rid`, `create` or `/log`.")
+    .as("text/plain", "string")
+    .returns(204, "Recorded.")
+    .fails_with({404})
+    .never_returns({413})
+    .unaudited();
+}
+
 } // namespace
 
 std::vector<route> monitor_routes() {
-  auto ping = [](std::string_view method, std::string_view pattern) { // the audit log must not hold tokens
-    return route{method,         pattern,          needs::nothing,    "rid status msg ping *",
-                 ping_heartbeat, body_size::usual, last_segment::one, audited::no};
+  std::vector<route> rows{
+    route{"GET", "/api/overwatch/monitors", needs::viewer, list_monitors}
+      .named("listMonitors", "List monitors with their readings")
+      .takes(in_query("uptime", "boolean", "Include each monitor's `uptime`.").by_default("false"))
+      .returns(200, "Monitors", "All monitors."),
+    route{"GET", "/api/overwatch/monitors/{name}", needs::viewer, get_monitor}
+      .named("getMonitor", "Get a monitor with its readings")
+      .takes(name_parameter())
+      .returns(200, "Monitor", "The monitor.")
+      .with_header(definition_tag_header())
+      .fails_with({404}),
+    route{"PUT", "/api/overwatch/monitors/{name}", needs::operator_, definition_handler<put_monitor>}
+      .named("putMonitor", "Create, replace or update a monitor")
+      .details("With `kind`, the body is a complete definition. Otherwise only the given fields change, and an option "
+               "or metric that is null is removed.")
+      .takes({dry_run_parameter(), if_match_parameter(), if_none_match_parameter()})
+      .needs_body("MonitorChange")
+      .example("service", R"({"kind": "service", "target": "http://127.0.0.1:8080/", "interval": "30s",
+        "thresholds": {"latency_ms": {"warning": 500, "critical": 2000}}, "repair": {"command": "restart-web"}})")
+      .example("change", R"({"thresholds": {"latency_ms": {"warning": 300}}})")
+      .returns(200, "Monitor", "The monitor.")
+      .with_header(definition_tag_header())
+      .fails_with({412, 507}),
+    route{"DELETE", "/api/overwatch/monitors/{name}", needs::operator_, remove_monitor}
+      .named("removeMonitor", "Delete a monitor")
+      .details("Its open alerts are resolved.")
+      .takes(if_match_parameter())
+      .takes(if_none_match_parameter())
+      .takes(by_parameter())
+      .returns(200, "Monitor", "The deleted monitor.")
+      .fails_with({404, 412, 507}),
+    route{"POST", "/api/overwatch/monitors/test", needs::operator_, try_monitor}
+      .named("testMonitor", "Test a monitor")
+      .details("The queried node runs one check and stores nothing. `name` alone selects a stored monitor; other "
+               "fields override it for this check.")
+      .needs_body("MonitorChange")
+      .example("new", R"({"kind": "service", "target": "http://127.0.0.1:8080/"})")
+      .example("stored", R"({"name": "web"})")
+      .returns(200, "Sight", "The result of the check."),
+    route{"POST", "/api/overwatch/monitors/values", needs::operator_, push_values}
+      .named("pushValues", "Push custom metrics or heartbeats")
+      .details("No monitor is required. An entry without a value is a heartbeat.")
+      .needs_body("PushValuesRequest")
+      .example("value", R"({"resource_id": "orders", "name": "waiting", "value": 12, "warning": 100,
+        "critical": 1000})")
+      .example("life", R"([{"resource_type": "heartbeat", "resource_id": "backup"}])")
+      .returns(200, "Sight", "The current state of the resources.")
+      .fails_with({507})
+      .unaudited(),
+    route{"GET", "/api/overwatch/monitor-options", needs::viewer, list_monitor_options}
+      .named("listMonitorOptions", "List the options of monitors")
+      .returns(200, "MonitorOptions", "The options."),
+    ping_route("GET", "/api/overwatch/ping/{token}")
+      .named("pingToken", "Send a heartbeat")
+      .details("This is a monitor's `ping_path`. The token takes the place of an access key. Append `/start`, `/fail`, "
+               "`/log` or an exit code to report a signal.")
+      .takes(in_path("token", "string", "From the monitor's `ping_path`.")),
+    ping_route("POST", "/api/overwatch/ping/{token}")
+      .named("postPingToken", "Send a heartbeat")
+      .details("Like GET. A body of any length is accepted, and used only with a `status` that reports a failure."),
+    ping_route("GET", "/api/overwatch/ping/{name}/{token}")
+      .named("pingHeartbeat", "Send a heartbeat to a named monitor")
+      .details("The token takes the place of an access key. The two segments may also be a token and a signal.")
+      .takes(name_parameter())
+      .takes(in_path("token", "string", "From the monitor's `ping_path`.")),
+    ping_route("POST", "/api/overwatch/ping/{name}/{token}")
+      .named("postHeartbeat", "Send a heartbeat to a named monitor")
+      .details("Like GET. A body of any length is accepted, and used only with a `status` that reports a failure."),
+    ping_route("GET", "/api/overwatch/ping/{name}/{token}/{signal}")
+      .named("signalHeartbeat", "Report the start or outcome of a job")
+      .details("The token takes the place of an access key.")
+      .takes(name_parameter())
+      .takes(in_path("token", "string", "From the monitor's `ping_path`."))
+      .takes(in_path("signal", "string", "`start`, `fail`, `log`, or an exit code from 0 to 255.")),
+    ping_route("POST", "/api/overwatch/ping/{name}/{token}/{signal}")
+      .named("postHeartbeatSignal", "Report the start or outcome of a job")
+      .details("Like GET. The body may have any length; after a failure, its end becomes the alert's `output`."),
   };
-  return {
-    {"GET", "/api/overwatch/monitors", needs::viewer, "uptime", list_monitors},
-    {"GET", "/api/overwatch/monitors/{name}", needs::viewer, "", get_monitor},
-    {"PUT", "/api/overwatch/monitors/{name}", needs::operator_, "dry_run", definition_handler<put_monitor>},
-    {"DELETE", "/api/overwatch/monitors/{name}", needs::operator_, "by", remove_monitor},
-    {"POST", "/api/overwatch/monitors/test", needs::operator_, "", try_monitor},
-    {"POST", "/api/overwatch/monitors/values", needs::operator_, "", push_values, body_size::usual, last_segment::one,
-     audited::no},
-    {"GET", "/api/overwatch/monitor-options", needs::viewer, "", list_monitor_options},
-    ping("GET", "/api/overwatch/ping/{token}"),
-    ping("POST", "/api/overwatch/ping/{token}"),
-    ping("GET", "/api/overwatch/ping/{name}/{token}"), // also /ping/{token}/{signal}
-    ping("POST", "/api/overwatch/ping/{name}/{token}"),
-    ping("GET", "/api/overwatch/ping/{name}/{token}/{signal}"),
-    ping("POST", "/api/overwatch/ping/{name}/{token}/{signal}"),
-  };
+  return tagged("monitors", std::move(rows));
 }
 
 } // namespace overwatch::http

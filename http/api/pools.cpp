@@ -1,4 +1,5 @@
 #include "http/api/definitions.hpp"
+#include "http/api/shared_parameters.hpp"
 #include "http/json/json_text.hpp"
 #include "http/api/service.hpp"
 
@@ -115,11 +116,25 @@ response workers(service& s, const request&) {
 } // namespace
 
 std::vector<route> pool_routes() {
-  return {
-    {"GET", "/api/overwatch/workers", needs::viewer, "", workers},
-    {"GET", "/api/overwatch/pools", needs::viewer, "", pools},
-    {"PUT", "/api/overwatch/pools/{type}", needs::admin, "", put_pool},
+  std::vector<route> rows{
+    route{"GET", "/api/overwatch/workers", needs::viewer, workers}
+      .named("listWorkers", "List workers")
+      .returns(200, "Workers", "The workers."),
+    route{"GET", "/api/overwatch/pools", needs::viewer, pools}
+      .named("listPools", "List pools and the task types they serve")
+      .returns(200, "Pools", "The pools."),
+    route{"PUT", "/api/overwatch/pools/{type}", needs::admin, put_pool}
+      .named("changePool", "Set a pool's slot count")
+      .details(
+        "Persists across restarts and overrides the configuration file. If-Match takes the ETag of `GET /config`.")
+      .takes(in_path("type", "string", "The task type.").example(R"("system_health")"))
+      .takes(if_match_parameter())
+      .needs_body("PoolChange")
+      .example("two", R"({"slots": 2})")
+      .returns(200, "PoolReply", "The settings now in effect.")
+      .fails_with({404, 412, 507}),
   };
+  return tagged("node", std::move(rows));
 }
 
 } // namespace overwatch::http

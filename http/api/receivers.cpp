@@ -1,6 +1,7 @@
 #include "http/api/preconditions.hpp"
 #include "http/api/routing.hpp"
 #include "http/api/service.hpp"
+#include "http/api/shared_parameters.hpp"
 #include "http/json/json_text.hpp"
 #include "http/json/receiver_json.hpp"
 #include "messages/delivery.hpp"
@@ -239,19 +240,93 @@ response list_receiver_differences(service& s, const request&) {
 
 // Whoever changes a receiver can divert every alert, and a draft can be sent anywhere, so both need the role admin.
 std::vector<route> receiver_routes() {
-  return {
-    {"GET", "/api/overwatch/receivers", needs::viewer, "", list_receivers},
-    {"GET", "/api/overwatch/receivers/{name}", needs::viewer, "", get_receiver},
-    {"PUT", "/api/overwatch/receivers/{name}", needs::admin, "dry_run", put_receiver},
-    {"PATCH", "/api/overwatch/receivers/{name}", needs::admin, "dry_run", patch_receiver},
-    {"DELETE", "/api/overwatch/receivers/{name}", needs::admin, "", remove_receiver},
-    {"POST", "/api/overwatch/receivers/{name}/test", needs::operator_, "all_servers", test_receiver},
-    {"POST", "/api/overwatch/receivers/{name}/test-draft", needs::admin, "", test_draft_receiver},
-    {"GET", "/api/overwatch/receiver-options", needs::viewer, "", list_receiver_options},
-    {"GET", "/api/overwatch/receiver-differences", needs::viewer, "", list_receiver_differences},
-    {"GET", "/api/overwatch/routing/receivers", needs::viewer, "name tags schedule", list_selecting_receivers},
-    {"GET", "/api/overwatch/routing/gaps", needs::viewer, "", list_routing_gaps},
+  std::vector<route> rows{
+    route{"GET", "/api/overwatch/receivers", needs::viewer, list_receivers}
+      .named("listReceivers", "List notification receivers")
+      .returns(200, "Receivers", "The managed receivers, and those in the configuration of the leader or this node.")
+      .example(R"({"receivers": [{"name": "phone", "kind": "ntfy", "status": "ok", "failing_since": null,
+        "error": null, "managed": true, "hides_managed": false, "paused": false, "paused_by": null,
+        "changed_at": "2026-11-22T05:06:00.000000Z", "by": "ann", "options": {"from": "critical",
+        "url": "***"}}], "notifies": true, "routing_only": false})"),
+    route{"GET", "/api/overwatch/receivers/{name}", needs::viewer, get_receiver}
+      .named("getReceiver", "Get a receiver")
+      .takes(name_parameter())
+      .returns(200, "Receiver", "The receiver.")
+      .with_header(definition_tag_header())
+      .fails_with({404}),
+    route{"PUT", "/api/overwatch/receivers/{name}", needs::admin, put_receiver}
+      .named("putReceiver", "Create or replace a managed receiver")
+      .details("A name has at most 64 bytes, and a cluster at most 50 managed receivers. A new receiver, or one with a "
+               "new destination, is sent the open alerts.")
+      .takes({dry_run_parameter(), if_match_parameter(), if_none_match_parameter()})
+      .needs_body("NewReceiver")
+      .example(R"({"kind": "ntfy", "options": {"url": "https://ntfy.sh/TOPIC", "from": "critical"}})")
+      .returns(200, "Receiver", "The receiver.")
+      .with_header(definition_tag_header())
+      .returns(409, "Error",
+               "A configuration file defines this name, or managed receivers are disabled. Nothing was changed.")
+      .fails_with({412, 507}),
+    route{"PATCH", "/api/overwatch/receivers/{name}", needs::admin, patch_receiver}
+      .named("changeReceiver", "Change, pause or resume a managed receiver")
+      .details("Options that the body does not name stay as they are.")
+      .takes({dry_run_parameter(), if_match_parameter(), if_none_match_parameter()})
+      .needs_body("ReceiverChange")
+      .example(R"({"options": {"tags": ["db"], "from": null}})")
+      .returns(200, "Receiver", "The receiver.")
+      .with_header(definition_tag_header())
+      .returns(409, "Error",
+               "A configuration file defines this name, or managed receivers are disabled. Nothing was changed.")
+      .fails_with({404, 412, 507}),
+    route{"DELETE", "/api/overwatch/receivers/{name}", needs::admin, remove_receiver}
+      .named("removeReceiver", "Delete a managed receiver")
+      .details("Its pending notifications are cancelled.")
+      .takes({if_match_parameter(), if_none_match_parameter()})
+      .returns(200, "Receiver", "The deleted receiver.")
+      .returns(409, "Error",
+               "A configuration file defines this name, or managed receivers are disabled. Nothing was changed.")
+      .fails_with({404, 412}),
+    route{"POST", "/api/overwatch/receivers/{name}/test", needs::operator_, test_receiver}
+      .named("testReceiver", "Send a test notification")
+      .details(
+        "Uses the same delivery path as alerts. The response also reports a rejection by the receiver. A test from "
+        "every server is limited to 12 per minute, and a webhook or Alertmanager is then sent its resolution.")
+      .takes(name_parameter())
+      .takes(in_query("all_servers", "boolean",
+                      "Test a receiver of a configuration file from every server, as is always done for a managed one.")
+               .by_default("false"))
+      .returns(200, "ReceiverTest", "The result of the delivery.")
+      .example(R"({"receiver": "ops", "taken": true, "answer": "250 2.0.0 Ok: queued as 4A1B2"})")
+      .fails_with({404}),
+    route{"POST", "/api/overwatch/receivers/{name}/test-draft", needs::admin, test_draft_receiver}
+      .named("testDraftReceiver", "Test a receiver without storing it")
+      .details("`***` stands for a secret of the stored receiver with this name.")
+      .takes(name_parameter())
+      .needs_body("NewReceiver")
+      .example(R"({"kind": "ntfy", "options": {"url": "https://ntfy.sh/TOPIC", "from": "critical"}})")
+      .returns(200, "ReceiverTest", "The result of the delivery from every server."),
+    route{"GET", "/api/overwatch/receiver-options", needs::viewer, list_receiver_options}
+      .named("listReceiverOptions", "List the kinds and options of managed receivers")
+      .returns(200, "ReceiverOptions", "The kinds and options."),
+    route{"GET", "/api/overwatch/receiver-differences", needs::viewer, list_receiver_differences}
+      .named("listReceiverDifferences", "Compare the receivers in the servers' configuration files")
+      .returns(200, "ReceiverDifferences",
+               "The settings that differ between the reachable servers, without their values.")
+      .example(R"({"servers": ["a", "b"], "differences": [{"setting": "receivers.ops", "groups": [["a"]],
+        "missing_on": ["b"]}]})"),
+    route{"GET", "/api/overwatch/routing/receivers", needs::viewer, list_selecting_receivers}
+      .named("listSelectingReceivers", "List the receivers of a monitor or schedule with this name and these tags")
+      .tagged("monitors")
+      .details("It need not be stored.")
+      .takes(in_query("name", "string", "Its name."))
+      .takes(in_query("tags", "string", "A monitor's option `tags`, or the tags of a schedule's task, one per line."))
+      .takes(in_query("schedule", "boolean", "It is a schedule.").by_default("false"))
+      .returns(200, "RoutingReceivers", "The receivers."),
+    route{"GET", "/api/overwatch/routing/gaps", needs::viewer, list_routing_gaps}
+      .named("listRoutingGaps", "List what notifies nobody, and selectors that match nothing")
+      .tagged("monitors")
+      .returns(200, "RoutingGaps", "The gaps."),
   };
+  return tagged("node", std::move(rows));
 }
 
 } // namespace overwatch::http

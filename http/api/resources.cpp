@@ -46,6 +46,13 @@ response resources(service& s, const request&) {
 
 } // namespace
 
-std::vector<route> resource_routes() { return {{"GET", "/api/overwatch/resources", needs::viewer, "", resources}}; }
+std::vector<route> resource_routes() {
+  return {
+    route{"GET", "/api/overwatch/resources", needs::viewer, resources}
+      .named("getResources", "Get each node's resource capacity")
+      .tagged("node")
+      .returns(200, "Resources", "One entry per node."),
+  };
+}
 
 } // namespace overwatch::http

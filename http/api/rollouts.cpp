@@ -1,5 +1,6 @@
 #include "http/api/door_limits.hpp"
 #include "http/api/service.hpp"
+#include "http/api/shared_parameters.hpp"
 #include "http/api/trace_context.hpp"
 #include "http/json/json_text.hpp"
 #include "http/json/task_json.hpp"
@@ -195,13 +196,44 @@ response resume_rollout(service& s, const request& x) { return change_rollout(s,
 } // namespace
 
 std::vector<route> rollout_routes() {
-  return {
-    {"POST", "/api/overwatch/rollouts", needs::task_operator, "", create_rollout},
-    {"GET", "/api/overwatch/rollouts", needs::viewer, "limit cursor", list_rollouts},
-    {"GET", "/api/overwatch/rollouts/{id}", needs::viewer, "", get_rollout},
-    {"POST", "/api/overwatch/rollouts/{id}/cancel", needs::task_operator, "", cancel_rollout},
-    {"POST", "/api/overwatch/rollouts/{id}/resume", needs::task_operator, "", resume_rollout},
+  std::vector<route> rows{
+    route{"POST", "/api/overwatch/rollouts", needs::task_operator, create_rollout}
+      .named("createRollout", "Create a rollout")
+      .details("Selects the nodes and returns once the rollout is durable. The caller needs the permission to submit "
+               "its task. Returns 409 while 100 rollouts are running, or if a different rollout has the id.")
+      .needs_body("NewRollout")
+      .example(R"({"labels": {"role": "web"}, "parallel": 5, "max_failures": 1, "task": {"name": "upgrade",
+        "payload": {"command": "upgrade"}, "timeout": "10m"}})")
+      .returns(200, "Rollout", "The rollout.")
+      .with_header(location_header())
+      .fails_with({409, 507}),
+    route{"GET", "/api/overwatch/rollouts", needs::viewer, list_rollouts}
+      .named("listRollouts", "List rollouts, newest first")
+      .takes(in_query("limit", "integer", "Maximum number of rollouts per page.").between(1, 1000).by_default("50"))
+      .takes(cursor_parameter())
+      .returns(200, "Rollouts", "One page of results."),
+    route{"GET", "/api/overwatch/rollouts/{id}", needs::viewer, get_rollout}
+      .named("getRollout", "Get a rollout with its nodes")
+      .takes(rollout_id_parameter())
+      .returns(200, "Rollout", "The rollout.")
+      .fails_with({404}),
+    route{"POST", "/api/overwatch/rollouts/{id}/cancel", needs::task_operator, cancel_rollout}
+      .named("cancelRollout", "Cancel a rollout")
+      .details("Skips the waiting nodes and cancels the unfinished tasks. The rollout is `running` until they have "
+               "stopped. Returns 409 if it has completed or failed.")
+      .takes(rollout_id_parameter())
+      .allows_body("RolloutChange")
+      .returns(200, "Rollout", "The rollout.")
+      .fails_with({404, 409}),
+    route{"POST", "/api/overwatch/rollouts/{id}/resume", needs::task_operator, resume_rollout}
+      .named("resumeRollout", "Run a rollout again on the nodes that did not complete")
+      .details("The failure count starts from zero. Returns 409 if the rollout is running or has completed.")
+      .takes(rollout_id_parameter())
+      .allows_body("RolloutChange")
+      .returns(200, "Rollout", "The rollout.")
+      .fails_with({404, 409}),
   };
+  return tagged("rollouts", std::move(rows));
 }
 
 } // namespace overwatch::http

@@ -36,9 +36,8 @@ router::router(const std::vector<route>& routes) {
   for (const auto& route : routes) {
     std::array<std::string_view, max_segments> segments;
     auto count = split(route.pattern, segments);
-    entries_.push_back({route.method,
-                        {segments.begin(), segments.begin() + static_cast<std::ptrdiff_t>(count)},
-                        route.last == last_segment::rest});
+    entries_.push_back(
+      {route.method, {segments.begin(), segments.begin() + static_cast<std::ptrdiff_t>(count)}, route.takes_rest});
   }
 }
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "http/api/route.hpp"
 #include "http/auth/door_caller.hpp"
 #include "http/json/query.hpp"
 #include "http/transport/response.hpp"
@@ -11,8 +12,6 @@
 #include <vector>
 
 namespace overwatch::http {
-
-struct service;
 
 /// A request whose route is known and whose body has arrived.
 struct request {
@@ -33,27 +32,6 @@ struct request {
   std::string_view websocket_version; ///< likewise
   trace_headers trace;
   caller who;
-};
-
-using handler = response (*)(service&, const request&);
-
-/// `session`: the limit depends on whether the client's session is authenticated (`dispatch_hooks`).
-enum class body_size : uint8_t { usual, batch, session };
-enum class last_segment : uint8_t { one, rest }; ///< `rest`: takes all that follows, slashes included
-enum class audited : uint8_t { yes, no };        ///< `no`: the work itself, which the tasks tell of
-
-/// One row of the API.
-struct route {
-  std::string_view method;
-  std::string_view pattern; ///< segments are exact; `{name}` takes one segment
-  needs role;
-  std::string_view query; ///< allowed parameters, separated by blanks; `context.*` allows a prefix
-  handler handle;
-  body_size body = body_size::usual;
-  last_segment last = last_segment::one;
-  audited log = audited::yes;
-  handler prompt = nullptr; ///< does the same and never waits, for the fast path; only with an exact pattern
-  bool is_timed = true;     ///< `false`: how long an answer of `prompt` takes is the client's wish
 };
 
 /// Finds routes. Paths are compared segment by segment, case-sensitively; HEAD is answered by GET.

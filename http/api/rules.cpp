@@ -1,8 +1,11 @@
 #include "http/api/definitions.hpp"
+#include "http/api/shared_parameters.hpp"
+#include "http/json/described_json.hpp"
 #include "http/json/json_text.hpp"
 #include "http/api/service.hpp"
 #include "http/json/task_json.hpp"
 #include "http/json/task_reader.hpp"
+#include "messages/fields/tables.hpp"
 
 #include <algorithm>
 
@@ -11,85 +14,32 @@ namespace overwatch::http {
 
 namespace {
 
-namespace limits = task_limits;
-
-struct rule_body {
-  rule_definition definition;
-  bool has_make = false;
-  bool has_task = false;
-};
-
-void read_fixed_task(const input& in, rule_body& x) {
-  if (in.value.is_null())
-    return;
-  x.has_task = true;
-  std::string text;
-  if (!read_task(in, now()))
-    return;
-  append_json(text, in.value);
-  x.definition.task_json = std::move(text);
+void read_fixed_task(const input& in, rule_definition& x) {
+  if (!in.value.is_null() && read_task(in, now()))
+    x.task_json = json_of(in.value);
 }
 
-void read_pause(const input& in, milliseconds& out) { read_duration(in, milliseconds{0}, limits::max_timeout, out); }
+constexpr std::array<field_rule<rule_definition>, 1> own_rule_members{{{"task", read_fixed_task}}};
 
-void read_kinds(const input& in, std::vector<event_kind>& out) {
-  const auto* array = in.value.if_array();
-  if (array == nullptr || array->size() > event_kind_names.size()) {
-    in.refuse("an array of event kinds", {event_kind_names.begin(), event_kind_names.end()});
-    return;
-  }
-  std::vector<event_kind> kinds(array->size());
-  for (size_t i = 0; i < array->size(); ++i)
-    read_name({(*array)[i], in.at.child(i), in.errors}, event_kind_names, kinds[i]);
-  out = std::move(kinds);
-}
-
-constexpr std::array<field_rule<rule_body>, 8> rule_rules{{
-  {"description",
-   [](const input& in, rule_body& x) { read_text(in, 0, limits::description_bytes, x.definition.description); }},
-  {"enabled", [](const input& in, rule_body& x) { read_boolean(in, x.definition.enabled); }},
-  {"condition",
-   [](const input& in, rule_body& x) {
-     if (in.value.is_null())
-       x.definition.condition.clear();
-     else
-       read_text(in, 0, max_chunk_bytes, x.definition.condition);
-   }},
-  {"make",
-   [](const input& in, rule_body& x) {
-     if (in.value.is_null())
-       return;
-     x.has_make = true;
-     read_text(in, 1, max_chunk_bytes, x.definition.make);
-   }},
-  {"task", read_fixed_task},
-  {"for", [](const input& in, rule_body& x) { read_pause(in, x.definition.holds_for); }},
-  {"cooldown", [](const input& in, rule_body& x) { read_pause(in, x.definition.cooldown); }},
-  {"on", [](const input& in, rule_body& x) { read_kinds(in, x.definition.on); }},
-}};
-
-void check_rule(const rule_body& x, error_list& errors) {
-  if (x.has_make && x.has_task)
-    errors.add(place{}.child("task"), "value_error", "expected exactly one of make and task");
-}
-
-std::optional<response> read_rule(const request& x, rule_body& body) {
-  return read_body(x, rule_rules, body, check_rule);
+std::optional<response> read_rule(const request& x, rule_definition& out) {
+  return read_body(x, [&](const input& in) {
+    read_fields(in, {{fields::rule_fields(), out}}, now(), {own_rule_members, out});
+  });
 }
 
 // The definition that a body means for the rule `name`: a whole one when it says what to make, else the stored one
 // with the fields that the body names. Nothing when there is no such rule.
-caf::expected<rule_definition> definition_of(service& s, const request& x, rule_body body) {
-  if (body.has_make || body.has_task)
-    return std::move(body.definition);
+caf::expected<rule_definition> definition_of(service& s, const request& x, rule_definition body) {
+  if (!body.make.empty() || !body.task_json.empty())
+    return body;
   auto stored = s.ask<rule_record>(rule_request{x.values.front()});
   if (!stored)
     return stored.error();
-  rule_body changed;
-  changed.definition = std::move(stored->definition);
+  auto changed = stored->definition;
   if (read_rule(x, changed)) // was read without fault before
     return make_error(ec::internal, "cannot read the rule back");
-  return std::move(changed.definition);
+  changed.make = std::move(stored->definition.make); // null does not remove it
+  return changed;
 }
 
 // A leader of an earlier release has none.
@@ -101,27 +51,9 @@ caf::expected<rule_backlogs_reply> backlogs_of(service& s, const std::vector<rul
 }
 
 void append_rule(std::string& out, const rule_record& x, const caf::expected<rule_backlogs_reply>& backlogs) {
-  const auto& definition = x.definition;
   object_writer json{out};
-  json.text("name", x.name)
-    .text("description", definition.description)
-    .boolean("enabled", definition.enabled)
-    .boolean("built_in", x.built_in)
-    .text_or_null("condition", definition.condition)
-    .text_or_null("make", definition.make)
-    .raw("task", checked_json(definition.task_json))
-    .seconds("for", definition.holds_for)
-    .seconds("cooldown", definition.cooldown);
-  auto& kinds = json.member("on");
-  append_array(kinds, definition.on, [&](event_kind kind) { append_quoted(kinds, name_of(kind)); });
-  json.time("judged_at", x.judged_at)
-    .time("holds_since", x.holds_since)
-    .time("fired_at", x.fired_at)
-    .integer("fired", x.fired)
-    .integer("created", x.created)
-    .text_or_null("error", x.error)
-    .time("failed_at", x.failed_at);
-  append_ids(json.member("tasks"), x.tasks);
+  add_fields(json, fields::rule_state_fields(), x);
+  add_fields(json, fields::rule_fields(), x.definition).raw("task", checked_json(x.definition.task_json));
   if (backlogs)
     if (const auto found = backlogs->rules.find(x.name); found != backlogs->rules.end())
       json.integer("waiting_events", found->second.waiting).integer("lost_events", found->second.lost);
@@ -155,7 +87,7 @@ response get_rule(service& s, const request& x) {
 }
 
 response put_rule(service& s, const request& x) {
-  rule_body body;
+  rule_definition body;
   if (auto error = read_rule(x, body))
     return std::move(*error);
   auto definition = definition_of(s, x, std::move(body));
@@ -188,7 +120,7 @@ response test_rule(service& s, const request& x) {
   test_rule_request trial;
   trial.name = x.values.front();
   if (!x.body.empty()) {
-    rule_body body;
+    rule_definition body;
     if (auto error = read_rule(x, body))
       return std::move(*error);
     auto definition = definition_of(s, x, std::move(body));
@@ -200,23 +132,58 @@ response test_rule(service& s, const request& x) {
 }
 
 response test_definition(service& s, const request& x) {
-  rule_body body;
+  rule_definition body;
   if (auto error = read_rule(x, body))
     return std::move(*error);
-  return trial_response(s.ask<test_rule_reply>(test_rule_request{{}, std::move(body.definition)}));
+  return trial_response(s.ask<test_rule_reply>(test_rule_request{{}, std::move(body)}));
 }
 
 } // namespace
 
 std::vector<route> rule_routes() {
-  return {
-    {"GET", "/api/overwatch/rules", needs::viewer, "", list_rules},
-    {"GET", "/api/overwatch/rules/{name}", needs::viewer, "", get_rule},
-    {"PUT", "/api/overwatch/rules/{name}", needs::operator_, "dry_run", definition_handler<put_rule>},
-    {"DELETE", "/api/overwatch/rules/{name}", needs::operator_, "", remove_rule},
-    {"POST", "/api/overwatch/rules/{name}/test", needs::operator_, "", test_rule},
-    {"POST", "/api/overwatch/rules/test", needs::operator_, "", test_definition},
+  std::vector<route> rows{
+    route{"GET", "/api/overwatch/rules", needs::viewer, list_rules}
+      .named("listRules", "List rules")
+      .returns(200, "Rules", "All rules."),
+    route{"GET", "/api/overwatch/rules/{name}", needs::viewer, get_rule}
+      .named("getRule", "Get a rule")
+      .takes(name_parameter())
+      .returns(200, "Rule", "The rule.")
+      .with_header(definition_tag_header())
+      .fails_with({404}),
+    route{"PUT", "/api/overwatch/rules/{name}", needs::operator_, definition_handler<put_rule>}
+      .named("putRule", "Create, replace or update a rule")
+      .details("With `make` or `task`, the body is a complete definition. Otherwise only the given fields change.")
+      .takes({dry_run_parameter(), if_match_parameter(), if_none_match_parameter()})
+      .needs_body("RuleChange")
+      .example("busy", R"({"condition": "(metrics.cpu_percent or 0) > 90", "for": "1m", "cooldown": "10m",
+        "task": {"name": "Why so busy?", "task_type": "performance_check"}})")
+      .example("off", R"({"enabled": false})")
+      .returns(200, "Rule", "The rule.")
+      .with_header(definition_tag_header())
+      .fails_with({412, 507}),
+    route{"DELETE", "/api/overwatch/rules/{name}", needs::operator_, remove_rule}
+      .named("removeRule", "Delete a rule")
+      .takes({if_match_parameter(), if_none_match_parameter()})
+      .returns(200, "Rule", "The deleted rule.")
+      .fails_with({404, 409, 412, 507}),
+    route{"POST", "/api/overwatch/rules/{name}/test", needs::operator_, test_rule}
+      .named("testRule", "Test a stored rule")
+      .details("Creates no tasks. Fields in the body override the stored rule for this test.")
+      .takes(name_parameter())
+      .allows_body("RuleChange")
+      .example("other", R"({"condition": "(metrics.cpu_percent or 0) > 50"})")
+      .returns(200, "RuleTrial", "What the rule would do.")
+      .fails_with({404}),
+    route{"POST", "/api/overwatch/rules/test", needs::operator_, test_definition}
+      .named("testDefinition", "Test a rule definition")
+      .details("Creates no tasks and stores nothing.")
+      .needs_body("RuleChange")
+      .example("busy", R"({"condition": "(metrics.cpu_percent or 0) > 90", "for": "1m", "cooldown": "10m",
+        "task": {"name": "Why so busy?", "task_type": "performance_check"}})")
+      .returns(200, "RuleTrial", "What the rule would do."),
   };
+  return tagged("rules", std::move(rows));
 }
 
 } // namespace overwatch::http

@@ -1,13 +1,15 @@
 #include "config/text/run_note.hpp"
 #include "http/api/definitions.hpp"
 #include "http/api/door_limits.hpp"
+#include "http/api/shared_parameters.hpp"
+#include "http/json/described_json.hpp"
 #include "http/json/json_text.hpp"
 #include "http/api/routing.hpp"
 #include "http/api/service.hpp"
 #include "http/json/task_json.hpp"
-#include "http/json/task_reader.hpp"
+#include "http/json/task_template.hpp"
 #include "http/json/time_text.hpp"
-#include "messages/edge.hpp"
+#include "messages/fields/tables.hpp"
 
 #include <algorithm>
 
@@ -16,65 +18,9 @@ namespace overwatch::http {
 
 namespace {
 
-namespace limits = task_limits;
-
-constexpr milliseconds min_interval{1'000};
-constexpr milliseconds max_interval = std::chrono::hours{24 * 3660};
-
-struct schedule_body {
-  schedule_definition definition;
-  timestamp now;
-  bool has_task = false;
-  bool each_node = false;
-};
-
-void read_task_template(const input& in, schedule_body& x) {
-  x.has_task = true;
-  auto task = read_template(in, x.now);
-  if (!task)
-    return;
-  x.definition.task = std::move(*task);
-  append_json(x.definition.task_json, in.value);
-}
-
-constexpr std::array<field_rule<schedule_body>, 11> schedule_rules{{
-  {"cron",
-   [](const input& in, schedule_body& x) {
-     if (!in.value.is_null())
-       read_text(in, 1, limits::label_bytes, x.definition.cron);
-   }},
-  {"interval",
-   [](const input& in, schedule_body& x) {
-     if (!in.value.is_null())
-       read_duration(in, min_interval, max_interval, x.definition.interval);
-   }},
-  {"task", read_task_template},
-  {"time_zone",
-   [](const input& in, schedule_body& x) { read_text(in, 1, limits::label_bytes, x.definition.time_zone); }},
-  {"missed", [](const input& in, schedule_body& x) { read_name(in, missed_policy_names, x.definition.missed); }},
-  {"overlap", [](const input& in, schedule_body& x) { read_name(in, overlap_policy_names, x.definition.overlap); }},
-  {"starts_at", [](const input& in, schedule_body& x) { read_optional_time(in, x.now, x.definition.starts_at); }},
-  {"ends_at", [](const input& in, schedule_body& x) { read_optional_time(in, x.now, x.definition.ends_at); }},
-  {"description",
-   [](const input& in, schedule_body& x) { read_text(in, 0, limits::description_bytes, x.definition.description); }},
-  {"paused", [](const input& in, schedule_body& x) { read_boolean(in, x.definition.paused); }},
-  {"each_node", [](const input& in, schedule_body& x) { read_boolean(in, x.each_node); }},
+constexpr std::array<field_rule<schedule_definition>, 1> own_schedule_members{{
+  {"task", [](const input& in, schedule_definition& x) { read_spelled_template(in, x.task, x.task_json); }},
 }};
-
-void check_schedule(const schedule_body& x, error_list& errors) {
-  place root;
-  const auto& definition = x.definition;
-  if (definition.cron.empty() == (definition.interval.count() == 0))
-    errors.add(root.child("cron"), definition.cron.empty() ? "missing" : "value_error",
-               "expected exactly one of cron and interval");
-  if (!x.has_task)
-    refuse_missing(root, errors, "task");
-  if (definition.starts_at && definition.ends_at && *definition.ends_at <= *definition.starts_at)
-    errors.add(root.child("ends_at"), "value_error", "the schedule ends before it starts, so it would never run");
-  if (x.each_node && definition.task.spec && !definition.task.spec->placement.node.empty())
-    errors.add(root.child("each_node"), "value_error",
-               "the task is placed on one node; select nodes with task.placement.labels, or omit each_node");
-}
 
 std::optional<run_note> run_of_slot(const schedule_slot& x) {
   return x.task.is_nil() ? std::nullopt : read_run_note(x.note);
@@ -107,23 +53,9 @@ void append_schedule(std::string& out, const schedule_record& x, size_t history_
                      const std::string& receivers = {}) {
   const auto& definition = x.definition;
   object_writer json{out};
-  json.text("name", x.name).text("description", definition.description).text_or_null("cron", definition.cron);
-  if (definition.cron.empty())
-    json.seconds("interval", definition.interval);
-  else
-    json.null("interval");
-  json.text("time_zone", definition.time_zone)
-    .text("missed", name_of(definition.missed))
-    .text("overlap", name_of(definition.overlap))
-    .time("starts_at", definition.starts_at)
-    .time("ends_at", definition.ends_at)
-    .boolean("paused", definition.paused)
-    .raw("task", template_json(definition.task, definition.task_json))
-    .time("created_at", x.created_at)
-    .time("handled", x.handled)
-    .time("next", x.next);
-  append_times(json.member("queued"), x.queued);
-  json.text_or_null("last_task", text_of(x.last_task));
+  add_fields(json, fields::schedule_state_fields(), x);
+  add_fields(json, fields::schedule_fields(), definition);
+  json.raw("task", template_json(definition.task, definition.task_json));
   auto last_run = std::find_if(x.history.begin(), x.history.end(), [](const auto& y) { return run_of_slot(y); });
   if (last_run == x.history.end())
     json.null("last_run");
@@ -135,7 +67,6 @@ void append_schedule(std::string& out, const schedule_record& x, size_t history_
     auto& history = json.member("history");
     append_array(history, newest, [&](const schedule_slot& slot) { append_slot(history, slot); });
   }
-  json.boolean("each_node", definition.task.spec && definition.task.spec->further.get(on_each_node).value_or(false));
   if (!receivers.empty())
     json.raw("receivers", receivers);
   json.close();
@@ -172,18 +103,15 @@ response get_schedule(service& s, const request& x) {
 }
 
 response put_schedule(service& s, const request& x) {
-  schedule_body body;
-  body.now = now();
-  if (auto error = read_body(x, schedule_rules, body, check_schedule))
+  schedule_definition definition;
+  const auto read = [&](const input& in) {
+    read_fields(in, {{fields::schedule_fields(), definition}}, now(), {own_schedule_members, definition});
+  };
+  if (auto error = read_body(x, read))
     return std::move(*error);
-  if (auto refused = limit_task(x.who, body.definition.task))
+  if (auto refused = limit_task(x.who, definition.task))
     return error_response(*refused);
-  if (body.each_node) {
-    auto spec = std::make_shared<task_spec>(*body.definition.task.spec);
-    spec->further.set(on_each_node, true);
-    body.definition.task.spec = std::move(spec);
-  }
-  return schedule_response(s, put_definition(s, x, put_schedule_request{x.values.front(), std::move(body.definition)}));
+  return schedule_response(s, put_definition(s, x, put_schedule_request{x.values.front(), std::move(definition)}));
 }
 
 response remove_schedule(service& s, const request& x) {
@@ -236,17 +164,66 @@ response list_node_histories(service& s, const request& x) {
 } // namespace
 
 std::vector<route> schedule_routes() {
-  return {
-    {"GET", "/api/overwatch/schedules", needs::viewer, "history", list_schedules},
-    {"GET", "/api/overwatch/schedules/{name}", needs::viewer, "", get_schedule},
-    {"PUT", "/api/overwatch/schedules/{name}", needs::operator_, "dry_run", definition_handler<put_schedule>},
-    {"DELETE", "/api/overwatch/schedules/{name}", needs::operator_, "", remove_schedule},
-    {"POST", "/api/overwatch/schedules/{name}/pause", needs::operator_, "", pause_schedule},
-    {"POST", "/api/overwatch/schedules/{name}/resume", needs::operator_, "", resume_schedule},
-    {"POST", "/api/overwatch/schedules/{name}/run", needs::operator_, "", run_schedule},
-    {"GET", "/api/overwatch/schedules/{name}/next", needs::viewer, "count", next_slots},
-    {"GET", "/api/overwatch/schedules/{name}/nodes", needs::viewer, "node", list_node_histories},
+  std::vector<route> rows{
+    route{"GET", "/api/overwatch/schedules", needs::viewer, list_schedules}
+      .named("listSchedules", "List schedules")
+      .takes(in_query("history", "integer", "How many of its newest history entries each schedule includes.")
+               .between(0, 50)
+               .by_default("0"))
+      .returns(200, "Schedules", "All schedules."),
+    route{"GET", "/api/overwatch/schedules/{name}", needs::viewer, get_schedule}
+      .named("getSchedule", "Get a schedule with its history")
+      .takes(name_parameter())
+      .returns(200, "Schedule", "The schedule.")
+      .with_header(definition_tag_header())
+      .fails_with({404}),
+    route{"PUT", "/api/overwatch/schedules/{name}", needs::operator_, definition_handler<put_schedule>}
+      .named("putSchedule", "Create or replace a schedule")
+      .details("Runs that were due before the change are not caught up.")
+      .takes({dry_run_parameter(), if_match_parameter(), if_none_match_parameter()})
+      .needs_body("NewSchedule")
+      .example("cron", R"({"cron": "0 3 * * mon-fri", "time_zone": "Europe/Berlin",
+        "task": {"name": "Nightly report", "payload": {"command": "report"}}})")
+      .example("interval", R"({"interval": "1h", "task": {"name": "Check", "task_type": "system_health"}})")
+      .returns(200, "Schedule", "The schedule.")
+      .with_header(definition_tag_header())
+      .fails_with({412, 507}),
+    route{"DELETE", "/api/overwatch/schedules/{name}", needs::operator_, remove_schedule}
+      .named("removeSchedule", "Delete a schedule")
+      .takes({if_match_parameter(), if_none_match_parameter()})
+      .returns(200, "Schedule", "The deleted schedule.")
+      .fails_with({404, 412, 507}),
+    route{"POST", "/api/overwatch/schedules/{name}/pause", needs::operator_, pause_schedule}
+      .named("pauseSchedule", "Pause a schedule")
+      .takes(name_parameter())
+      .returns(200, "Schedule", "The schedule after the change.")
+      .fails_with({404, 507}),
+    route{"POST", "/api/overwatch/schedules/{name}/resume", needs::operator_, resume_schedule}
+      .named("resumeSchedule", "Resume a schedule")
+      .takes(name_parameter())
+      .returns(200, "Schedule", "The schedule after the change.")
+      .fails_with({404, 507}),
+    route{"POST", "/api/overwatch/schedules/{name}/run", needs::operator_, run_schedule}
+      .named("runSchedule", "Run a schedule now")
+      .takes(name_parameter())
+      .returns(200, "Schedule", "The schedule after the change.")
+      .fails_with({404, 507}),
+    route{"GET", "/api/overwatch/schedules/{name}/next", needs::viewer, next_slots}
+      .named("nextSlots", "List a schedule's upcoming runs")
+      .takes(name_parameter())
+      .takes(in_query("count", "integer", "Number of runs.").between(1, 100).by_default("10"))
+      .returns(200, "Slots", "The upcoming runs.")
+      .fails_with({404}),
+    route{"GET", "/api/overwatch/schedules/{name}/nodes", needs::viewer, list_node_histories}
+      .named("listScheduleNodes", "List a schedule's history on each node")
+      .details(
+        "Empty unless the schedule runs on each node, or on one edge node. A node is listed from its first run on.")
+      .takes(name_parameter())
+      .takes(in_query("node", "string", "Only this node."))
+      .returns(200, "ScheduleNodes", "The nodes, by name.")
+      .fails_with({404}),
   };
+  return tagged("schedules", std::move(rows));
 }
 
 } // namespace overwatch::http

@@ -38,6 +38,15 @@ response hold_place(long_requests& places, std::function<void(const client_ptr&)
 
 std::optional<task_id> id_of(const request& x) { return parse_task_id(x.values.front()); }
 
+std::optional<response> read_body(const request& x, const std::function<void(const input&)>& read) {
+  json::value value;
+  if (auto error = parse_bounded_json(x.body, {}, value))
+    return error_response(to_problem(*error));
+  error_list errors;
+  read({value, place{}, errors});
+  return errors.empty() ? std::nullopt : std::optional{error_response(errors)};
+}
+
 std::optional<response> read_consistency(const request& x, consistency& out) {
   const auto* text = x.parameters.find("consistency");
   if (!text || *text == "current")

@@ -141,21 +141,19 @@ std::optional<response> read_consistency(const request& x, consistency& out);
 /// The whole task, or the error.
 response task_response(const caf::expected<task_record>& task);
 
+/// Parses the body and passes it to `read`. Returns the response to a body that is refused.
+std::optional<response> read_body(const request& x, const std::function<void(const input&)>& read);
+
 /// Reads the body, an object, by `rules`. Then, when its fields are right, `check(target, errors)` says what is wrong
 /// with them together. The answer to a body that is refused.
 template <class Target, size_t N, class Check>
 std::optional<response> read_body(const request& x, const std::array<field_rule<Target>, N>& rules, Target& target,
                                   Check check) {
-  json::value value;
-  if (auto error = parse_bounded_json(x.body, {}, value))
-    return error_response(to_problem(*error));
-  error_list errors;
-  read_object({value, place{}, errors}, rules, target);
-  if (errors.empty())
-    check(target, errors);
-  if (errors.empty())
-    return std::nullopt;
-  return error_response(errors);
+  return read_body(x, [&](const input& in) {
+    read_object(in, rules, target);
+    if (in.errors.empty())
+      check(target, in.errors);
+  });
 }
 
 template <class Target, size_t N>

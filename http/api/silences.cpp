@@ -1,72 +1,18 @@
 #include "http/api/definitions.hpp"
-#include "http/json/gate_windows.hpp"
-#include "http/json/json_text.hpp"
+#include "http/api/shared_parameters.hpp"
 #include "http/api/service.hpp"
+#include "http/json/described_json.hpp"
+#include "messages/fields/tables.hpp"
 
 /// Silences: list, get, put, delete.
 namespace overwatch::http {
 
 namespace {
 
-namespace limits = task_limits;
-
-struct silence_body {
-  silence what;
-  timestamp now;
-};
-
-// A pattern with `*` and `?`; null: any.
-void read_pattern(const input& in, std::string& out) {
-  if (in.value.is_null())
-    out.clear();
-  else
-    read_text(in, 0, limits::path_bytes, out);
-}
-
-constexpr std::array<field_rule<silence_body>, 11> silence_rules{{
-  {"monitor", [](const input& in, silence_body& x) { read_pattern(in, x.what.monitor); }},
-  {"resource_type", [](const input& in, silence_body& x) { read_pattern(in, x.what.resource_type); }},
-  {"resource_id", [](const input& in, silence_body& x) { read_pattern(in, x.what.resource_id); }},
-  {"metric", [](const input& in, silence_body& x) { read_pattern(in, x.what.metric); }},
-  {"node", [](const input& in, silence_body& x) { read_pattern(in, x.what.node); }},
-  {"reason", [](const input& in, silence_body& x) { read_text(in, 1, limits::message_bytes, x.what.reason); }},
-  {"by", [](const input& in, silence_body& x) { read_text(in, 0, limits::label_bytes, x.what.by); }},
-  {"starts_at",
-   [](const input& in, silence_body& x) {
-     if (!in.value.is_null())
-       read_time(in, x.now, x.what.starts_at);
-   }},
-  {"ends_at", [](const input& in, silence_body& x) { read_optional_time(in, x.now, x.what.ends_at); }},
-  {"hours", [](const input& in, silence_body& x) { read_windows(in, x.what.hours); }},
-  {"time_zone", [](const input& in, silence_body& x) { read_text(in, 1, limits::label_bytes, x.what.time_zone); }},
-}};
-
-void check_silence(const silence_body& x, error_list& errors) {
-  const place root;
-  if (x.what.reason.empty())
-    refuse_missing(root, errors, "reason");
-  if (!x.what.ends_at && x.what.hours.empty())
-    errors.add(root.child("ends_at"), "missing", "a silence requires ends_at, or hours if it recurs");
-  else if (x.what.ends_at && *x.what.ends_at <= x.what.starts_at)
-    errors.add(root.child("ends_at"), "value_error", "the silence ends before it starts");
-}
-
 void append_silence(std::string& out, const silence_record& x) {
-  const auto& what = x.what;
   object_writer json{out};
-  json.text("name", x.name)
-    .boolean("active", x.active)
-    .text_or_null("monitor", what.monitor)
-    .text_or_null("resource_type", what.resource_type)
-    .text_or_null("resource_id", what.resource_id)
-    .text_or_null("metric", what.metric)
-    .text_or_null("node", what.node)
-    .text("reason", what.reason)
-    .text_or_null("by", what.by)
-    .time("starts_at", what.starts_at)
-    .time("ends_at", what.ends_at);
-  append_windows(json.member("hours"), what.hours);
-  json.text("time_zone", what.time_zone).close();
+  add_fields(json, fields::silence_state_fields(), x);
+  add_fields(json, fields::silence_fields(), x.what).close();
 }
 
 response silence_response(const caf::expected<silence_record>& silence) {
@@ -101,13 +47,18 @@ response get_silence(service& s, const request& x) {
 }
 
 response store_silence(service& s, const request& x, std::string name) {
-  silence_body body;
-  body.now = now();
-  body.what.starts_at = body.now;
-  if (auto error = read_body(x, silence_rules, body, check_silence))
+  silence what;
+  const auto read = [&, time = now()](const input& in) {
+    const auto is_complete = read_members(in, {{fields::silence_fields(), what}}, time);
+    if (what.starts_at == timestamp{})
+      what.starts_at = time;
+    if (is_complete)
+      check_members(in, {fields::silence_fields(), what});
+  };
+  if (auto error = read_body(x, read))
     return std::move(*error);
-  body.what.by = author(x.who, std::move(body.what.by));
-  return silence_response(put_definition(s, x, put_silence_request{std::move(name), std::move(body.what)}));
+  what.by = author(x.who, std::move(what.by));
+  return silence_response(put_definition(s, x, put_silence_request{std::move(name), std::move(what)}));
 }
 
 response put_silence(service& s, const request& x) { return store_silence(s, x, x.values.front()); }
@@ -123,13 +74,44 @@ response remove_silence(service& s, const request& x) {
 } // namespace
 
 std::vector<route> silence_routes() {
-  return {
-    {"GET", "/api/overwatch/silences", needs::viewer, "", list_silences},
-    {"POST", "/api/overwatch/silences", needs::operator_, "", add_silence},
-    {"GET", "/api/overwatch/silences/{name}", needs::viewer, "", get_silence},
-    {"PUT", "/api/overwatch/silences/{name}", needs::operator_, "dry_run", definition_handler<put_silence>},
-    {"DELETE", "/api/overwatch/silences/{name}", needs::operator_, "by", remove_silence},
+  std::vector<route> rows{
+    route{"GET", "/api/overwatch/silences", needs::viewer, list_silences}
+      .named("listSilences", "List silences")
+      .returns(200, "Silences", "All silences."),
+    route{"POST", "/api/overwatch/silences", needs::operator_, add_silence}
+      .named("addSilence", "Create a silence")
+      .details("Suppresses alert notifications; monitors keep running. The name is generated.")
+      .needs_body("NewSilence")
+      .example("window", R"({"monitor": "web*", "reason": "upgrade", "by": "ann", "ends_at": "+2h"})")
+      .example("weekly", R"({"monitor": "*", "reason": "maintenance window", "hours": [{"days": ["sun"],
+        "from": "02:00", "to": "04:00"}], "time_zone": "Europe/Berlin"})")
+      .returns(200, "Silence", "The silence.")
+      .fails_with({507}),
+    route{"GET", "/api/overwatch/silences/{name}", needs::viewer, get_silence}
+      .named("getSilence", "Get a silence")
+      .takes(name_parameter())
+      .returns(200, "Silence", "The silence.")
+      .with_header(definition_tag_header())
+      .fails_with({404}),
+    route{"PUT", "/api/overwatch/silences/{name}", needs::operator_, definition_handler<put_silence>}
+      .named("putSilence", "Create or replace a silence")
+      .takes({dry_run_parameter(), if_match_parameter(), if_none_match_parameter()})
+      .needs_body("NewSilence")
+      .example("window", R"({"monitor": "web*", "reason": "upgrade", "by": "ann", "ends_at": "+2h"})")
+      .example("weekly", R"({"monitor": "*", "reason": "maintenance window", "hours": [{"days": ["sun"],
+        "from": "02:00", "to": "04:00"}], "time_zone": "Europe/Berlin"})")
+      .returns(200, "Silence", "The silence.")
+      .with_header(definition_tag_header())
+      .fails_with({412, 507}),
+    route{"DELETE", "/api/overwatch/silences/{name}", needs::operator_, remove_silence}
+      .named("removeSilence", "Delete a silence")
+      .takes(if_match_parameter())
+      .takes(if_none_match_parameter())
+      .takes(by_parameter())
+      .returns(200, "Silence", "The deleted silence.")
+      .fails_with({404, 412, 507}),
   };
+  return tagged("monitors", std::move(rows));
 }
 
 } // namespace overwatch::http

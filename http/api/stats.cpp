@@ -1,3 +1,4 @@
+#include "http/api/shared_parameters.hpp"
 #include "http/api/totals.hpp"
 
 #include "http/json/json_text.hpp"
@@ -119,7 +120,14 @@ totals sum_up(const stats_reply& stats) {
 }
 
 std::vector<route> stats_routes() {
-  return {{"GET", "/api/overwatch/stats", needs::viewer, "consistency percentiles", stats}};
+  return {
+    route{"GET", "/api/overwatch/stats", needs::viewer, stats}
+      .named("getStats", "Get task counters")
+      .tagged("node")
+      .takes(consistency_parameter())
+      .takes(in_query("percentiles", "boolean", "Include `p95_execution_time`.").by_default("false"))
+      .returns(200, "Stats", "The counters."),
+  };
 }
 
 } // namespace overwatch::http

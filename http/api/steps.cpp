@@ -1,5 +1,6 @@
 #include "http/api/attempt_owners.hpp"
 #include "http/api/door_limits.hpp"
+#include "http/api/shared_parameters.hpp"
 #include "http/json/json_text.hpp"
 #include "http/api/service.hpp"
 #include "http/api/task_wait.hpp"
@@ -332,14 +333,65 @@ response read_values(service& s, const request& x) {
 } // namespace
 
 std::vector<route> step_routes() {
-  return {
-    {"GET", "/api/overwatch/tasks/{id}/steps", needs::viewer, "after marks", list_steps},
-    {"GET", "/api/overwatch/tasks/{id}/values", needs::viewer, "", read_values},
-    {"GET", "/api/overwatch/tasks/{id}/values/{name}", needs::viewer, "wait after", read_values},
-    {"POST", "/api/overwatch/tasks/{id}/signals/{name}", needs::task_operator, "message_id", send_signal},
-    {"POST", "/api/overwatch/workers/steps", needs::worker, "", exchange_steps, body_size::usual, last_segment::one,
-     audited::no, exchange_steps},
+  std::vector<route> rows{
+    route{"GET", "/api/overwatch/tasks/{id}/steps", needs::viewer, list_steps}
+      .named("listSteps", "List a task's durable steps, signals and children")
+      .details("In the order of their first write, in pages of up to 1,000 steps or 4 MiB. A rollback task shows the "
+               "steps of the task that it rolls back.")
+      .takes(task_id_parameter())
+      .takes(in_query("after", "integer", "`next` of the previous page.").at_least(0).by_default("0"))
+      .takes(in_query("marks", "boolean",
+                      "Includes the marks that worker libraries store for their replay, and the record of a rollback "
+                      "callback. Without them, a page may be empty and still have `next`.")
+               .by_default("false"))
+      .returns(200, "StepPage", "One page.")
+      .fails_with({404}),
+    route{"GET", "/api/overwatch/tasks/{id}/values", needs::viewer, read_values}
+      .named("listPublishedValues", "List the values that a task has published")
+      .details("For a task that failed or was cancelled, the response describes its newest retry.")
+      .takes(task_id_parameter())
+      .returns(200, "PublishedValues", "The current values.")
+      .fails_with({404}),
+    route{"GET", "/api/overwatch/tasks/{id}/values/{name}", needs::viewer, read_values}
+      .named("getPublishedValue", "Read or wait for a published value")
+      .details("Returns once the value has a version above `after`, the task has ended, or `wait` has passed. For a "
+               "task that failed or was cancelled, the response describes its newest retry.")
+      .takes(task_id_parameter())
+      .takes(in_path("name", "string", "The value's name.").at_most(256).example(R"("payment_url")"))
+      .takes(in_query("wait", "string", "How long to wait, 0 to 60 s.").by_default(R"("0")").example(R"("0s")"))
+      .takes(in_query("after", "integer", "The newest `version` that the client knows.").at_least(0).by_default("0"))
+      .returns(200, "PublishedValues", "`values` has the value, or is empty.")
+      .fails_with({404}),
+    route{"POST", "/api/overwatch/tasks/{id}/signals/{name}", needs::task_operator, send_signal}
+      .named("sendSignal", "Send a signal to a task")
+      .details("The signal is appended to the task's queue for its name, and wakes the task if it waits for it. A "
+               "repeat is not stored again. A task that failed or was cancelled passes the signal to its newest retry. "
+               "409: the task ended without this signal.")
+      .takes(task_id_parameter())
+      .takes(in_path("name", "string", "The signal's name.").at_most(256).example(R"("shipped")"))
+      .takes(
+        in_query(
+          "message_id", "string",
+          "Only a signal with the same name and id is a repeat. Without an id, one with the same name and data is.")
+          .at_most(256))
+      .allows_body(R"({"description": "The signal's data: any JSON up to 1 MiB."})")
+      .example("parcel", R"({"tracking": "X1"})")
+      .returns(200, "SignalReceipt", "The signal is durable.")
+      .fails_with({404, 409, 507}),
+    route{"POST", "/api/overwatch/workers/steps", needs::worker, exchange_steps}
+      .named("exchangeSteps", "Write and read the durable steps of running attempts")
+      .tagged("workers")
+      .details("Writes are idempotent, and those of one moment share an fsync. Each attempt succeeds or fails alone. "
+               "Any node accepts the request, without a registration.")
+      .needs_body("StepRequests")
+      .example("charge", R"({"attempts": [{"id": "01935000-0000-7000-8000-00000000002a", "token": "1.1",
+        "steps": [{"kind": "run", "name": "charge", "result": {"id": "ch_1"}, "undo": "refund"}]}]})")
+      .returns(200, "StepReplies", "One entry for each attempt, in the order of the request.")
+      .never_returns({504})
+      .unaudited()
+      .with_fast_path(exchange_steps),
   };
+  return tagged("tasks", std::move(rows));
 }
 
 } // namespace overwatch::http

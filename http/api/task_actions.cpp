@@ -1,4 +1,5 @@
 #include "http/api/door_limits.hpp"
+#include "http/api/shared_parameters.hpp"
 #include "http/json/json_text.hpp"
 #include "http/api/retries.hpp"
 #include "http/api/service.hpp"
@@ -165,18 +166,95 @@ response generate(service& s, const request&) {
 } // namespace
 
 std::vector<route> task_action_routes() {
-  return {
-    {"POST", "/api/overwatch/tasks/{id}/cancel", needs::task_operator, "", cancel_task},
-    {"POST", "/api/overwatch/tasks/{id}/retry", needs::task_operator, "", retry_task},
-    {"GET", "/api/overwatch/tasks/{id}/why", needs::viewer, "", task_why},
-    {"POST", "/api/overwatch/tasks/generate", needs::operator_, "", generate},
-    {"POST", "/api/overwatch/tasks/health-check", needs::task_operator, "node", health_check},
-    {"POST", "/api/overwatch/tasks/performance-check", needs::task_operator, "node", performance_check},
-    {"POST", "/api/overwatch/tasks/backup", needs::task_operator, "node", backup},
-    {"POST", "/api/overwatch/tasks/maintenance", needs::task_operator, "node", maintenance},
-    {"POST", "/api/overwatch/tasks/security-scan", needs::task_operator, "node", security_scan},
-    {"POST", "/api/overwatch/tasks/obd2-diagnostic", needs::task_operator, "", obd2_diagnostic},
+  std::vector<route> rows{
+    route{"POST", "/api/overwatch/tasks/{id}/cancel", needs::task_operator, cancel_task}
+      .named("cancelTask", "Cancel an unfinished task")
+      .tagged("tasks")
+      .takes(task_id_parameter())
+      .allows_body("Cancel")
+      .example("reason", R"({"reason": "no longer needed"})")
+      .returns(200, "WholeTask",
+               "The task is `cancelled`, or still `running` with `cancel_requested` while its handler stops. It then "
+               "ends as `cancelled`, regardless of the handler's outcome.")
+      .fails_with({404, 409, 507}),
+    route{"POST", "/api/overwatch/tasks/{id}/retry", needs::task_operator, retry_task}
+      .named("retryTask", "Resubmit a finished task")
+      .tagged("tasks")
+      .details("Resumes a held task, and returns it. Creates nothing if the task's retry is unfinished, or has "
+               "completed although the task did not: the response is then that retry, with the header "
+               "`Overwatch-Existing: true`, or 409 if it has been deleted. A failed or cancelled task of a workflow is "
+               "rerun in the workflow, with the failed tasks before it and the tasks after it.")
+      .takes(task_id_parameter())
+      .allows_body("Retry")
+      .returns(200, "WholeTask", "The retry. Its origin refers to the original.")
+      .fails_with({404, 409, 507}),
+    route{"GET", "/api/overwatch/tasks/{id}/why", needs::viewer, task_why}
+      .named("explainTask", "Explain why a task is waiting")
+      .tagged("tasks")
+      .takes(task_id_parameter())
+      .returns(200, "Why", "A human-readable explanation and machine-readable data.")
+      .example(R"({"id": "01a201dd-1ea5-7000-8000-3530ffd7c7f1", "status": "queued", "kind": "pause",
+        "sentence": "Dispatch is stopped on this node.", "data": {}})")
+      .fails_with({404}),
+    route{"POST", "/api/overwatch/tasks/generate", needs::operator_, generate}
+      .named("generateTasks", "Create the periodic tasks now")
+      .details("Returns 400 with the code `conflict` while dispatch is paused.")
+      .returns(200, "GenerateReply", "One receipt per task.")
+      .fails_with({507}),
+    route{"POST", "/api/overwatch/tasks/health-check", needs::task_operator, health_check}
+      .named("startHealthCheck", "Submit a health check")
+      .details("Type `system_health`, priority high.")
+      .takes(machine_parameter())
+      .returns(200, "WholeTask", "The stored task. `queued_at` and later timestamps are null in this response.")
+      .with_header(location_header())
+      .fails_with({404, 507}),
+    route{"POST", "/api/overwatch/tasks/performance-check", needs::task_operator, performance_check}
+      .named("startPerformanceCheck", "Submit a performance check")
+      .details("Type `performance_check`, priority high.")
+      .takes(machine_parameter())
+      .returns(200, "WholeTask", "The stored task. `queued_at` and later timestamps are null in this response.")
+      .with_header(location_header())
+      .fails_with({404, 507}),
+    route{"POST", "/api/overwatch/tasks/backup", needs::task_operator, backup}
+      .named("startBackup", "Submit a backup")
+      .details("Type `data_backup`, priority normal, empty payload. Backs up the node's `backup.sources` to "
+               "`backup.destination`, and fails with an explanation if they are not set. For other sources, or to "
+               "verify, restore or prune, submit a task of this type with a payload (see docs/backup.md).")
+      .takes(machine_parameter())
+      .returns(200, "WholeTask", "The stored task. `queued_at` and later timestamps are null in this response.")
+      .with_header(location_header())
+      .fails_with({404, 507}),
+    route{"POST", "/api/overwatch/tasks/maintenance", needs::task_operator, maintenance}
+      .named("startMaintenance", "Submit a maintenance task")
+      .details("Type `maintenance`, priority normal.")
+      .takes(machine_parameter())
+      .returns(200, "WholeTask", "The stored task. `queued_at` and later timestamps are null in this response.")
+      .with_header(location_header())
+      .fails_with({404, 507}),
+    route{"POST", "/api/overwatch/tasks/security-scan", needs::task_operator, security_scan}
+      .named("startSecurityScan", "Submit a security scan")
+      .details("Type `security_scan`, priority normal, empty payload. Scans the machine for security problems and "
+               "changes nothing. For a custom scan, submit a task of this type whose payload has `checks` (accounts, "
+               "sshd, sudo, kernel, sockets, startup, node, packages, files, baseline, lynis), `paths`, `exclude`, "
+               "`baseline` (lists), `root` (a directory to scan instead of /), `cross_file_systems` or "
+               "`update_baseline` (booleans). The result has `score` (100 - 20 x high - 10 x medium, at least 0), "
+               "`counts`, the first 200 `findings` (`id`, `severity`, `what`, `where`, `why`, `mend` (the recommended "
+               "fix), `new`), `suppressed`, `difference`, `not_looked_at` (what the scan could not check) and "
+               "`report`, the path of the full report. Suppressions are stored in the KV key `security/suppressions`.")
+      .takes(machine_parameter())
+      .returns(200, "WholeTask", "The stored task. `queued_at` and later timestamps are null in this response.")
+      .with_header(location_header())
+      .fails_with({404, 507}),
+    route{"POST", "/api/overwatch/tasks/obd2-diagnostic", needs::task_operator, obd2_diagnostic}
+      .named("startObd2Diagnostic", "Submit a vehicle diagnostic")
+      .details("Type `obd2_diagnostic`, priority normal, subsystem `obd2`, empty payload. Reads the node's only "
+               "vehicle. To select another, submit a task of this type with `vehicle` or `adapter` in the payload. Its "
+               "`action` is diagnose, live (`values`, `every`, `for`), clear or raw (`lines`).")
+      .returns(200, "WholeTask", "The stored task. `queued_at` and later timestamps are null in this response.")
+      .with_header(location_header())
+      .fails_with({507}),
   };
+  return tagged("by hand", std::move(rows));
 }
 
 } // namespace overwatch::http

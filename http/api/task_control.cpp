@@ -1,4 +1,5 @@
 #include "http/api/door_limits.hpp"
+#include "http/api/shared_parameters.hpp"
 #include "http/json/json_text.hpp"
 #include "http/api/service.hpp"
 #include "http/json/task_json.hpp"
@@ -147,12 +148,38 @@ response task_snapshot(service& s, const request& x) {
 } // namespace
 
 std::vector<route> task_control_routes() {
-  return {
-    {"PATCH", "/api/overwatch/tasks/{id}", needs::task_operator, "", patch_task},
-    {"POST", "/api/overwatch/tasks/{id}/approve", needs::task_operator, "", approve_task},
-    {"POST", "/api/overwatch/tasks/{id}/rollback", needs::task_operator, "", roll_back_task},
-    {"GET", "/api/overwatch/tasks/{id}/snapshot", needs::viewer, "", task_snapshot},
+  std::vector<route> rows{
+    route{"PATCH", "/api/overwatch/tasks/{id}", needs::task_operator, patch_task}
+      .named("changeTask", "Update an unfinished task")
+      .details("A running attempt keeps the values it started with, except for the deadline.")
+      .takes(task_id_parameter())
+      .needs_body("TaskChange")
+      .example("sooner", R"({"priority": "high", "scheduled_at": null})")
+      .returns(200, "WholeTask", "The complete task.")
+      .fails_with({404, 409, 507}),
+    route{"POST", "/api/overwatch/tasks/{id}/approve", needs::task_operator, approve_task}
+      .named("approveTask", "Open an approval gate for one task")
+      .takes(task_id_parameter())
+      .needs_body("NewApproval")
+      .example("seen", R"({"gate": "deploy", "by": "ann", "reason": "I have read the plan"})")
+      .returns(200, "WholeTask", "The complete task.")
+      .fails_with({404, 409, 507}),
+    route{"POST", "/api/overwatch/tasks/{id}/rollback", needs::task_operator, roll_back_task}
+      .named("rollBackTask", "Undo a completed task")
+      .details("Restores the snapshot captured before the latest attempt, if it is still kept (`keep_snapshot`). "
+               "Responds when the rollback has finished.")
+      .takes(task_id_parameter())
+      .allows_body("Rollback")
+      .example("wrong", R"({"by": "ann", "reason": "the wrong file"})")
+      .returns(200, "WholeTask", "The complete task.")
+      .fails_with({404, 409, 507}),
+    route{"GET", "/api/overwatch/tasks/{id}/snapshot", needs::viewer, task_snapshot}
+      .named("getSnapshot", "Get the snapshot of a task's latest attempt")
+      .takes(task_id_parameter())
+      .returns(200, "Snapshot", "The snapshot. `stored` is false if none is kept.")
+      .fails_with({404}),
   };
+  return tagged("tasks", std::move(rows));
 }
 
 } // namespace overwatch::http

@@ -1,3 +1,4 @@
+#include "http/api/shared_parameters.hpp"
 #include "http/json/json_text.hpp"
 #include "http/api/service.hpp"
 #include "http/json/task_json.hpp"
@@ -130,10 +131,40 @@ response download_task_log(service& s, const request& x) {
 } // namespace
 
 std::vector<route> task_log_routes() {
-  return {
-    {"GET", "/api/overwatch/tasks/{id}/logs", needs::viewer, "after limit oldest q", task_log},
-    {"GET", "/api/overwatch/tasks/{id}/logs/download", needs::viewer, "", download_task_log},
+  std::vector<route> rows{
+    route{"GET", "/api/overwatch/tasks/{id}/logs", needs::viewer, task_log}
+      .named("getTaskLog", "Get a task's log")
+      .takes(task_id_parameter())
+      .takes(in_query("after", R"({"type": "integer", "format": "int64"})", "Only lines after this sequence number.")
+               .at_least(0)
+               .by_default("0"))
+      .takes(
+        in_query("limit", "integer", "Maximum number of entries. A page of long lines ends earlier, at about 2 MiB.")
+          .between(1, 10000)
+          .by_default("100"))
+      .takes(in_query("oldest", "boolean",
+                      "Return the oldest entries after `after` instead of the newest. To read a whole log, repeat the "
+                      "request with `after` set to `next` while `more` is true.")
+               .by_default("false"))
+      .takes(
+        in_query("q", "string", "Only entries whose message contains this text, ignoring ASCII case. Implies `oldest`.")
+          .at_most(256))
+      .returns(200, "LogPage", "One page of the log, oldest entry first.")
+      .example(R"({"id": "01a201dd-1ea5-7000-8000-3530ffd7c7f1", "entries": [{"sequence": 1,
+        "time": "2026-11-22T06:06:38.245026Z", "level": "info", "attempt": 1, "message": "checking file systems",
+        "data": null}], "next": 1, "more": false, "complete": true})")
+      .fails_with({404}),
+    route{"GET", "/api/overwatch/tasks/{id}/logs/download", needs::viewer, download_task_log}
+      .named("downloadTaskLog", "Download the whole log of a task as text")
+      .takes(task_id_parameter())
+      .returns(200,
+               "Each line's message, followed by its data if it has any. A line `--- attempt N ---` separates "
+               "attempts. If reading fails after the first page, the last line says that the download is incomplete.")
+      .as("text/plain", "string")
+      .example(R"("checking file systems\n")")
+      .fails_with({404}),
   };
+  return tagged("tasks", std::move(rows));
 }
 
 } // namespace overwatch::http

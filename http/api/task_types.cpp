@@ -1,4 +1,5 @@
 #include "http/api/door_limits.hpp"
+#include "http/api/shared_parameters.hpp"
 #include "http/json/json_text.hpp"
 #include "http/api/service.hpp"
 
@@ -77,12 +78,31 @@ response resume_task_type(service& s, const request& x) {
 
 // A key that is limited to a subsystem shares its types with others, so only unlimited keys pause them.
 std::vector<route> task_type_routes() {
-  return {
-    {"GET", "/api/overwatch/task-types", needs::viewer, "", list_task_types},
-    {"PUT", "/api/overwatch/task-types/{type}", needs::task_operator, "", declare_task_type},
-    {"POST", "/api/overwatch/task-types/{type}/pause", needs::operator_, "", pause_task_type},
-    {"POST", "/api/overwatch/task-types/{type}/resume", needs::operator_, "", resume_task_type},
+  std::vector<route> rows{
+    route{"GET", "/api/overwatch/task-types", needs::viewer, list_task_types}
+      .named("listTaskTypes", "List the task types")
+      .details("Every type that a node or worker serves, or that was declared.")
+      .returns(200, "TaskTypes", "The task types, by name."),
+    route{"PUT", "/api/overwatch/task-types/{type}", needs::task_operator, declare_task_type}
+      .named("declareTaskType", "Declare a task type")
+      .details("Its tasks are accepted, and wait, before any worker exists. Durable and idempotent.")
+      .takes(task_type_parameter())
+      .returns(200, "TaskType", "The task type after the change.")
+      .fails_with({507}),
+    route{"POST", "/api/overwatch/task-types/{type}/pause", needs::operator_, pause_task_type}
+      .named("pauseTaskType", "Pause a task type")
+      .details("Running attempts finish and submits are accepted, but no attempt starts. Durable and idempotent.")
+      .takes(task_type_parameter())
+      .returns(200, "TaskType", "The task type after the change.")
+      .fails_with({404, 507}),
+    route{"POST", "/api/overwatch/task-types/{type}/resume", needs::operator_, resume_task_type}
+      .named("resumeTaskType", "Resume a task type")
+      .details("Idempotent.")
+      .takes(task_type_parameter())
+      .returns(200, "TaskType", "The task type after the change.")
+      .fails_with({507}),
   };
+  return tagged("node", std::move(rows));
 }
 
 } // namespace overwatch::http

@@ -200,8 +200,19 @@ response wait_for_task(service& s, const task_id& id, milliseconds limit) {
 }
 
 std::vector<route> task_wait_routes() {
-  return {{"POST", "/api/overwatch/tasks/wait", needs::viewer, "", wait_for_tasks, body_size::usual, last_segment::one,
-           audited::no}};
+  return {
+    route{"POST", "/api/overwatch/tasks/wait", needs::viewer, wait_for_tasks}
+      .named("waitForTasks", "Wait for any of many tasks")
+      .tagged("tasks")
+      .details("Responds as soon as at least one of the tasks has finished, is held or does not exist, or with two "
+               "empty lists when `wait` has passed. It changes nothing. Read the listed tasks with `GET /tasks/{id}`, "
+               "and repeat the request with the others.")
+      .needs_body("WaitForTasksRequest")
+      .example("one", R"({"ids": ["01a201dd-1ea5-7000-8000-3530ffd7c7f1"], "wait": 30})")
+      .returns(200, "WaitForTasksResponse", "The tasks that need no further waiting.")
+      .example(R"({"finished": ["01a201dd-1ea5-7000-8000-3530ffd7c7f1"], "missing": []})")
+      .unaudited(),
+  };
 }
 
 } // namespace overwatch::http

@@ -1,4 +1,5 @@
 #include "http/api/door_limits.hpp"
+#include "http/api/shared_parameters.hpp"
 #include "http/json/json_text.hpp"
 #include "http/api/service.hpp"
 #include "http/api/task_wait.hpp"
@@ -171,14 +172,70 @@ response task_response(const caf::expected<task_record>& task) {
 }
 
 std::vector<route> task_routes() {
-  static const auto list_parameters = std::string{task_conditions} + " limit cursor consistency";
-  return {
-    {"POST", "/api/overwatch/tasks", needs::task_operator, "", create_task, body_size::usual, last_segment::one,
-     audited::no, create_task_promptly},
-    {"GET", "/api/overwatch/tasks", needs::viewer, list_parameters, list_tasks},
-    {"GET", "/api/overwatch/tasks/{id}", needs::viewer, "wait consistency", get_task},
-    {"DELETE", "/api/overwatch/tasks/{id}", needs::task_operator, "", remove_task},
+  std::vector<route> rows{
+    route{"POST", "/api/overwatch/tasks", needs::task_operator, create_task}
+      .named("createTask", "Submit a task")
+      .details("Responds once the task is durable. Send an `id` to make the request idempotent.")
+      .needs_body("NewTask")
+      .example("small", R"({"name": "Check the machine", "task_type": "system_health"})")
+      .example("full", R"({"name": "Nightly report", "task_type": "user_task", "priority": "low",
+        "payload": {"command": "report"}, "tags": ["nightly"], "context": {"user_id": "u1"},
+        "scheduled_at": "+5m", "timeout": "10m", "retry": {"max_attempts": 3, "backoff": "exponential",
+        "base": "2s"}, "unique_key": "report:2026-11-22"})")
+      .returns(200, "WholeTask", "The stored task. `queued_at` and later timestamps are null in this response.")
+      .example(R"({"id": "01a201dd-1ea5-7000-8000-3530ffd7c7f1", "name": "Check the machine", "description": "",
+        "task_type": "system_health", "subsystem": "core", "priority": "high", "tags": ["nightly"],
+        "assigned_to": "", "context": {"user_id": "u1"}, "created_at": "2026-11-22T06:06:38.245026Z",
+        "scheduled_at": null, "deadline": null, "timeout": 60, "retry": {"max_attempts": 3,
+        "backoff": "exponential", "base": 1, "max": 600, "jitter": 0.2}, "required_gates": [],
+        "on_closed_gate": "fail", "depends_on": [], "on_dependency_failure": "fail", "resources": {"cpu": 0.0,
+        "memory_mb": 0, "io": 0.0, "exclusive": []}, "unique_key": null, "unique_for": null, "concurrency": null,
+        "snapshot": null, "origin": {"kind": "api", "id": null}, "status": "queued", "attempt": 0,
+        "queued_at": null, "started_at": null, "finished_at": null, "execution_time": null,
+        "progress": {"percent": 0.0, "message": ""}, "error": null, "error_message": null, "rollback": "none",
+        "node": null, "worker": null, "cancel_requested": false, "cancel_reason": null, "payload": {},
+        "metadata": {}, "result": null, "cancel_on_gate_close": false, "keep_snapshot": 0, "fairness_key": null,
+        "rate": null, "cache": null, "placement": null, "workflow": null, "rollback_message": null,
+        "snapshot_until": null, "waits_for": null, "parents_left": 0, "approvals": [], "cached": false,
+        "cached_from": null, "usage": {"cpu_seconds": 0.0, "peak_memory_bytes": 0, "read_bytes": 0,
+        "written_bytes": 0}, "on_exhausted": "fail", "keep_locks": false})")
+      .with_header(location_header())
+      .with_header(in_header("Overwatch-Existing", R"({"type": "string", "const": "true"})",
+                             "`true` if a task with this id or unique key already existed; the response is that task."))
+      .fails_with({409, 507})
+      .unaudited()
+      .with_fast_path(create_task_promptly),
+    route{"GET", "/api/overwatch/tasks", needs::viewer, list_tasks}
+      .named("listTasks", "List tasks, newest first")
+      .details("All given filters must match. Within a filter, any value may match.")
+      .takes(consistency_parameter())
+      .takes(
+        in_query("status", "TaskStatus[]", "Filter by status. Repeat the parameter or separate values with commas."))
+      .takes(task_filter_parameters())
+      .takes(in_query("q", "string", "Substring of the name, ignoring case."))
+      .takes(in_query("limit", "integer", "Maximum number of tasks per page.").between(1, 1000).by_default("50"))
+      .takes(in_query("cursor", "TaskId", "The `Overwatch-Next-Cursor` header of the previous page."))
+      .returns(200, "Task[]",
+               "Tasks without payload and result. A cursor in the headers means that there are more pages.")
+      .with_header(next_page_header())
+      .with_header(next_cursor_header())
+      .with_header(
+        in_header("Overwatch-Cut-Short", R"({"type": "string", "const": "true"})",
+                  "`true` if the search ran out of time before reaching `limit`. Continue with the cursor.")),
+    route{"GET", "/api/overwatch/tasks/{id}", needs::viewer, get_task}
+      .named("getTask", "Get a task, or wait for it to finish")
+      .takes(consistency_parameter())
+      .takes(in_query("wait", "DurationInput",
+                      "Maximum time to wait for the task to finish, after which its current state is returned. 0 to 60 "
+                      "seconds, as a number or a duration such as `30s`. For a held task it waits at most 1 s."))
+      .returns(200, "WholeTask", "The complete task.")
+      .fails_with({404}),
+    route{"DELETE", "/api/overwatch/tasks/{id}", needs::task_operator, remove_task}
+      .named("deleteTask", "Delete a finished task and its log")
+      .returns(200, "WholeTask", "The deleted task.")
+      .fails_with({404, 409, 507}),
   };
+  return tagged("tasks", std::move(rows));
 }
 
 } // namespace overwatch::http

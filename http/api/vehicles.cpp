@@ -1,6 +1,7 @@
 #include "config/text/json_member.hpp"
 #include "http/api/door_limits.hpp"
 #include "http/api/edges.hpp"
+#include "http/api/shared_parameters.hpp"
 #include "http/json/json_text.hpp"
 #include "http/json/monitor_json.hpp"
 #include "http/api/service.hpp"
@@ -28,11 +29,6 @@ struct known_vehicle : vehicle_place {
 // What is said of the last look, whether the vehicle answered or not; and of the last report in which it did.
 constexpr std::array<std::string_view, 4> last_look{"connection_status", "timestamp", "battery_voltage", "problem"};
 constexpr std::array<std::string_view, 3> short_report{"vin", "malfunction_lamp", "diagnostic_codes"};
-
-const json::object* object_in(const json::object& x, std::string_view name) {
-  const auto* value = x.if_contains({name.data(), name.size()});
-  return value == nullptr ? nullptr : value->if_object();
-}
 
 json::object parse_kept(const std::string& text) {
   json::value value;
@@ -370,12 +366,36 @@ response clear_vehicle(service& s, const request& x) {
 } // namespace
 
 std::vector<route> vehicle_routes() {
-  return {
-    {"GET", "/api/overwatch/vehicles", needs::viewer, "", list_vehicles},
-    {"GET", "/api/overwatch/vehicles/{name}", needs::viewer, "", get_vehicle},
-    {"POST", "/api/overwatch/vehicles/{name}/diagnose", needs::task_operator, "", diagnose_vehicle},
-    {"POST", "/api/overwatch/vehicles/{name}/clear", needs::task_operator, "", clear_vehicle},
+  std::vector<route> rows{
+    route{"GET", "/api/overwatch/vehicles", needs::viewer, list_vehicles}
+      .named("listVehicles", "List vehicles")
+      .details("The vehicles configured on all nodes, with their latest readings.")
+      .returns(200, "Vehicles", "All vehicles, sorted by name."),
+    route{"GET", "/api/overwatch/vehicles/{name}", needs::viewer, get_vehicle}
+      .named("getVehicle", "Get a vehicle with its latest report and values")
+      .takes(name_parameter())
+      .returns(200, "WholeVehicle", "The vehicle.")
+      .fails_with({404}),
+    route{"POST", "/api/overwatch/vehicles/{name}/diagnose", needs::task_operator, diagnose_vehicle}
+      .named("diagnoseVehicle", "Submit a task that reads the vehicle")
+      .details("The task runs on the node that has the adapter. Its result becomes the vehicle's latest report.")
+      .takes(name_parameter())
+      .returns(200, "WholeTask", "The stored task. `queued_at` and later timestamps are null in this response.")
+      .with_header(location_header())
+      .fails_with({404, 507}),
+    route{"POST", "/api/overwatch/vehicles/{name}/clear", needs::task_operator, clear_vehicle}
+      .named("clearVehicle", "Submit a task that clears the trouble codes")
+      .details("Submits two tasks. The first reads the vehicle. The second, which is returned, depends on it and waits "
+               "for approval at the `clear-codes` gate. It clears once, and only while the engine is off. Freeze "
+               "frames and readiness monitors are also cleared. Returns 409 for a vehicle of an edge node.")
+      .takes(name_parameter())
+      .allows_body("ClearVehicleRequest")
+      .example("repaired", R"({"by": "ann", "reason": "ignition coil replaced"})")
+      .returns(200, "WholeTask", "The stored task that clears the codes.")
+      .with_header(location_header())
+      .fails_with({404, 409, 507}),
   };
+  return tagged("vehicles", std::move(rows));
 }
 
 } // namespace overwatch::http

@@ -1,5 +1,6 @@
 #include "config/text/validated_json.hpp"
 #include "http/api/door_limits.hpp"
+#include "http/api/shared_parameters.hpp"
 #include "http/json/json_text.hpp"
 #include "http/api/service.hpp"
 #include "http/auth/sessions.hpp"
@@ -509,18 +510,67 @@ response sync_worker(service& s, const request& x) {
 } // namespace
 
 std::vector<route> worker_routes() {
-  return {
-    {"POST", "/api/overwatch/workers", needs::worker, "", create_worker},
-    {"POST", "/api/overwatch/workers/sync", needs::worker, "", sync_worker, body_size::usual, last_segment::one,
-     audited::no, sync_worker, false},
-    {"DELETE", "/api/overwatch/workers/{worker}", needs::worker, "", remove_worker},
-    {"POST", "/api/overwatch/workers/{worker}/claim", needs::worker, "", claim, body_size::usual, last_segment::one,
-     audited::no},
-    {"POST", "/api/overwatch/workers/{worker}/heartbeat", needs::worker, "", heartbeat, body_size::usual,
-     last_segment::one, audited::no},
-    {"POST", "/api/overwatch/workers/{worker}/finish", needs::worker, "", finish_attempt, body_size::usual,
-     last_segment::one, audited::no},
+  std::vector<route> rows{
+    route{"POST", "/api/overwatch/workers", needs::worker, create_worker}
+      .named("createWorker", "Attach a worker")
+      .details("For programs that execute tasks. Each task type is declared permanently. Nothing runs until the worker "
+               "claims it.")
+      .needs_body("NewWorker")
+      .example("one", R"({"name": "resizer", "types": {"resize": 8}})")
+      .returns(200, "WorkerRegistration", "The worker is attached.")
+      .with_header(location_header()),
+    route{"POST", "/api/overwatch/workers/sync", needs::worker, sync_worker}
+      .named("syncWorker", "Send outcomes, heartbeats and claims in one request")
+      .details("The outcomes and the starts in the freed slots commit with one fsync. Returns when every outcome is "
+               "resolved and, with a claim, when an attempt is ready or `wait` has passed. After an error nothing was "
+               "processed. 404: register again and keep the running attempts. 503: try another node.")
+      .needs_body("Sync")
+      .example("next", R"({"worker": "node-1:8d0b1f6a52c3e974-15000",
+        "finish": [{"id": "01935000-0000-7000-8000-00000000002a", "token": "1.1"}], "claim": {"resize": 1},
+        "wait": 10})")
+      .returns(200, "Synced", "Receipts, new attempts and stops.")
+      .fails_with({404, 409})
+      .unaudited()
+      .with_fast_path(sync_worker)
+      .untimed(),
+    route{"DELETE", "/api/overwatch/workers/{worker}", needs::worker, remove_worker}
+      .named("removeWorker", "Detach a worker")
+      .details("The worker gets no new attempts. Its running attempts may finish.")
+      .takes(worker_parameter())
+      .returns(200, "WorkerLeft", "The worker is detaching.")
+      .fails_with({404}),
+    route{"POST", "/api/overwatch/workers/{worker}/claim", needs::worker, claim}
+      .named("claimAttempts", "Claim attempts")
+      .details("Returns as soon as an attempt is ready, or with none after `wait`. List each claimed attempt in a "
+               "heartbeat every third of the lease.")
+      .takes(worker_parameter())
+      .allows_body("Claim")
+      .example("four", R"({"limit": 4, "wait": "30s"})")
+      .returns(200, "Claimed", "The claimed attempts.")
+      .fails_with({404, 409})
+      .unaudited(),
+    route{"POST", "/api/overwatch/workers/{worker}/heartbeat", needs::worker, heartbeat}
+      .named("sendHeartbeat", "Send a worker heartbeat")
+      .details("Renews the lease of the worker and of the listed attempts, and carries their progress and log lines.")
+      .takes(worker_parameter())
+      .allows_body("Heartbeat")
+      .example("half", R"({"attempts": [{"id": "01935000-0000-7000-8000-00000000002a", "token": "1.1",
+        "progress": 50, "log": ["half"]}]})")
+      .returns(200, "HeartbeatReply", "The leases are renewed.")
+      .fails_with({404})
+      .unaudited(),
+    route{"POST", "/api/overwatch/workers/{worker}/finish", needs::worker, finish_attempt}
+      .named("finishAttempts", "Report the outcomes of attempts")
+      .details("Returns when each outcome is durable or has been rejected. Idempotent: repeat the request if there is "
+               "no response.")
+      .takes(worker_parameter())
+      .needs_body("Finish")
+      .example("done", R"({"attempts": [{"id": "01935000-0000-7000-8000-00000000002a", "token": "1.1",
+        "status": "completed", "result": {"width": 100}}]})")
+      .returns(200, "Finished", "One receipt per outcome.")
+      .unaudited(),
   };
+  return tagged("workers", std::move(rows));
 }
 
 } // namespace overwatch::http

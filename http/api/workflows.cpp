@@ -1,4 +1,5 @@
 #include "http/api/door_limits.hpp"
+#include "http/api/shared_parameters.hpp"
 #include "http/json/json_text.hpp"
 #include "http/api/retries.hpp"
 #include "http/api/service.hpp"
@@ -255,13 +256,45 @@ response retry_workflow(service& s, const request& x) {
 } // namespace
 
 std::vector<route> workflow_routes() {
-  return {
-    {"POST", "/api/overwatch/workflows", needs::task_operator, "", create_workflow},
-    {"GET", "/api/overwatch/workflows", needs::viewer, "limit cursor consistency", list_workflows},
-    {"GET", "/api/overwatch/workflows/{id}", needs::viewer, "consistency", get_workflow},
-    {"POST", "/api/overwatch/workflows/{id}/cancel", needs::operator_, "", cancel_workflow},
-    {"POST", "/api/overwatch/workflows/{id}/retry", needs::task_operator, "", retry_workflow},
+  std::vector<route> rows{
+    route{"POST", "/api/overwatch/workflows", needs::task_operator, create_workflow}
+      .named("createWorkflow", "Submit a workflow")
+      .details("Atomic: either all tasks are stored or none.")
+      .needs_body("NewWorkflow")
+      .example("release", R"({"name": "release", "compensate": true, "tasks": [{"name": "build",
+        "payload": {"command": "build"}}, {"name": "publish", "depends_on": ["build"],
+        "payload": {"command": "publish"}}]})")
+      .returns(200, "Workflow", "The workflow.")
+      .with_header(location_header())
+      .fails_with({507}),
+    route{"GET", "/api/overwatch/workflows", needs::viewer, list_workflows}
+      .named("listWorkflows", "List workflows, newest first")
+      .takes(consistency_parameter())
+      .takes(in_query("limit", "integer", "Maximum number of workflows per page.").between(1, 1000).by_default("50"))
+      .takes(cursor_parameter())
+      .returns(200, "Workflows", "One page of results."),
+    route{"GET", "/api/overwatch/workflows/{id}", needs::viewer, get_workflow}
+      .named("getWorkflow", "Get a workflow")
+      .takes({workflow_id_parameter(), consistency_parameter()})
+      .returns(200, "Workflow", "The workflow with its tasks.")
+      .fails_with({404}),
+    route{"POST", "/api/overwatch/workflows/{id}/cancel", needs::operator_, cancel_workflow}
+      .named("cancelWorkflow", "Cancel every unfinished task of a workflow")
+      .takes(workflow_id_parameter())
+      .allows_body("Cancel")
+      .example("reason", R"({"reason": "no longer needed"})")
+      .returns(200, "Workflow", "The workflow.")
+      .fails_with({404, 409, 507}),
+    route{"POST", "/api/overwatch/workflows/{id}/retry", needs::task_operator, retry_workflow}
+      .named("retryWorkflow", "Rerun the failed, cancelled and undone tasks of a workflow, and the tasks after them")
+      .details("The workflow keeps its id; each task that is rerun gets a new one. Returns 409 if there is nothing to "
+               "rerun, if compensation is in progress or has failed, or if a task that is needed has been deleted.")
+      .takes(workflow_id_parameter())
+      .allows_body("Retry")
+      .returns(200, "Workflow", "The workflow.")
+      .fails_with({404, 409, 507}),
   };
+  return tagged("workflows", std::move(rows));
 }
 
 } // namespace overwatch::http

@@ -1,5 +1,6 @@
 #include "http/auth/door.hpp"
 
+#include "config/text/strings.hpp"
 #include "http/auth/access_secret.hpp"
 #include "http/auth/shared_address.hpp"
 #include "http/json/json_text.hpp"
@@ -51,9 +52,7 @@ std::string origin_of(std::string_view text) {
     if (text.size() > port.size() && text.substr(0, scheme.size()) == scheme &&
         text.substr(text.size() - port.size()) == port)
       text.remove_suffix(port.size());
-  std::string out{text};
-  std::transform(out.begin(), out.end(), out.begin(), in_lower_case);
-  return out;
+  return strings::lower(text);
 }
 
 // A link that a person follows, from wherever: what it shows cannot be read there.

@@ -1,6 +1,7 @@
 #include "http/auth/door_hosts.hpp"
 
 #include "config/text/ip_address.hpp"
+#include "config/text/strings.hpp"
 
 #include <unistd.h>
 
@@ -37,8 +38,6 @@ void read_hosts_file(const std::string& path, std::set<std::string>& out) {
 
 } // namespace
 
-char in_lower_case(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; }
-
 std::string host_of(std::string_view authority) {
   if (!authority.empty() && authority.front() == '[')
     authority = authority.substr(1, authority.find(']') - 1);
@@ -46,9 +45,7 @@ std::string host_of(std::string_view authority) {
     authority = authority.substr(0, colon);
   if (!authority.empty() && authority.back() == '.')
     authority.remove_suffix(1);
-  std::string out{authority};
-  std::transform(out.begin(), out.end(), out.begin(), in_lower_case);
-  return out;
+  return strings::lower(authority);
 }
 
 known_hosts::known_hosts(names allowed, std::string hosts_file, std::function<names()> nodes)

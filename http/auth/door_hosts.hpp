@@ -10,9 +10,6 @@
 
 namespace overwatch::http {
 
-/// Of ASCII alone, whatever the locale is.
-char in_lower_case(char c);
-
 /// `Example.org.:8765` as `example.org`, `[::1]:8765` as `::1`: the host of a Host header or of an origin.
 std::string host_of(std::string_view authority);
 

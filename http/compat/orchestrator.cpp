@@ -1,6 +1,7 @@
 #include "http/compat/orchestrator.hpp"
 
 #include "http/api/door_limits.hpp"
+#include "http/api/shared_parameters.hpp"
 #include "http/json/json_text.hpp"
 #include "http/compat/open_types.hpp"
 #include "http/api/service.hpp"
@@ -268,12 +269,26 @@ response show_stats(service& s, const request&) {
 } // namespace
 
 std::vector<route> orchestrator_routes() {
-  return {
-    {"POST", "/orchestrator/submit", needs::task_operator, "", submit, body_size::usual, last_segment::one,
-     audited::no},
-    {"GET", "/orchestrator/tasks/{id}", needs::viewer, "", show_task},
-    {"GET", "/orchestrator/stats", needs::viewer, "", show_stats},
+  std::vector<route> rows{
+    route{"POST", "/orchestrator/submit", needs::task_operator, submit}
+      .named("orchestratorSubmit", "Submit a task (orchestrator API)")
+      .needs_body("OrchestratorSubmit")
+      .example("small", R"({"task_type": "system_health", "priority": "HIGH", "deadline_seconds": 60,
+        "user_id": "u1"})")
+      .returns(200, "OrchestratorReceipt", "The accepted task.")
+      .with_header(location_header())
+      .fails_with({507})
+      .unaudited(),
+    route{"GET", "/orchestrator/tasks/{id}", needs::viewer, show_task}
+      .named("orchestratorTask", "Get a task (orchestrator API)")
+      .takes(task_id_parameter())
+      .returns(200, "OrchestratorTask", "The task.")
+      .fails_with({404}),
+    route{"GET", "/orchestrator/stats", needs::viewer, show_stats}
+      .named("orchestratorStats", "Get task counters (orchestrator API)")
+      .returns(200, "OrchestratorStats", "The counters."),
   };
+  return tagged("dialects", std::move(rows));
 }
 
 } // namespace overwatch::http

@@ -14,12 +14,6 @@ constexpr std::string_view expected_days =
 constexpr uint16_t minutes_per_hour = 60;
 constexpr size_t max_days_text_bytes = 256;
 
-struct window_body {
-  time_window window;
-  bool has_from = false;
-  bool has_to = false;
-};
-
 std::optional<size_t> parse_day(std::string_view text) {
   auto found = std::find(day_names.begin(), day_names.end(), text);
   if (found == day_names.end())
@@ -61,20 +55,6 @@ void read_day_text(const input& in, uint8_t& days) {
   }
 }
 
-void read_days(const input& in, uint8_t& out) {
-  uint8_t days = 0;
-  auto before = in.errors.count();
-  if (const auto* array = in.value.if_array(); array == nullptr)
-    read_day_text(in, days);
-  else if (array->empty() || array->size() > day_names.size())
-    in.refuse("1 to 7 " + std::string{expected_days});
-  else
-    for (size_t i = 0; i < array->size(); ++i)
-      read_day_text({(*array)[i], in.at.child(i), in.errors}, days);
-  if (in.errors.count() == before)
-    out = days;
-}
-
 std::optional<uint16_t> parse_clock(std::string_view text) {
   auto digit = [&](size_t i) { return text[i] >= '0' && text[i] <= '9' ? text[i] - '0' : 100; };
   if (text.size() != 5 || text[2] != ':')
@@ -86,68 +66,47 @@ std::optional<uint16_t> parse_clock(std::string_view text) {
   return static_cast<uint16_t>(hours * minutes_per_hour + minutes);
 }
 
-void read_clock(const input& in, uint16_t& out) {
+} // namespace
+
+bool read_weekdays(const input& in, int64_t& out) {
+  uint8_t days = 0;
+  auto before = in.errors.count();
+  if (const auto* array = in.value.if_array(); array == nullptr)
+    read_day_text(in, days);
+  else if (array->empty() || array->size() > day_names.size())
+    in.refuse("1 to 7 " + std::string{expected_days});
+  else
+    for (size_t i = 0; i < array->size(); ++i)
+      read_day_text({(*array)[i], in.at.child(i), in.errors}, days);
+  out = days;
+  return in.errors.count() == before;
+}
+
+void append_weekdays(std::string& out, int64_t days) {
+  std::vector<std::string_view> names;
+  for (size_t day = 0; day < day_names.size(); ++day)
+    if ((days >> day & 1) != 0)
+      names.push_back(day_names[day]);
+  append_array(out, names, [&](std::string_view name) { append_quoted(out, name); });
+}
+
+bool read_time_of_day(const input& in, int64_t& out) {
   auto text = if_text(in.value);
   auto minutes = text ? parse_clock(*text) : std::nullopt;
   if (minutes)
     out = *minutes;
   else
     in.refuse("a time of day from \"00:00\" to \"23:59\"");
+  return minutes.has_value();
 }
 
-constexpr std::array<field_rule<window_body>, 3> window_rules{{
-  {"days", [](const input& in, window_body& x) { read_days(in, x.window.days); }},
-  {"from",
-   [](const input& in, window_body& x) {
-     x.has_from = true;
-     read_clock(in, x.window.from);
-   }},
-  {"to",
-   [](const input& in, window_body& x) {
-     x.has_to = true;
-     read_clock(in, x.window.to);
-   }},
-}};
-
-std::string clock_text(uint16_t minutes) {
+std::string time_of_day_text(int64_t minutes) {
   std::string out = "00:00";
   out[0] = static_cast<char>('0' + minutes / minutes_per_hour / 10);
   out[1] = static_cast<char>('0' + minutes / minutes_per_hour % 10);
   out[3] = static_cast<char>('0' + minutes % minutes_per_hour / 10);
   out[4] = static_cast<char>('0' + minutes % 10);
   return out;
-}
-
-} // namespace
-
-void read_windows(const input& in, std::vector<time_window>& out) {
-  const auto* array = in.value.if_array();
-  if (array == nullptr || array->size() > max_windows) {
-    in.refuse("an array of at most " + std::to_string(max_windows) + " windows");
-    return;
-  }
-  for (size_t i = 0; i < array->size(); ++i) {
-    window_body body;
-    auto at = in.at.child(i);
-    if (!read_object({(*array)[i], at, in.errors}, window_rules, body))
-      continue;
-    if (!body.has_from)
-      refuse_missing(at, in.errors, "from");
-    if (!body.has_to)
-      refuse_missing(at, in.errors, "to");
-    out.push_back(body.window);
-  }
-}
-
-void append_windows(std::string& out, const std::vector<time_window>& windows) {
-  append_array(out, windows, [&](const time_window& x) {
-    std::vector<std::string> days;
-    for (size_t day = 0; day < day_names.size(); ++day)
-      if ((x.days >> day & 1) != 0)
-        days.emplace_back(day_names[day]);
-    object_writer json{out};
-    json.texts("days", days).text("from", clock_text(x.from)).text("to", clock_text(x.to)).close();
-  });
 }
 
 } // namespace overwatch::http

@@ -1,18 +1,20 @@
 #pragma once
 
 #include "http/json/json_reader.hpp"
-#include "messages/gate.hpp"
 
 #include <string>
-#include <vector>
 
+/// The JSON notation of recurring time windows.
 namespace overwatch::http {
 
-/// Reads the times in which a gate of kind window is open: `[{"days": ["mon-fri"], "from": "22:00", "to": "06:00"}]`.
-/// `days` is a list (or a text with commas) of days and of ranges, which may go over Sunday; without it: every day.
-void read_windows(const input& in, std::vector<time_window>& out);
+/// Reads `"mon-fri"`, `"sat,sun"` or an array of such strings as bits, of which bit 0 is Monday.
+bool read_weekdays(const input& in, int64_t& out);
 
-/// The same, with each day by itself.
-void append_windows(std::string& out, const std::vector<time_window>& windows);
+/// Appends an array with the name of each day.
+void append_weekdays(std::string& out, int64_t days);
+
+/// Reads `"22:30"` as minutes after midnight.
+bool read_time_of_day(const input& in, int64_t& out);
+std::string time_of_day_text(int64_t minutes);
 
 } // namespace overwatch::http

@@ -43,12 +43,6 @@ std::string shown_json(const json::value& value) {
   return value.is_object() || value.is_array() || is_long_number ? std::string{} : show(value);
 }
 
-char lower(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; }
-
-bool equal_in_any_case(std::string_view x, std::string_view y) {
-  return std::equal(x.begin(), x.end(), y.begin(), y.end(), [](char a, char b) { return lower(a) == lower(b); });
-}
-
 std::string list_of(const std::string_view* names, size_t count) {
   std::string out;
   for (size_t i = 0; i < count; ++i)
@@ -256,7 +250,7 @@ bool read_duration(const input& in, milliseconds min, milliseconds max, millisec
 bool find_name(const input& in, const std::string_view* names, size_t count, size_t& position) {
   auto text = if_text(in.value);
   for (size_t i = 0; text && i < count; ++i)
-    if (equal_in_any_case(*text, names[i])) {
+    if (text->size() == names[i].size() && strings::lower(*text) == strings::lower(names[i])) {
       position = i;
       return true;
     }

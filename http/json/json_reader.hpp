@@ -1,5 +1,6 @@
 #pragma once
 
+#include "http/json/json_members.hpp"
 #include "messages/time.hpp"
 #include "config/text/bounded_json.hpp"
 

@@ -26,6 +26,15 @@ void append_map(std::string& out, const std::map<std::string, Value>& values) {
 
 } // namespace
 
+void append_seconds(std::string& out, milliseconds value) {
+  if (value.count() % 1000 == 0)
+    append_number(out, static_cast<int64_t>(value.count() / 1000));
+  else
+    append_number(out, static_cast<double>(value.count()) / 1000);
+}
+
+void append_text_map(std::string& out, const std::map<std::string, std::string>& values) { append_map(out, values); }
+
 std::string& object_writer::member(std::string_view key) {
   if (!first_)
     out_ += ',';
@@ -61,11 +70,7 @@ object_writer& object_writer::raw(std::string_view key, std::string_view json) {
 }
 
 object_writer& object_writer::seconds(std::string_view key, milliseconds value) {
-  auto& out = member(key);
-  if (value.count() % 1000 == 0)
-    append_number(out, static_cast<int64_t>(value.count() / 1000));
-  else
-    append_number(out, static_cast<double>(value.count()) / 1000);
+  append_seconds(member(key), value);
   return *this;
 }
 

@@ -14,6 +14,9 @@
 /// Writes JSON by appending to one string: answers are built in one pass and sent in one write.
 namespace overwatch::http {
 
+void append_seconds(std::string& out, milliseconds value);
+void append_text_map(std::string& out, const std::map<std::string, std::string>& values);
+
 /// Writes one object member by member. The closing brace comes with `close`.
 class object_writer {
 public:

@@ -4,7 +4,8 @@
 #include "config/text/monitor_option_table.hpp"
 #include "config/text/monitor_options.hpp"
 #include "config/text/strings.hpp"
-#include "http/json/monitor_limits.hpp"
+#include "http/json/described_json.hpp"
+#include "messages/fields/tables.hpp"
 
 #include <algorithm>
 #include <array>
@@ -32,13 +33,7 @@ int weight_of(health_status x) {
 
 void append_resource(std::string& out, const resource_state& x) {
   object_writer json{out};
-  json.text_or_null("monitor", x.monitor)
-    .text("resource_type", x.resource_type)
-    .text("resource_id", x.resource_id)
-    .text_or_null("node", x.node)
-    .text("status", name_of(x.status))
-    .text_or_null("problem", x.problem)
-    .time("checked_at", x.checked_at);
+  add_fields(json, fields::monitored_resource_fields(), x);
   auto& readings = json.member("readings");
   append_array(readings, x.readings, [&](const metric_reading& reading) { append_reading(readings, reading); });
   json.close();
@@ -127,14 +122,8 @@ void restore_hidden_options(const std::optional<monitor_definition>& stored, mon
 
 void append_reading(std::string& out, const metric_reading& x) {
   object_writer json{out};
-  json.text("name", x.metric);
-  if (x.value)
-    json.number("value", *x.value);
-  else
-    json.null("value");
-  json.text("unit", x.unit).text("status", name_of(x.status));
-  add_limits(json, x.limits);
-  json.time("time", x.time).text_or_null("note", x.note).close();
+  add_fields(json, fields::reading_fields(), x);
+  add_fields(json, fields::threshold_fields(), x.limits).close();
 }
 
 void append_resources(std::string& out, const std::vector<resource_state>& resources) {

@@ -12,9 +12,6 @@
 
 namespace overwatch::http {
 
-/// On which side the bad values of a metric are, in the words of the API: the position is that of `comparison`.
-inline constexpr std::array<std::string_view, 2> bad_side_names{"high", "low"};
-
 /// Limits as they are being read: what was said of them, and on which side they are.
 struct limits_draft {
   metric_limits limits;
@@ -28,16 +25,9 @@ struct threshold_sides {
   std::set<std::string> by_numbers; ///< it follows from the thresholds
 };
 
-/// `warning`, `critical`, `clear`; null: none.
-void read_limit(const input& in, std::optional<double>& out);
-/// `for`
-void read_lasting(const input& in, limits_draft& out);
-/// `bad_when`
-void read_bad_side(const input& in, limits_draft& out);
-
-/// What is wrong with the limits together. Works out their side where two of the numbers tell it. `at` is the place of
-/// their object.
-void settle_limits(limits_draft& x, const place& at, error_list& errors);
+/// Works out the side of limits that were read from the object `in` where two of the numbers tell it, and reports what
+/// is wrong with them together.
+void settle_limits(const input& in, limits_draft& x);
 
 /// Changes `rules` by `{"latency_ms": {"warning": 500, ...}, ...}`. An object changes the fields that it names, of the
 /// rule with the same `hours`; a list replaces all rules of its metric, null removes them. `sides` gets the metrics
@@ -46,8 +36,5 @@ void read_thresholds(const input& in, std::vector<metric_rule>& rules, threshold
 
 /// The same, each metric with an object, or with a list when it has several rules.
 void append_thresholds(std::string& out, const std::vector<metric_rule>& rules);
-
-/// The fields of limits, as members of an object.
-void add_limits(object_writer& json, const metric_limits& x);
 
 } // namespace overwatch::http

@@ -2,6 +2,8 @@
 
 #include "config/settings/managed_receiver.hpp"
 #include "config/settings/value_lists.hpp"
+#include "http/json/described_json.hpp"
+#include "messages/fields/tables.hpp"
 
 #include <algorithm>
 #include <set>
@@ -41,11 +43,7 @@ void read_receiver_options(const input& in, put_receiver_request& x) {
   }
 }
 
-constexpr std::array<field_rule<put_receiver_request>, 3> receiver_fields{{
-  {"kind", [](const input& in, put_receiver_request& x) { read_text(in, 1, max_receiver_name_bytes, x.kind); }},
-  {"options", read_receiver_options},
-  {"paused", [](const input& in, put_receiver_request& x) { read_boolean(in, x.paused.emplace()); }},
-}};
+constexpr std::array<field_rule<put_receiver_request>, 1> own_receiver_members{{{"options", read_receiver_options}}};
 
 std::vector<std::string> strings_of_views(const std::vector<std::string_view>& x) { return {x.begin(), x.end()}; }
 
@@ -55,27 +53,15 @@ void read_receiver(const json::value& body, put_receiver_request& out, error_lis
   const place root;
   if (!body.is_object())
     return refuse_unquoted({body, root, errors}, "an object");
-  read_object({body, root, errors}, receiver_fields, out);
+  read_fields({body, root, errors}, {{fields::receiver_change_fields(), out}}, now(), {own_receiver_members, out});
   if (!out.is_partial && !body.get_object().contains("kind"))
     refuse_missing(root, errors, "kind");
 }
 
 void add_receiver(object_writer& json, const receiver_record& x, shown_receiver_part part, bool is_known) {
   const auto is_paused = x.pause != receiver_pause::none;
-  json.text("name", x.name)
-    .text("kind", x.kind)
-    .text("status", !is_known         ? "unknown"
-                    : is_paused       ? "paused"
-                    : x.failing_since ? "failing"
-                                      : "ok")
-    .time("failing_since", x.failing_since)
-    .text_or_null("error", x.error)
-    .boolean("managed", x.managed)
-    .boolean("hides_managed", x.hides_managed)
-    .boolean("paused", is_paused)
-    .text_or_null("paused_by", is_paused ? name_of(x.pause) : "")
-    .time("changed_at", x.managed ? std::optional{x.changed_at} : std::nullopt)
-    .text_or_null("by", x.by);
+  add_fields(json, fields::receiver_state_fields(), x);
+  json.text("status", !is_known ? "unknown" : is_paused ? "paused" : x.failing_since ? "failing" : "ok");
   json::object options;
   for (const auto& [name, text] : x.options)
     if (part == shown_receiver_part::all_options || is_routing_option(name)) {

@@ -1,7 +1,9 @@
 #include "http/json/task_json.hpp"
 
+#include "http/json/described_json.hpp"
 #include "http/json/json_reader.hpp"
 #include "http/json/json_text.hpp"
+#include "messages/fields/tables.hpp"
 #include "messages/flow_control.hpp"
 #include "messages/compensation.hpp"
 #include "messages/front_bytes.hpp"
@@ -18,25 +20,6 @@ namespace {
 // Most of a task without payload fits; saves growing the string.
 constexpr size_t usual_task_bytes = 2200;
 constexpr size_t preview_bytes = 120;
-
-void append_retry(std::string& out, const retry_policy& retry) {
-  object_writer json{out};
-  json.integer("max_attempts", retry.max_attempts)
-    .text("backoff", name_of(retry.backoff))
-    .seconds("base", retry.base)
-    .seconds("max", retry.max)
-    .number("jitter", retry.jitter)
-    .close();
-}
-
-void append_needed(std::string& out, const resource_request& resources) {
-  object_writer json{out};
-  json.number("cpu", resources.cpu)
-    .integer("memory_mb", resources.memory_mb)
-    .number("io", resources.io)
-    .texts("exclusive", resources.exclusive)
-    .close();
-}
 
 void append_origin(std::string& out, const task_origin& origin) {
   object_writer json{out};
@@ -57,39 +40,18 @@ void append_error(std::string& out, const task_error& error) {
   json.text("kind", name_of(error.kind)).text("message", error.message).close();
 }
 
-void append_limit(std::string& out, const concurrency_limit& x) {
-  object_writer json{out};
-  json.text("key", x.key).integer("limit", x.limit).close();
-}
-
-void append_limit(std::string& out, const rate_limit& x) {
-  object_writer json{out};
-  json.text("key", x.key).integer("limit", x.limit).seconds("per", x.per).close();
-}
-
 // Null, one limit, or an array of several.
 template <class Limit>
-void append_limit_list(std::string& out, const std::vector<Limit>& all) {
+void append_limit_list(std::string& out, const fields::table<Limit>& table, const std::vector<Limit>& all) {
   if (all.empty())
     out += "null";
   else if (all.size() == 1)
-    append_limit(out, all.front());
+    append_fields(out, table, all.front());
   else
-    append_array(out, all, [&](const Limit& x) { append_limit(out, x); });
-}
-
-void append_cache(object_writer& json, const result_cache& cache) {
-  if (cache.key.empty()) {
-    json.null("cache");
-    return;
-  }
-  object_writer out{json.member("cache")};
-  out.text("key", cache.key).seconds("ttl", cache.ttl).close();
+    append_fields(out, table, all);
 }
 
 void append_limits(object_writer& json, const task_spec& spec) {
-  append_needed(json.member("resources"), spec.resources);
-  json.text_or_null("unique_key", spec.unique_key);
   if (spec.unique_for)
     json.seconds("unique_for", *spec.unique_for);
   else
@@ -99,56 +61,18 @@ void append_limits(object_writer& json, const task_spec& spec) {
     if (rule->max_delay)
       json.seconds("max_delay", *rule->max_delay);
   }
-  append_limit_list(json.member("concurrency"), concurrency_limits_of(spec));
-  if (spec.snapshot.keys.empty() && spec.snapshot.files.empty()) {
-    json.null("snapshot");
-  } else {
-    object_writer scope{json.member("snapshot")};
-    scope.texts("keys", spec.snapshot.keys).texts("files", spec.snapshot.files).close();
-  }
-  append_limit_list(json.member("rate"), rate_limits_of(spec));
-  append_cache(json, spec.cache);
-  if (spec.placement.empty()) {
-    json.null("placement");
-  } else {
-    object_writer where{json.member("placement")};
-    where.text_or_null("node", spec.placement.node).map("labels", spec.placement.labels).close();
-  }
+  append_limit_list(json.member("concurrency"), fields::concurrency_fields(), concurrency_limits_of(spec));
+  append_limit_list(json.member("rate"), fields::rate_fields(), rate_limits_of(spec));
   append_origin(json.member("origin"), spec.origin);
   json.text_or_null("workflow", text_of(spec.workflow));
 }
 
-void append_plain_options(object_writer& json, const task_spec& spec) {
-  for (const auto& row : plain_options()) {
-    const auto value = row.plain.get(spec);
-    if (row.type == field_type::string)
-      json.text_or_null(row.name, value.text);
-    else if (row.type == field_type::boolean)
-      json.boolean(row.name, value.number != 0);
-    else if (row.type == field_type::duration)
-      json.seconds(row.name, milliseconds{value.number});
-    else // an earlier release may have stored an unnamed value
-      json.text(row.name, row.choices.at(static_cast<size_t>(
-                            static_cast<size_t>(value.number) < row.choices.size() ? value.number : row.usual)));
-  }
-}
-
 void append_spec(object_writer& json, const task_spec& spec) {
-  json.text("id", to_string(spec.id))
-    .text("name", spec.name)
-    .text("description", spec.description)
-    .text("task_type", spec.task_type)
-    .text("subsystem", spec.subsystem)
-    .text("priority", name_of(spec.importance))
-    .texts("tags", spec.tags)
-    .text("assigned_to", spec.assigned_to)
+  add_fields(json.text("id", to_string(spec.id)), fields::task_spec_fields(), spec)
     .map("context", spec.context)
     .time("created_at", spec.created_at)
     .time("scheduled_at", spec.scheduled_at)
     .time("deadline", spec.deadline);
-  append_plain_options(json, spec);
-  append_retry(json.member("retry"), spec.retry);
-  json.texts("required_gates", spec.required_gates);
   append_ids(json.member("depends_on"), spec.depends_on);
   append_limits(json, spec);
 }
@@ -333,30 +257,10 @@ void append_task(std::string& out, const task_record& task, bool whole) {
   json.close();
 }
 
-std::string template_json(const submission& task, const std::string& as_sent) {
-  if (!as_sent.empty() || !task.spec)
-    return checked_json(as_sent);
-  auto members_of = [](const task_spec& spec) {
-    std::string text;
-    object_writer json{text};
-    append_spec(json, spec);
-    json.close();
-    json::value value;
-    return parse_json(text, {}, value) ? json::object{} : std::move(value.get_object());
-  };
-  auto own = members_of(*task.spec);
-  auto defaults = members_of(task_spec{});
-  if (const auto& deadline = task.spec->deadline)
-    own["deadline"] =
-      '+' + std::to_string(std::chrono::ceil<milliseconds>(*deadline - task.spec->created_at).count()) + "ms";
+std::string spec_json(const task_spec& spec) {
   std::string out;
   object_writer json{out};
-  for (const auto& field : task_fields())
-    if (const json::string_view name{field.name.data(), field.name.size()};
-        field.is(taken_by::templates) && own[name] != defaults[name])
-      append_json(json.member(field.name), own[name]);
-  if (task.payload && !task.payload->empty())
-    json.raw("payload", checked_json(*task.payload));
+  append_spec(json, spec);
   json.close();
   return out;
 }

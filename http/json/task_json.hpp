@@ -26,9 +26,8 @@ void append_task(std::string& out, const task_spec& spec, const task_state& stat
 /// A whole one also has its attempts and its changes of status. Any other has the start of its payload as text.
 void append_task(std::string& out, const task_record& task, bool whole);
 
-/// A task template as `read_template` takes it: the text that a client sent, or else the fields of `task` that differ
-/// from the defaults. Empty if there is neither.
-std::string template_json(const submission& task, const std::string& as_sent);
+/// An object with only the fields that a task has from its spec.
+std::string spec_json(const task_spec& spec);
 
 /// A task that was stored a moment ago, from what was sent and its receipt.
 std::string submitted_task_json(const submission& task, const submit_receipt& receipt);

@@ -1,12 +1,12 @@
 #include "http/json/task_reader.hpp"
 
 #include "config/text/validated_json.hpp"
+#include "http/json/described_json.hpp"
 #include "http/json/vehicle_task.hpp"
+#include "messages/fields/tables.hpp"
 #include "messages/flow_control.hpp"
 #include "messages/settlement.hpp"
 #include "messages/task_fields.hpp"
-
-#include <functional>
 
 namespace overwatch::http {
 
@@ -23,17 +23,12 @@ struct draft {
   timestamp now;
   bool in_workflow = false;         // `depends_on` has names
   std::vector<std::string> parents; // these names
-  bool has_name = false;
   bool has_payload = false;
   bool is_template = false;
   uint8_t relative = 0; // see `relative_times`
 };
 
 void read_label(const input& in, std::string& out) { read_text(in, 0, limits::label_bytes, out); }
-
-void read_labels(const input& in, std::vector<std::string>& out) {
-  read_texts(in, limits::list_entries, limits::label_bytes, out);
-}
 
 void read_payload(const input& in, draft& x) {
   if (x.has_payload) {
@@ -63,59 +58,9 @@ void read_dependencies(const input& in, std::vector<task_id>& out) {
     read_id({(*array)[i], in.at.child(i), in.errors}, out[i]);
 }
 
-constexpr std::array<field_rule<retry_policy>, 5> retry_rules{{
-  {"max_attempts",
-   [](const input& in, retry_policy& x) { read_unsigned(in, 1, limits::max_attempts, x.max_attempts); }},
-  {"backoff", [](const input& in, retry_policy& x) { read_name(in, backoff_kind_names, x.backoff); }},
-  {"base", [](const input& in, retry_policy& x) { read_duration(in, milliseconds{0}, limits::max_timeout, x.base); }},
-  {"max", [](const input& in, retry_policy& x) { read_duration(in, milliseconds{0}, limits::max_timeout, x.max); }},
-  {"jitter", [](const input& in, retry_policy& x) { read_number(in, 0, 1, x.jitter); }},
-}};
-
-void read_cpu_share(const input& in, resource_request& x) { read_number(in, 0, 1, x.cpu); }
-
-void read_memory_mb(const input& in, resource_request& x) { read_unsigned(in, 0, UINT32_MAX, x.memory_mb); }
-
-void read_io_share(const input& in, resource_request& x) { read_number(in, 0, 1, x.io); }
-
-constexpr std::array<field_rule<resource_request>, 4> resource_rules{{
-  {"cpu", read_cpu_share},
-  {"memory_mb", read_memory_mb},
-  {"io", read_io_share},
-  {"exclusive", [](const input& in, resource_request& x) { read_labels(in, x.exclusive); }},
-}};
-
-constexpr std::array<field_rule<concurrency_limit>, 2> concurrency_rules{{
-  {"key", [](const input& in, concurrency_limit& x) { read_text(in, 1, limits::label_bytes, x.key); }},
-  {"limit", [](const input& in, concurrency_limit& x) { read_unsigned(in, 1, UINT32_MAX, x.limit); }},
-}};
-
-constexpr std::array<field_rule<snapshot_scope>, 2> snapshot_rules{{
-  {"keys", [](const input& in, snapshot_scope& x) { read_labels(in, x.keys); }},
-  {"files",
-   [](const input& in, snapshot_scope& x) { read_texts(in, limits::list_entries, limits::path_bytes, x.files); }},
-}};
-
-constexpr std::array<field_rule<rate_limit>, 3> rate_rules{{
-  {"key", [](const input& in, rate_limit& x) { read_text(in, 1, limits::label_bytes, x.key); }},
-  {"limit", [](const input& in, rate_limit& x) { read_unsigned(in, 1, limits::max_rate, x.limit); }},
-  {"per", [](const input& in, rate_limit& x) { read_duration(in, shortest, limits::max_timeout, x.per); }},
-}};
-
-constexpr std::array<field_rule<result_cache>, 2> cache_rules{{
-  {"key", [](const input& in, result_cache& x) { read_text(in, 1, limits::label_bytes, x.key); }},
-  {"ttl", [](const input& in, result_cache& x) { read_duration(in, shortest, limits::max_timeout, x.ttl); }},
-}};
-
-constexpr std::array<field_rule<task_placement>, 2> placement_rules{{
-  {"node",
-   [](const input& in, task_placement& x) {
-     if (!in.value.is_null())
-       read_label(in, x.node);
-   }},
-  {"labels",
-   [](const input& in, task_placement& x) { read_text_map(in, limits::list_entries, limits::label_bytes, x.labels); }},
-}};
+void read_reserved(const input& in, std::string_view name, draft& x) {
+  read_field(in, *fields::reservation_fields().find(name), &x.spec.resources);
+}
 
 // Rules, schedules and alerts are inside the node: a client is `api`, or a running task that submits children.
 constexpr std::array<std::string_view, 2> client_origins{"api", "task"};
@@ -142,23 +87,14 @@ void read_origin(const input& in, task_origin& out) {
     in.errors.add(in.at.child("id"), "value_error", "expected the id of the task that submits this one");
 }
 
-// An object that limits by `key`, or null: nothing is limited then.
-template <class Limit, size_t N>
-void read_keyed(const input& in, const std::array<field_rule<Limit>, N>& rules, Limit& out) {
-  if (in.value.is_null())
-    return;
-  auto before = in.errors.count();
-  if (read_object(in, rules, out) && out.key.empty() && in.errors.count() == before)
-    refuse_missing(in.at, in.errors, "key");
-}
-
-// One limit, or a list of them.
-template <class Limit, size_t N>
-void read_limits(const input& in, const std::array<field_rule<Limit>, N>& rules, Limit& first, task_spec& spec,
+// Null, one limit, or a list of them.
+template <class Limit>
+void read_limits(const input& in, const fields::table<Limit>& table, Limit& first, task_spec& spec,
                  further_field<std::vector<Limit>> others) {
   const auto* array = in.value.if_array();
   if (array == nullptr) {
-    read_keyed(in, rules, first);
+    if (!in.value.is_null())
+      read_fields(in, {{table, first}}, {});
     return;
   }
   auto is_object = [](const json::value& x) { return x.is_object(); };
@@ -168,7 +104,7 @@ void read_limits(const input& in, const std::array<field_rule<Limit>, N>& rules,
   }
   std::vector<Limit> all(array->size());
   for (size_t i = 0; i < all.size(); ++i)
-    read_keyed({(*array)[i], in.at.child(i), in.errors}, rules, all[i]);
+    read_fields({(*array)[i], in.at.child(i), in.errors}, {{table, all[i]}}, {});
   first = all.front();
   if (all.size() > 1)
     spec.further.set(others, {all.begin() + 1, all.end()});
@@ -185,13 +121,6 @@ void read_max_delay(const input& in, draft& x) {
   auto rule = x.spec.further.get(on_conflict).value_or(conflict_rule{});
   if (!in.value.is_null() && read_duration(in, milliseconds{0}, limits::max_timeout, rule.max_delay.emplace()))
     x.spec.further.set(on_conflict, rule);
-}
-
-void read_cache(const input& in, result_cache& out) {
-  auto before = in.errors.count();
-  read_keyed(in, cache_rules, out);
-  if (!in.value.is_null() && out.ttl.count() == 0 && in.errors.count() == before)
-    refuse_missing(in.at, in.errors, "ttl");
 }
 
 constexpr std::array<field_rule<submitted_signal>, 3> submitted_signal_rules{{
@@ -232,29 +161,6 @@ void read_time(const input& in, draft& x, std::optional<timestamp>& out, uint8_t
     x.relative |= bit;
 }
 
-void read_plain_option(const input& in, const task_field& row, task_spec& spec) {
-  option_value value;
-  auto is_read = false;
-  if (row.type == field_type::string) {
-    is_read =
-      !in.value.is_null() && read_text(in, static_cast<size_t>(row.min), static_cast<size_t>(row.max), value.text);
-  } else if (row.type == field_type::choice) {
-    size_t position = 0;
-    is_read = find_name(in, row.choices.data(), row.choices.size(), position);
-    value.number = static_cast<int64_t>(position);
-  } else if (row.type == field_type::boolean) {
-    auto flag = false;
-    is_read = read_boolean(in, flag);
-    value.number = flag ? 1 : 0;
-  } else {
-    milliseconds duration{0};
-    is_read = read_duration(in, milliseconds{row.min}, milliseconds{row.max}, duration);
-    value.number = duration.count();
-  }
-  if (is_read)
-    row.plain.set(spec, std::move(value));
-}
-
 // W3C `baggage` and `tracestate` are lists, whose members may be dropped. Tracing must not fail a submit.
 void shorten_trace_lists(json::object& context) {
   for (const auto* name : {"baggage", "tracestate"}) {
@@ -276,87 +182,41 @@ void shorten_trace_lists(json::object& context) {
   }
 }
 
-struct task_rule {
-  std::string_view name;
-  std::function<void(const input&, draft&)> read;
-};
-
-// The members that are not plain options.
-std::vector<task_rule> special_rules() {
-  return {
-    {"name",
-     [](const input& in, draft& x) {
-       x.has_name = true;
-       read_text(in, 1, limits::name_bytes, x.spec.name);
-     }},
-    {"payload", read_payload},
-    {"metadata", read_payload},
-    {"task_type", [](const input& in, draft& x) { read_text(in, 1, limits::type_bytes, x.spec.task_type); }},
-    {"priority", [](const input& in, draft& x) { read_priority(in, x.spec.importance); }},
-    {"description", [](const input& in, draft& x) { read_text(in, 0, limits::description_bytes, x.spec.description); }},
-    {"subsystem", [](const input& in, draft& x) { read_text(in, 1, limits::label_bytes, x.spec.subsystem); }},
-    {"tags", [](const input& in, draft& x) { read_labels(in, x.spec.tags); }},
-    {"assigned_to",
-     [](const input& in, draft& x) {
-       if (!in.value.is_null())
-         read_label(in, x.spec.assigned_to);
-     }},
-    {"context", [](const input& in, draft& x) { read_context(in, x.spec.context); }},
-    {"scheduled_at", [](const input& in, draft& x) { read_time(in, x, x.spec.scheduled_at, 1); }},
-    {"deadline", [](const input& in, draft& x) { read_time(in, x, x.spec.deadline, 2); }},
-    {"retry", [](const input& in, draft& x) { read_object(in, retry_rules, x.spec.retry); }},
-    {"id",
-     [](const input& in, draft& x) {
-       if (!in.value.is_null())
-         read_id(in, x.spec.id);
-     }},
-    {"required_gates", [](const input& in, draft& x) { read_labels(in, x.spec.required_gates); }},
-    {"depends_on", read_parents},
-    {"resources", [](const input& in, draft& x) { read_object(in, resource_rules, x.spec.resources); }},
-    {"cpu_requirement", [](const input& in, draft& x) { read_cpu_share(in, x.spec.resources); }},
-    {"memory_requirement", [](const input& in, draft& x) { read_memory_mb(in, x.spec.resources); }},
-    {"io_requirement", [](const input& in, draft& x) { read_io_share(in, x.spec.resources); }},
-    {"unique_key",
-     [](const input& in, draft& x) {
-       if (!in.value.is_null())
-         read_label(in, x.spec.unique_key);
-     }},
-    {"unique_for",
-     [](const input& in, draft& x) {
-       milliseconds duration{0};
-       if (!in.value.is_null() && read_duration(in, shortest, limits::max_timeout, duration))
-         x.spec.unique_for = duration;
-     }},
-    {"on_conflict", read_conflict_policy},
-    {"max_delay", read_max_delay},
-    {"signal", read_submitted_signal},
-    {"concurrency", [](const input& in,
-                       draft& x) { read_limits(in, concurrency_rules, x.spec.concurrency, x.spec, more_concurrency); }},
-    {"snapshot",
-     [](const input& in, draft& x) {
-       if (!in.value.is_null())
-         read_object(in, snapshot_rules, x.spec.snapshot);
-     }},
-    {"origin", [](const input& in, draft& x) { read_origin(in, x.spec.origin); }},
-    {"rate", [](const input& in, draft& x) { read_limits(in, rate_rules, x.spec.rate, x.spec, more_rates); }},
-    {"cache", [](const input& in, draft& x) { read_cache(in, x.spec.cache); }},
-    {"placement",
-     [](const input& in, draft& x) {
-       if (!in.value.is_null())
-         read_object(in, placement_rules, x.spec.placement);
-     }},
-  };
+void read_unique_for(const input& in, draft& x) {
+  milliseconds duration{0};
+  if (!in.value.is_null() && read_duration(in, shortest, limits::max_timeout, duration))
+    x.spec.unique_for = duration;
 }
 
-const std::vector<task_rule>& task_rules() {
-  static const auto rules = [] {
-    auto all = special_rules();
-    for (const auto& row : plain_options())
-      all.push_back({row.name, [&row](const input& in, draft& x) { read_plain_option(in, row, x.spec); }});
-    return all;
-  }();
-  return rules;
+void read_own_id(const input& in, draft& x) {
+  if (!in.value.is_null())
+    read_id(in, x.spec.id);
 }
+
+// The members whose row is not enough to read them, and the aliases.
+constexpr std::array<field_rule<draft>, 18> own_task_members{{
+  {"payload", read_payload},
+  {"metadata", read_payload},
+  {"priority", [](const input& in, draft& x) { read_priority(in, x.spec.importance); }},
+  {"context", [](const input& in, draft& x) { read_context(in, x.spec.context); }},
+  {"scheduled_at", [](const input& in, draft& x) { read_time(in, x, x.spec.scheduled_at, 1); }},
+  {"deadline", [](const input& in, draft& x) { read_time(in, x, x.spec.deadline, 2); }},
+  {"id", read_own_id},
+  {"depends_on", read_parents},
+  {"cpu_requirement", [](const input& in, draft& x) { read_reserved(in, "cpu", x); }},
+  {"memory_requirement", [](const input& in, draft& x) { read_reserved(in, "memory_mb", x); }},
+  {"io_requirement", [](const input& in, draft& x) { read_reserved(in, "io", x); }},
+  {"unique_for", read_unique_for},
+  {"on_conflict", read_conflict_policy},
+  {"max_delay", read_max_delay},
+  {"signal", read_submitted_signal},
+  {"origin", [](const input& in, draft& x) { read_origin(in, x.spec.origin); }},
+  {"concurrency",
+   [](const input& in, draft& x) {
+     read_limits(in, fields::concurrency_fields(), x.spec.concurrency, x.spec, more_concurrency);
+   }},
+  {"rate", [](const input& in, draft& x) { read_limits(in, fields::rate_fields(), x.spec.rate, x.spec, more_rates); }},
+}};
 
 // Otherwise the order of the fields would decide which of the two values applies.
 void refuse_repeated_resources(const input& in) {
@@ -376,10 +236,9 @@ std::optional<submission> finish(const input& in, draft& x, timestamp now) {
   x.now = now;
   x.spec.created_at = now;
   auto before = in.errors.count();
-  if (!read_object(in, task_rules(), x))
+  read_fields(in, {{fields::task_spec_fields(), x.spec}}, now, {own_task_members, x});
+  if (!in.value.is_object())
     return std::nullopt;
-  if (!x.has_name)
-    refuse_missing(in.at, in.errors, "name");
   refuse_repeated_resources(in);
   if (in.errors.count() != before)
     return std::nullopt;

@@ -151,14 +151,14 @@ response call_tool(service& s, const request& x, const mcp_tool& tool, json::obj
   visitor seen;
   seen.method = tool.method;
   seen.path = call.path;
-  s.entrance.record(seen, x.who, route->log == audited::no, answer.status, answer.audit);
+  s.entrance.record(seen, x.who, !route->is_audited, answer.status, answer.audit);
   return answer;
 }
 
 // -- methods -----------------------------------------------------------------------
 
 std::string greeting(const service& s, const json::object* parameters) {
-  auto wanted = rpc_text(parameters, "protocolVersion");
+  auto wanted = member_text(parameters, "protocolVersion");
   std::string out;
   object_writer json{out};
   json.text("protocolVersion", begins_with_greeting(wanted) ? wanted : greeting_versions.front())
@@ -207,7 +207,7 @@ std::string unknown_tool(std::string_view name) {
 }
 
 const mcp_tool* named_tool(const rpc_message& message) {
-  return message.method == "tools/call" ? find_mcp_tool(rpc_text(message.parameters, "name")) : nullptr;
+  return message.method == "tools/call" ? find_mcp_tool(member_text(message.parameters, "name")) : nullptr;
 }
 
 // Without those that are null: so models leave an argument open.
@@ -229,7 +229,7 @@ std::string unknown_method(const rpc_message& message) {
 std::string call_named(service& s, const request& x, const rpc_message& message, std::string_view head = {}) {
   const auto* tool = named_tool(message);
   if (tool == nullptr)
-    return rpc_error(message.id, rpc_code::parameters, unknown_tool(rpc_text(message.parameters, "name")));
+    return rpc_error(message.id, rpc_code::parameters, unknown_tool(member_text(message.parameters, "name")));
   const auto* arguments = member_of(message.parameters, "arguments");
   if (arguments != nullptr && !arguments->is_object() && !arguments->is_null())
     return rpc_error(message.id, rpc_code::parameters, "`arguments` must be an object");
@@ -350,10 +350,46 @@ response serve_relay(service& s, const request& x) { return serve_mcp(s, x, fals
 } // namespace
 
 std::vector<route> mcp_routes() {
-  return {
-    {"POST", "/mcp", needs::any_role, "", serve_agent, body_size::usual, last_segment::one, audited::no},
-    {"POST", "/api/overwatch/mcp", needs::any_role, "", serve_relay, body_size::usual, last_segment::one, audited::no},
+  std::vector<route> rows{
+    route{"POST", "/mcp", needs::any_role, serve_agent}
+      .named("mcp", "Call MCP (Model Context Protocol) tools")
+      .details("Stateless Streamable HTTP, without sessions. From protocol version 2026-07-28, the "
+               "MCP-Protocol-Version, Mcp-Method and Mcp-Name headers must match the message.")
+      .needs_body("McpMessage")
+      .example("tools", R"({"jsonrpc": "2.0", "id": 1, "method": "tools/list"})")
+      .example("call", R"({"jsonrpc": "2.0", "id": 2, "method": "tools/call", "params": {"name": "submit_task",
+        "arguments": {"name": "look", "task_type": "system_health"}}})")
+      .returns(200, "McpMessage",
+               "The response. A waiting tool called with a progress token returns a stream, with progress "
+               "notifications first.")
+      .as("text/event-stream", "McpResponseStream")
+      .returns(202, "The message was a notification, which has no response.")
+      .returns(400, "McpError",
+               "Invalid HTTP or JSON, an empty or oversized batch, an unsupported protocol version, or headers that "
+               "contradict the message.")
+      .returns(404, "McpMessage", "Unknown method (protocol version 2026-07-28 and later).")
+      .never_returns({504})
+      .unaudited(),
+    route{"POST", "/api/overwatch/mcp", needs::any_role, serve_relay}
+      .named("mcpBelowRoot", "Call MCP tools under the API prefix")
+      .details("Like /mcp, but without the protocol's headers. For programs that relay an agent's messages.")
+      .needs_body("McpMessage")
+      .example("tools", R"({"jsonrpc": "2.0", "id": 1, "method": "tools/list"})")
+      .example("call", R"({"jsonrpc": "2.0", "id": 2, "method": "tools/call", "params": {"name": "submit_task",
+        "arguments": {"name": "look", "task_type": "system_health"}}})")
+      .returns(200, "McpMessage",
+               "The response. A waiting tool called with a progress token returns a stream, with progress "
+               "notifications first.")
+      .as("text/event-stream", "McpResponseStream")
+      .returns(202, "The message was a notification, which has no response.")
+      .returns(400, "McpError",
+               "Invalid HTTP or JSON, an empty or oversized batch, an unsupported protocol version, or headers that "
+               "contradict the message.")
+      .returns(404, "McpMessage", "Unknown method (protocol version 2026-07-28 and later).")
+      .never_returns({504})
+      .unaudited(),
   };
+  return tagged("dialects", std::move(rows));
 }
 
 } // namespace overwatch::http

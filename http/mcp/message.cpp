@@ -24,7 +24,7 @@ std::string header_text(std::string_view x) {
 
 // The first header that does not say what the message says; empty: there is none.
 std::string wrong_header(const request& x, const rpc_message& message) {
-  auto tool = message.method == "tools/call" ? rpc_text(message.parameters, "name") : std::string_view{};
+  auto tool = message.method == "tools/call" ? member_text(message.parameters, "name") : std::string_view{};
   for (auto [name, sent, meant] : {std::tuple{"MCP-Protocol-Version", std::string{x.mcp_version}, message.version},
                                    {"Mcp-Method", std::string{x.mcp_method}, message.method},
                                    {"Mcp-Name", header_text(x.mcp_name), tool}})
@@ -63,7 +63,7 @@ std::string read_message(const json::value& value, rpc_message& out) {
       return "`id` must be a string or a number";
     out.id = json_of(*id);
   }
-  out.method = rpc_text(object, "method");
+  out.method = member_text(object, "method");
   if (out.method.empty() && !object->contains("result") && !object->contains("error"))
     return "`method` is missing";
   if (const auto* parameters = object->if_contains("params")) {
@@ -73,17 +73,8 @@ std::string read_message(const json::value& value, rpc_message& out) {
   }
   if (const auto* meta = member_of(out.parameters, "_meta"))
     out.meta = meta->if_object();
-  out.version = rpc_text(out.meta, version_member);
+  out.version = member_text(out.meta, version_member);
   return {};
-}
-
-const json::value* member_of(const json::object* object, std::string_view name) {
-  return object == nullptr ? nullptr : object->if_contains(name);
-}
-
-std::string_view rpc_text(const json::object* object, std::string_view name) {
-  const auto* value = member_of(object, name);
-  return value == nullptr ? std::string_view{} : if_text(*value).value_or(std::string_view{});
 }
 
 std::string rpc_result(std::string_view id, std::string_view result, std::string_view head) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "http/json/json_members.hpp"
 #include "http/json/json_text.hpp"
 #include "http/api/router.hpp"
 
@@ -42,12 +43,6 @@ struct rpc_message {
 
 /// What is wrong with a message; empty: it is one.
 std::string read_message(const json::value& value, rpc_message& out);
-
-/// Null when `object` is, or has no such member.
-const json::value* member_of(const json::object* object, std::string_view name);
-
-/// Empty when there is no such text.
-std::string_view rpc_text(const json::object* object, std::string_view name);
 
 /// The answer to the request with this id, in one line. Both are JSON. `head`: members that its result begins with.
 std::string rpc_result(std::string_view id, std::string_view result, std::string_view head = {});

@@ -90,7 +90,9 @@ std::string_view page_path(std::string_view path, std::string_view accept) {
 }
 
 std::vector<route> page_routes() {
-  return {{"GET", "/page/{file}", needs::nothing, "", send_page_file, body_size::usual, last_segment::rest}};
+  return {
+    route{"GET", "/page/{file}", needs::nothing, send_page_file}.with_slashes(),
+  };
 }
 
 } // namespace overwatch::http

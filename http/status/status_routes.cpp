@@ -96,16 +96,35 @@ response send_status_script(service& /*unused*/, const request& /*unused*/) {
 
 // The badge ignores unknown query parameters, which sites append to bypass image caches.
 std::vector<route> public_status_routes() {
-  return {{"GET", "/status/summary.json", needs::nothing, "", serve_status<status_as_json>},
-          {"GET", "/status/badge.svg", needs::nothing, "service *", serve_status<status_as_badge>}};
+  std::vector<route> rows{
+    route{"GET", "/status/summary.json", needs::nothing, serve_status<status_as_json>}
+      .named("getPublicStatus", "Get the public status")
+      .details("The content of the page at `/status`: the monitors that have the option `public-name`. 404 if none has "
+               "it. Cached for 5 s. Each address may send 300 status requests per minute.")
+      .returns(200, "PublicStatus", "The status.")
+      .fails_with({404})
+      .never_returns({504}),
+    route{"GET", "/status/badge.svg", needs::nothing, serve_status<status_as_badge>}
+      .named("getStatusBadge", "Get a status badge")
+      .details("Any site may embed it as an image. It shows `unknown` while the status cannot be read.")
+      .takes(in_query("service", "string", "A display name. Without it, the badge shows the overall status."))
+      .ignores_unknown_parameters()
+      .returns(200, "The badge.")
+      .as("image/svg+xml", "string")
+      .fails_with({404})
+      .never_returns({422, 504}),
+  };
+  return tagged("monitors", std::move(rows));
 }
 
 // The page ignores query parameters, which other sites append to links.
 std::vector<route> status_page_routes() {
-  return {{"GET", "/status", needs::nothing, "*", serve_status<status_as_html>},
-          {"GET", "/status/", needs::nothing, "*", redirect_to_status},
-          {"GET", "/status/page.css", needs::nothing, "", send_status_style},
-          {"GET", "/status/page.js", needs::nothing, "", send_status_script}};
+  return {
+    route{"GET", "/status", needs::nothing, serve_status<status_as_html>}.ignores_unknown_parameters(),
+    route{"GET", "/status/", needs::nothing, redirect_to_status}.ignores_unknown_parameters(),
+    route{"GET", "/status/page.css", needs::nothing, send_status_style},
+    route{"GET", "/status/page.js", needs::nothing, send_status_script},
+  };
 }
 
 } // namespace overwatch::http

@@ -1,10 +1,12 @@
 #include "http/status/status_views.hpp"
 
 #include "config/text/encoding.hpp"
+#include "http/json/described_json.hpp"
 #include "http/json/gate_windows.hpp"
 #include "http/json/json_text.hpp"
 #include "http/json/time_text.hpp"
 #include "http/status/public_status.hpp"
+#include "messages/fields/tables.hpp"
 #include "messages/gate.hpp"
 #include "messages/time.hpp"
 
@@ -79,10 +81,7 @@ std::string recurring_hours_text(const time_window& x) {
   for (size_t day = 0; day < weekdays.size(); ++day)
     if ((x.days & (1U << day)) != 0)
       out += weekdays[day];
-  const auto time_of_day = [](int minutes) {
-    return two_digit_text(minutes / 60) + ':' + two_digit_text(minutes % 60);
-  };
-  return (x.days == time_window{}.days ? "Daily " : out) + time_of_day(x.from) + " to " + time_of_day(x.to);
+  return (x.days == time_window{}.days ? "Daily " : out) + time_of_day_text(x.from) + " to " + time_of_day_text(x.to);
 }
 
 std::string incident_item(const public_service& x) {
@@ -172,7 +171,7 @@ void append_public_maintenance(std::string& out, const public_maintenance& x) {
     .boolean("active", x.active)
     .time("starts_at", x.starts_at)
     .time("ends_at", x.ends_at);
-  append_windows(json.member("hours"), x.hours);
+  append_fields(json.member("hours"), fields::window_fields(), x.hours);
   json.text("time_zone", x.time_zone).close();
 }
 

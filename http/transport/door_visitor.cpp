@@ -1,5 +1,7 @@
 #include "http/transport/door_visitor.hpp"
 
+#include "config/text/strings.hpp"
+
 #include <civetweb.h>
 
 #include <algorithm>
@@ -63,8 +65,7 @@ visitor read_visitor(const mg_request_info& x, std::string_view path) {
 }
 
 bool says(std::string_view value, std::string_view word) {
-  return std::equal(value.begin(), value.end(), word.begin(), word.end(),
-                    [](unsigned char x, unsigned char y) { return std::tolower(x) == std::tolower(y); });
+  return value.size() == word.size() && strings::lower(value) == strings::lower(word);
 }
 
 std::vector<std::string_view> entries_of(std::string_view list) {

@@ -105,8 +105,8 @@ if(TARGET overwatch)
   add_executable(attach_tool ${PROJECT_SOURCE_DIR}/examples/attach_tool/main.cpp)
   target_include_directories(attach_tool PRIVATE ${PROJECT_SOURCE_DIR})
   target_link_libraries(attach_tool PRIVATE overwatch::client)
-  add_executable(test_requests node_client.cpp random_requests_test.cpp task_fields_test.cpp typed_requests_test.cpp
-    ../config/tls/made_certificates.cpp)
+  add_executable(test_requests node_client.cpp equal_definitions_test.cpp random_requests_test.cpp task_fields_test.cpp
+    typed_requests_test.cpp ../config/tls/made_certificates.cpp)
   target_compile_definitions(test_requests PRIVATE
     ATTACH_TOOL_BINARY="$<TARGET_FILE:attach_tool>" SOURCE_DIRECTORY="${PROJECT_SOURCE_DIR}")
   target_link_libraries(test_requests PRIVATE overwatch_process_support overwatch::client overwatch::config GTest::gmock_main)

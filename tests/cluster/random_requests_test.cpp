@@ -69,6 +69,10 @@ protected:
       x.definition.repair.task_json.clear();
     } else if constexpr (std::is_same_v<Request, set_gate_request>) {
       x.name += std::to_string(++serial_);
+      if (x.definition && x.definition->kind != gate_kind::health)
+        x.definition->closes_while.metric.clear();
+      if (x.definition && x.definition->kind != gate_kind::window)
+        x.definition->windows.clear();
     } else if constexpr (std::is_same_v<Request, put_receiver_request>) {
       x.name += std::to_string(++serial_);
       x.kind = "syslog";

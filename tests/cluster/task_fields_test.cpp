@@ -62,8 +62,11 @@ TEST(TaskFieldsTest, EveryExtensionFieldHasOneRowAndANumberOfItsOwn) {
   EXPECT_EQ(std::adjacent_find(declared.begin(), declared.end()), declared.end()) << "a number is used twice";
 }
 
-TEST(TaskFieldsTest, OpenApiHasTheSameFields) {
-  const auto schemas = boost::json::parse(source_text("http/openapi/tasks.schemas.json"));
+using TaskFieldsOnANodeTest = node_fixture;
+
+TEST_F(TaskFieldsOnANodeTest, OpenApiHasTheSameFields) {
+  start();
+  const auto schemas = client_->object("/openapi.json").at("components").at("schemas");
   std::set<std::string> described;
   for (const auto& member : schemas.at("NewTask").at("properties").as_object())
     described.insert(std::string{member.key()});
@@ -99,8 +102,6 @@ TEST(TaskFieldsTest, TheLibrariesAndTheCommandLineTakeEveryField) {
                       {"placement", "--node"},
                       {"snapshot", "--snapshot-key"}});
 }
-
-using TaskFieldsOnANodeTest = node_fixture;
 
 TEST_F(TaskFieldsOnANodeTest, ShowMcpAndTheFiltersHaveEveryField) {
   start();

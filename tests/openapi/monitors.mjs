@@ -60,7 +60,7 @@ export function monitorChecks({ api, call }) {
     const wrong = [
       { ...whole, kind: "weather" },
       { ...whole, interval: 0.5 },
-      { ...whole, timeout: 301 },
+      { ...whole, timeout: 86401 },
       { ...whole, options: { writable: [] } },
       { ...whole, thresholds: { used_percent: { warning: "5" } } },
       { ...whole, thresholds: { used_percent: { above: 5 } } },

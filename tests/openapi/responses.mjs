@@ -395,7 +395,7 @@ async function checkRefusals() {
       [431, { path, headers: many }],
       [400, { path, headers: { "Transfer-Encoding": "gzip" }, declared: true }],
     ];
-    const ignored = (entry.operation.parameters ?? []).some((x) => x.$ref === "#/components/parameters/Ignored");
+    const ignored = (entry.operation.parameters ?? []).some((x) => x.name === "others");
     if (!ignored) refusals.push([422, { path: path + "?no_such_parameter=1" }]);
     for (const [status, request] of refusals) {
       const answer = await send(base, { method: entry.method, ...request });

@@ -70,12 +70,14 @@ engine& raw_engine(service& s) {
 std::vector<route> raw_routes() {
   auto get = [](service& s, const request& x) { return raw_engine(s).get(x); };
   auto post = [](service& s, const request& x) { return raw_engine(s).post(x); };
-  constexpr auto usual = body_size::usual;
-  constexpr auto one = last_segment::one;
   return {
-    {"GET", "/engine.io/", needs::nothing, "*", get, usual, one, audited::no, get, false},
-    {"POST", "/engine.io/", needs::nothing, "*", post, usual, one, audited::no, post},
-    {"PUT", "/engine.io/", needs::nothing, "*", post},
+    route{"GET", "/engine.io/", needs::nothing, get}
+      .ignores_unknown_parameters()
+      .unaudited()
+      .with_fast_path(get)
+      .untimed(),
+    route{"POST", "/engine.io/", needs::nothing, post}.ignores_unknown_parameters().unaudited().with_fast_path(post),
+    route{"PUT", "/engine.io/", needs::nothing, post}.ignores_unknown_parameters(),
   };
 }
 

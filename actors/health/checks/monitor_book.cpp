@@ -1,15 +1,17 @@
 #include "actors/health/checks/monitor_book.hpp"
 
 #include "actors/health/checks/confirmation.hpp"
-#include "actors/health/checks/field_checks.hpp"
 #include "actors/health/checks/heartbeat_times.hpp"
 #include "actors/automation/time_zone.hpp"
 #include "actors/health/checks/resource_suffix.hpp"
 #include "actors/health/checks/text_digest.hpp"
+#include "actors/state/described_checks.hpp"
+#include "actors/state/document_name.hpp"
 #include "actors/state/task_template.hpp"
 #include "config/text/address.hpp"
 #include "config/text/monitor_options.hpp"
 #include "messages/codec.hpp"
+#include "messages/fields/tables.hpp"
 
 #include <algorithm>
 #include <set>
@@ -18,64 +20,18 @@ namespace overwatch {
 
 namespace {
 
-constexpr auto longest_interval = std::chrono::hours{24};
-constexpr auto longest_silence = std::chrono::hours{24 * 32}; // of what has to report: once a month
-constexpr size_t most_limits = 100;
-constexpr size_t most_options = 64;
-constexpr uint32_t most_repairs_per_hour = 60;
-
 const std::map<std::string, monitor_kind> shipped{{"system", monitor_kind::system},
                                                   {"disk", monitor_kind::disk},
                                                   {"node", monitor_kind::node},
                                                   {"task_queue", monitor_kind::task_queue}};
 
-failure wrong_field(std::string field, std::string why) { return {ec::invalid, std::move(field), std::move(why)}; }
-
-failure check_times(const monitor_definition& x) {
-  auto reports = x.kind == monitor_kind::heartbeat;
-  if (x.interval < milliseconds{1'000} || x.interval > (reports ? longest_silence : longest_interval))
-    return wrong_field("/interval", reports ? "must be from 1 s to 32 days" : "must be from 1 s to 1 day");
-  if (x.timeout < milliseconds{1} || x.timeout > longest_interval)
-    return wrong_field("/timeout", "must be from 1 ms to 1 day");
-  return {};
-}
-
-failure check_rules(const monitor_definition& x) {
-  if (x.limits.size() > most_limits)
-    return wrong_field("/limits", "has more than " + std::to_string(most_limits) + " entries");
-  for (size_t i = 0; i < x.limits.size(); ++i) {
-    auto field = "/limits/" + std::to_string(i);
-    const auto& rule = x.limits[i];
-    if (rule.metric.empty() || rule.metric.size() > max_health_name_bytes)
-      return wrong_field(field + "/metric", "must have 1 to " + std::to_string(max_health_name_bytes) + " bytes");
-    if (auto fault = check_limits(field, rule.limits))
+failure check_monitor_parts(const monitor_definition& x) {
+  for (const auto& fault : {check_confirmation_options(x), check_node_labels(x)})
+    if (fault)
       return fault;
-    if (auto fault = check_hours(field + "/hours", rule.hours))
-      return fault;
-  }
-  auto zone = time_zone::find(x.time_zone);
-  return zone ? failure{} : wrong_field("/time_zone", describe(zone.error()).message);
-}
-
-failure check_options(const monitor_definition& x) {
-  if (static_cast<size_t>(x.kind) >= monitor_kind_names.size())
-    return wrong_field("/kind", "is not a known monitor kind");
-  if (x.description.size() > task_limits::description_bytes)
-    return wrong_field("/description", "has more than " + std::to_string(task_limits::description_bytes) + " bytes");
-  if (x.target.size() > max_target_bytes)
-    return wrong_field("/target", "has more than " + std::to_string(max_target_bytes) + " bytes");
-  if (x.node.size() > max_health_name_bytes)
-    return wrong_field("/node", "has more than " + std::to_string(max_health_name_bytes) + " bytes");
-  if (x.options.size() > most_options)
-    return wrong_field("/options", "has more than " + std::to_string(most_options) + " entries");
-  for (const auto& [name, value] : x.options)
-    if (name.size() > max_health_name_bytes || value.size() > max_target_bytes)
-      return wrong_field("/options/" + name.substr(0, max_health_name_bytes), "is too long");
-  if (auto fault = check_confirmation_options(x))
-    return fault;
-  if (auto fault = check_node_labels(x))
-    return fault;
-  return check_times(x);
+  if (auto zone = time_zone::find(x.time_zone); !zone)
+    return {ec::invalid, "/time_zone", describe(zone.error()).message};
+  return check_heartbeat_times(x);
 }
 
 bool is_of_all_vehicles(const monitor_definition& x) { return x.kind == monitor_kind::vehicle && x.target.empty(); }
@@ -138,14 +94,11 @@ monitor_book::monitor_book(checks x) : checks_{std::move(x)} {
 
 caf::expected<monitor_document> monitor_book::check(const put_monitor_request& x, timestamp now) const {
   const auto& definition = x.definition;
-  for (const auto& fault : {check_document_name(x.name, max_health_name_bytes), check_options(definition),
-                            check_rules(definition), check_heartbeat_times(definition)})
+  for (const auto& fault : {check_document_name(x.name, task_limits::name_bytes),
+                            check_fields(fields::monitor_fields(), definition), check_monitor_parts(definition)})
     if (fault)
       return make_error(fault);
   const auto& parents = definition.depends_on;
-  if (parents.size() > task_limits::list_entries)
-    return make_error(ec::invalid, "has more than " + std::to_string(task_limits::list_entries) + " entries",
-                      "/depends_on");
   for (size_t i = 0; i < parents.size(); ++i) {
     auto field = "/depends_on/" + std::to_string(i);
     if (parents[i] == x.name || leads_to(parents[i], x.name))
@@ -155,16 +108,9 @@ caf::expected<monitor_document> monitor_book::check(const put_monitor_request& x
     if (!find(parents[i]))
       return make_error(ec::invalid, "there is no monitor \"" + parents[i] + '"', field);
   }
-  const auto& repair = definition.repair;
-  if (repair.task.spec) {
-    if (repair.most_per_hour < 1 || repair.most_per_hour > most_repairs_per_hour)
-      return make_error(ec::invalid, "must be from 1 to " + std::to_string(most_repairs_per_hour),
-                        "/repair/most_per_hour");
-    if (repair.check_after < milliseconds{0} || repair.check_after > longest_interval)
-      return make_error(ec::invalid, "must be from 0 to 1 day", "/repair/check_after");
-    if (auto fault = checks_.task ? checks_.task(repair.task) : failure{})
+  if (const auto& task = definition.repair.task; task.spec && checks_.task)
+    if (auto fault = checks_.task(task))
       return make_error(fault.code, fault.message, "/repair/task" + fault.field);
-  }
   if (auto other = same_thing(x); !other.empty())
     return make_error(ec::invalid,
                       "monitor \"" + other +
@@ -235,7 +181,8 @@ bool monitor_book::leads_to(const std::string& from, const std::string& to) cons
 caf::expected<std::optional<monitor_document>> monitor_book::check_removal(const remove_monitor_request& x,
                                                                            timestamp now) const {
   if (!find(x.name))
-    return make_error(ec::not_found, "there is no monitor \"" + x.name.substr(0, max_health_name_bytes) + '"', "/name");
+    return make_error(ec::not_found, "there is no monitor \"" + x.name.substr(0, task_limits::name_bytes) + '"',
+                      "/name");
   if (shipped.count(x.name) == 0)
     return std::optional<monitor_document>{};
   return std::optional{monitor_document{nullptr, x.by, now}};

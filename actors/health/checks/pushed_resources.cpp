@@ -1,9 +1,10 @@
 #include "actors/health/checks/pushed_resources.hpp"
 
 #include "actors/automation/schedule_outcomes.hpp"
-#include "actors/health/checks/field_checks.hpp"
+#include "actors/state/described_checks.hpp"
 #include "config/text/glob.hpp"
 #include "messages/codec.hpp"
+#include "messages/fields/tables.hpp"
 #include "messages/heartbeat.hpp"
 
 #include <algorithm>
@@ -186,7 +187,7 @@ caf::error pushed_resources::check(const std::vector<pushed_metric>& metrics) co
   std::map<key, std::set<std::string>> names;
   for (size_t i = 0; i < metrics.size(); ++i) {
     const auto& x = metrics[i];
-    auto fail = [&](const char* field, const std::string& why) {
+    auto fail = [&](const std::string& field, const std::string& why) {
       return make_error(ec::invalid, why, "/metrics/" + std::to_string(i) + "/" + field);
     };
     auto fits = [](const std::string& name) { return !name.empty() && name.size() <= max_pushed_name_bytes; };
@@ -199,8 +200,8 @@ caf::error pushed_resources::check(const std::vector<pushed_metric>& metrics) co
       return fail("metric", length);
     if (x.value && !std::isfinite(*x.value))
       return fail("value", "must be a finite number");
-    if (auto fault = x.limits ? check_limits("/metrics/" + std::to_string(i) + "/limits", *x.limits) : failure{})
-      return make_error(fault);
+    if (auto fault = x.limits ? check_fields(fields::threshold_fields(), *x.limits) : failure{})
+      return fail("limits" + fault.field, fault.message);
     // The unit of a ping that ends a run carries the end of the run's output.
     if (auto most = x.metric == ping_fail || x.metric == ping_exit ? max_run_output_bytes : max_pushed_name_bytes;
         x.unit.size() > most)

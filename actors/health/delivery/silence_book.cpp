@@ -1,8 +1,10 @@
 #include "actors/health/delivery/silence_book.hpp"
 
 #include "actors/automation/open_hours.hpp"
-#include "actors/health/checks/field_checks.hpp"
+#include "actors/state/described_checks.hpp"
+#include "actors/state/document_name.hpp"
 #include "config/text/glob.hpp"
+#include "messages/fields/tables.hpp"
 
 namespace overwatch {
 
@@ -11,29 +13,12 @@ caf::expected<silence_record> silence_book::check(const put_silence_request& x, 
   auto refuse = [](std::string field, std::string why) {
     return make_error(ec::invalid, std::move(why), std::move(field));
   };
-  if (auto fault = check_document_name(x.name, max_health_name_bytes))
+  if (auto fault = check_document_name(x.name, task_limits::name_bytes))
     return make_error(fault);
-  if (what.reason.empty())
-    return refuse("/reason", "is missing: give a reason for the silence");
-  if (what.reason.size() > max_silence_reason_bytes)
-    return refuse("/reason", "has more than " + std::to_string(max_silence_reason_bytes) + " bytes");
-  const std::pair<const char*, const std::string*> patterns[] = {{"/monitor", &what.monitor},
-                                                                 {"/resource_type", &what.resource_type},
-                                                                 {"/resource_id", &what.resource_id},
-                                                                 {"/metric", &what.metric},
-                                                                 {"/node", &what.node},
-                                                                 {"/by", &what.by}};
-  for (const auto& [field, text] : patterns)
-    if (text->size() > max_target_bytes)
-      return refuse(field, "has more than " + std::to_string(max_target_bytes) + " bytes");
-  if (!what.ends_at && what.hours.empty())
-    return refuse("/ends_at", "is missing: a silence needs an end time or recurring hours");
+  if (auto fault = check_fields(fields::silence_fields(), what))
+    return make_error(fault);
   if (what.ends_at && *what.ends_at <= now)
     return refuse("/ends_at", "is in the past");
-  if (what.ends_at && *what.ends_at <= what.starts_at)
-    return refuse("/ends_at", "must be after starts_at");
-  if (auto fault = check_hours("/hours", what.hours))
-    return make_error(fault);
   if (auto zone = time_zone::find(what.time_zone); !zone)
     return make_error(ec::invalid, describe(zone.error()).message, "/time_zone");
   if (silences_.count(x.name) == 0 && silences_.size() >= max_silences)

@@ -44,7 +44,6 @@ private:
   std::map<std::string, entry> silences_;
 };
 
-inline constexpr size_t max_silence_reason_bytes = 1'024;
 inline constexpr auto keep_silences = std::chrono::hours{24 * 7}; ///< after they ended
 
 } // namespace overwatch

@@ -159,10 +159,19 @@ std::vector<metric_family> metrics(service& s) {
 }
 
 std::vector<route> health_routes() {
-  return {
-    {"GET", "/health", needs::any_role, "*", show_health},
-    {"GET", "/queue/stats", needs::viewer, "*", show_queue},
+  std::vector<route> rows{
+    route{"GET", "/health", needs::any_role, show_health}
+      .named("executorHealth", "Get health, with workers and queue (Task Executor API)")
+      .ignores_unknown_parameters()
+      .returns(200, "ExecutorHealth", "Returned even if the node is unhealthy.")
+      .never_returns({422, 504}),
+    route{"GET", "/queue/stats", needs::viewer, show_queue}
+      .named("executorQueue", "Get queue statistics (Task Executor API)")
+      .ignores_unknown_parameters()
+      .returns(200, "ExecutorQueue", "Counters, with averages in seconds over the newest 10,000 tasks.")
+      .never_returns({422}),
   };
+  return tagged("task executor", std::move(rows));
 }
 
 } // namespace overwatch::http::executor

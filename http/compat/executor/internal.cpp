@@ -198,12 +198,35 @@ caf::expected<std::vector<shown_worker>> list_internal_workers(service& s) {
 }
 
 std::vector<route> internal_worker_routes() {
-  return {
-    {"GET", "/api/v1/workers/internal/status", needs::viewer, "*", show_status},
-    {"POST", "/api/v1/workers/internal/scale", needs::admin, "num_workers *", scale},
-    {"POST", "/api/v1/workers/internal/stop", needs::admin, "*", stop},
-    {"POST", "/api/v1/workers/internal/start", needs::admin, "*", start},
+  std::vector<route> rows{
+    route{"GET", "/api/v1/workers/internal/status", needs::viewer, show_status}
+      .named("executorInternalStatus", "Get the status of internal workers (Task Executor API)")
+      .ignores_unknown_parameters()
+      .returns(200, "ExecutorInternalWorkers", "The number of internal workers.")
+      .never_returns({422}),
+    route{"POST", "/api/v1/workers/internal/scale", needs::admin, scale}
+      .named("executorScale", "Scale internal workers (Task Executor API)")
+      .takes(in_query("num_workers", "integer", "Total across all nodes; each node gets the same number.")
+               .between(0, 50)
+               .required()
+               .example("2"))
+      .ignores_unknown_parameters()
+      .returns(200, "ExecutorScaled", "The previous and new number of workers.")
+      .fails_with({507}),
+    route{"POST", "/api/v1/workers/internal/stop", needs::admin, stop}
+      .named("executorStop", "Stop internal workers (Task Executor API)")
+      .ignores_unknown_parameters()
+      .returns(200, "ExecutorStopped", "Running tasks are allowed to finish.")
+      .fails_with({507})
+      .never_returns({422}),
+    route{"POST", "/api/v1/workers/internal/start", needs::admin, start}
+      .named("executorStart", "Start internal workers (Task Executor API)")
+      .ignores_unknown_parameters()
+      .returns(200, "ExecutorStarted", "The number of internal workers.")
+      .fails_with({507})
+      .never_returns({422}),
   };
+  return tagged("task executor", std::move(rows));
 }
 
 } // namespace overwatch::http::executor

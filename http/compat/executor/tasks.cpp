@@ -1,3 +1,4 @@
+#include "http/api/shared_parameters.hpp"
 #include "http/compat/executor/executor.hpp"
 
 #include "http/api/door_limits.hpp"
@@ -419,15 +420,58 @@ void set_priority(task_spec& spec, double x) {
 
 // Query parameters that nobody knows are ignored there, so they are here.
 std::vector<route> task_routes() {
-  return {
-    {"POST", "/api/v1/tasks", needs::task_operator, "*", create, body_size::usual, last_segment::one, audited::no},
-    {"GET", "/api/v1/tasks", needs::viewer, "status problem_id worker_id page page_size sort *", list_problems},
-    {"GET", "/api/v1/tasks/stats", needs::viewer, "*", problem_statistics},
-    {"GET", "/api/v1/tasks/{task_id}", needs::viewer, "*", show_problem},
-    {"POST", "/api/v1/tasks/{task_id}/cancel", needs::task_operator, "*", cancel},
-    {"PUT", "/api/v1/tasks/{task_id}/cancel", needs::task_operator, "*", cancel},
-    {"GET", "/api/v1/tasks/{task_id}/logs", needs::viewer, "level limit *", logs},
+  std::vector<route> rows{
+    route{"POST", "/api/v1/tasks", needs::task_operator, create}
+      .named("executorCreate", "Submit a problem (Task Executor API)")
+      .ignores_unknown_parameters()
+      .needs_body("ExecutorNewTask")
+      .returns(201, "ExecutorTask", "The stored task.")
+      .fails_with({507})
+      .unaudited(),
+    route{"GET", "/api/v1/tasks", needs::viewer, list_problems}
+      .named("executorList", "List problems (Task Executor API)")
+      .takes(in_query("status", "ExecutorStatus"))
+      .takes(in_query("problem_id", "string"))
+      .takes(in_query("worker_id", "string"))
+      .takes(in_query("page", "integer").at_least(1).by_default("1"))
+      .takes(in_query("page_size", "integer").between(1, 100).by_default("20"))
+      .takes(in_query("sort", R"({"type": "string", "pattern": "^-?(created_at|updated_at|started_at|completed_at)$"})")
+               .by_default(R"("-created_at")"))
+      .ignores_unknown_parameters()
+      .returns(200, "ExecutorTaskPage", "One page of tasks, and the number that match.")
+      .with_header(cut_short_header()),
+    route{"GET", "/api/v1/tasks/stats", needs::viewer, problem_statistics}
+      .named("executorTaskStats", "Count problems (Task Executor API)")
+      .ignores_unknown_parameters()
+      .returns(200, "ExecutorTaskStats", "Counters, with averages in seconds.")
+      .with_header(cut_short_header())
+      .never_returns({422}),
+    route{"GET", "/api/v1/tasks/{task_id}", needs::viewer, show_problem}
+      .named("executorTask", "Get a problem (Task Executor API)")
+      .takes(executor_task_parameter())
+      .ignores_unknown_parameters()
+      .returns(200, "ExecutorTask", "The task.")
+      .fails_with({404}),
+    route{"POST", "/api/v1/tasks/{task_id}/cancel", needs::task_operator, cancel}
+      .named("executorCancel", "Cancel a problem (Task Executor API)")
+      .details("Returns 400 if the task has finished or does not exist.")
+      .takes(executor_task_parameter())
+      .ignores_unknown_parameters()
+      .returns(200, "ExecutorTask", "The cancelled task."),
+    route{"PUT", "/api/v1/tasks/{task_id}/cancel", needs::task_operator, cancel}
+      .named("executorPutCancel", "Cancel a problem with PUT, as the original documents it (Task Executor API)")
+      .ignores_unknown_parameters()
+      .returns(200, "ExecutorTask", "The cancelled task."),
+    route{"GET", "/api/v1/tasks/{task_id}/logs", needs::viewer, logs}
+      .named("executorLogs", "Get a problem's log (Task Executor API)")
+      .takes(executor_task_parameter())
+      .takes(in_query("level", "string", "debug, info, warning, error or critical. Any other value returns 400."))
+      .takes(in_query("limit", "integer").between(1, 1000).by_default("100"))
+      .ignores_unknown_parameters()
+      .returns(200, "ExecutorLogs", "The newest entries, oldest first.")
+      .fails_with({404}),
   };
+  return tagged("task executor", std::move(rows));
 }
 
 } // namespace overwatch::http::executor

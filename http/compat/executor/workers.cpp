@@ -1,6 +1,7 @@
 #include "http/compat/executor/workers.hpp"
 
 #include "http/api/door_limits.hpp"
+#include "http/api/shared_parameters.hpp"
 #include "http/auth/sessions.hpp"
 #include "http/compat/compat_service.hpp"
 #include "messages/front_bytes.hpp"
@@ -561,18 +562,70 @@ caf::expected<std::vector<shown_worker>> list_workers(service& s) {
 }
 
 std::vector<route> worker_routes() {
-  constexpr auto one = last_segment::one;
-  constexpr auto usual = body_size::usual;
-  return {
-    {"GET", "/api/v1/workers", needs::viewer, "status backend_type *", show_workers},
-    {"POST", "/api/v1/workers/register", needs::worker, "*", register_worker},
-    {"GET", "/api/v1/workers/{worker}", needs::viewer, "*", show_worker},
-    {"GET", "/api/v1/workers/{worker}/stats", needs::viewer, "*", worker_statistics},
-    {"POST", "/api/v1/workers/{worker}/heartbeat", needs::worker, "*", heartbeat, usual, one, audited::no},
-    {"POST", "/api/v1/workers/{worker}/claim", needs::worker, "*", claim, usual, one, audited::no},
-    {"POST", "/api/v1/workers/{worker}/tasks/{task}/complete", needs::worker, "*", complete, usual, one, audited::no},
-    {"POST", "/api/v1/workers/{worker}/tasks/{task}/fail", needs::worker, "*", fail, usual, one, audited::no},
+  std::vector<route> rows{
+    route{"GET", "/api/v1/workers", needs::viewer, show_workers}
+      .named("executorWorkers", "List workers (Task Executor API)")
+      .takes(in_query("status", "ExecutorWorkerStatus"))
+      .takes(in_query("backend_type", "string"))
+      .ignores_unknown_parameters()
+      .returns(200, "ExecutorWorkers", "Registered and internal workers."),
+    route{"POST", "/api/v1/workers/register", needs::worker, register_worker}
+      .named("executorRegister", "Register a worker (Task Executor API)")
+      .ignores_unknown_parameters()
+      .needs_body("ExecutorNewWorker")
+      .returns(201, "ExecutorWorker", "The worker.")
+      .fails_with({507}),
+    route{"GET", "/api/v1/workers/{worker}", needs::viewer, show_worker}
+      .named("executorWorker", "Get a worker (Task Executor API)")
+      .takes(executor_worker_parameter())
+      .ignores_unknown_parameters()
+      .returns(200, "ExecutorWorker", "The worker.")
+      .fails_with({404})
+      .never_returns({422}),
+    route{"GET", "/api/v1/workers/{worker}/stats", needs::viewer, worker_statistics}
+      .named("executorWorkerStats", "Get a worker's statistics (Task Executor API)")
+      .takes(executor_worker_parameter())
+      .ignores_unknown_parameters()
+      .returns(200, "ExecutorWorkerStats", "Counters, with times in seconds.")
+      .fails_with({404})
+      .never_returns({422}),
+    route{"POST", "/api/v1/workers/{worker}/heartbeat", needs::worker, heartbeat}
+      .named("executorHeartbeat", "Send a worker heartbeat (Task Executor API)")
+      .takes(executor_worker_parameter())
+      .ignores_unknown_parameters()
+      .needs_body("ExecutorHeartbeat")
+      .returns(200, "ExecutorWorker", "The worker.")
+      .fails_with({404, 507})
+      .unaudited(),
+    route{"POST", "/api/v1/workers/{worker}/claim", needs::worker, claim}
+      .named("executorClaim", "Claim the next problem (Task Executor API)")
+      .takes(executor_worker_parameter())
+      .ignores_unknown_parameters()
+      .returns(200, R"({"oneOf": [{"$ref": "#/components/schemas/ExecutorTask"}, {"type": "null"}]})",
+               "The claimed task, now running. Null if none is available or the worker already has one.")
+      .fails_with({404, 507})
+      .never_returns({422})
+      .unaudited(),
+    route{"POST", "/api/v1/workers/{worker}/tasks/{task}/complete", needs::worker, complete}
+      .named("executorComplete", "Complete a problem (Task Executor API)")
+      .takes(executor_worker_parameter())
+      .takes(in_path("task", "string", "Task id."))
+      .ignores_unknown_parameters()
+      .needs_body(R"({"type": "object", "additionalProperties": true, "description": "The result."})")
+      .returns(200, "ExecutorTask", "The task.")
+      .fails_with({507})
+      .unaudited(),
+    route{"POST", "/api/v1/workers/{worker}/tasks/{task}/fail", needs::worker, fail}
+      .named("executorFail", "Fail a problem (Task Executor API)")
+      .takes(executor_worker_parameter())
+      .takes(in_path("task", "string", "Task id."))
+      .ignores_unknown_parameters()
+      .needs_body("ExecutorFailRequest")
+      .returns(200, "ExecutorTask", "The task.")
+      .fails_with({507})
+      .unaudited(),
   };
+  return tagged("task executor", std::move(rows));
 }
 
 } // namespace overwatch::http::executor

@@ -87,6 +87,8 @@ std::vector<route> heady_routes() {
   auto out = heady::task_routes();
   for (const auto& more : {heady::monitoring_routes(), heady::health_routes()})
     out.insert(out.end(), more.begin(), more.end());
+  for (auto& row : out)
+    row.described.has_heady_errors = true;
   return out;
 }
 

@@ -132,11 +132,23 @@ response export_summary(service& s, const request&) {
 } // namespace
 
 std::vector<route> health_routes() {
-  return {
-    {"GET", "/api/health", needs::any_role, "*", limited<purpose::health, show_own_health>},
-    {"GET", "/api/metrics", needs::viewer, "*", limited<purpose::standard, show_summary>},
-    {"GET", "/api/metrics/prometheus", needs::viewer, "*", export_summary}, // a scraper comes as often as it likes
+  std::vector<route> rows{
+    route{"GET", "/api/health", needs::any_role, limited<purpose::health, show_own_health>}
+      .named("headyHealth", "Check liveness (Heady API)")
+      .ignores_unknown_parameters()
+      .returns(200, "HeadyHealthResponse", "The process is responding."),
+    route{"GET", "/api/metrics", needs::viewer, limited<purpose::standard, show_summary>}
+      .named("headyMetrics", "Get request metrics (Heady API)")
+      .ignores_unknown_parameters()
+      .returns(200, "HeadyRequests", "Totals since the node started."),
+    // A scraper has no rate limit.
+    route{"GET", "/api/metrics/prometheus", needs::viewer, export_summary}
+      .named("headyPrometheus", "Get request metrics for Prometheus (Heady API)")
+      .ignores_unknown_parameters()
+      .returns(200, "Text format 0.0.4.")
+      .as("text/plain", "string"),
   };
+  return tagged("dialects", std::move(rows));
 }
 
 } // namespace overwatch::http::heady

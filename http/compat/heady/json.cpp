@@ -1,6 +1,7 @@
 #include "http/compat/heady/json.hpp"
 
 #include "config/text/bounded_json.hpp"
+#include "config/text/strings.hpp"
 #include "http/json/json_text.hpp"
 #include "http/json/task_json.hpp"
 #include "http/api/totals.hpp"
@@ -224,13 +225,10 @@ std::vector<priority> priorities_of(int64_t number) {
 }
 
 std::string task_type_of(std::string_view type) {
-  std::string out{type.substr(0, task_limits::type_bytes)};
-  for (auto& c : out) {
-    if (c >= 'A' && c <= 'Z')
-      c = static_cast<char>(c - 'A' + 'a');
-    else if (task_type_letters.find(c) == std::string_view::npos)
+  auto out = strings::lower(type.substr(0, task_limits::type_bytes));
+  for (auto& c : out)
+    if (task_type_letters.find(c) == std::string_view::npos)
       c = '-';
-  }
   return out;
 }
 

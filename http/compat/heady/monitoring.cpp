@@ -206,19 +206,73 @@ response stop_monitoring(service& s, const request& x) {
 std::vector<route> monitoring_routes() {
   constexpr auto standard = purpose::standard;
   constexpr auto health = purpose::health;
-  return {
-    {"GET", "/api/monitoring/metrics/latest", needs::viewer, "*", limited<health, show_latest>},
-    {"GET", "/api/monitoring/metrics/history", needs::viewer, "since limit *", limited<standard, show_history>},
-    {"GET", "/api/monitoring/services", needs::viewer, "*", limited<health, list_services>},
-    {"GET", "/api/monitoring/services/{name}", needs::viewer, "*", limited<health, show_service>},
-    {"POST", "/api/monitoring/services/{name}/status", needs::operator_, "*", writing<standard, set_service>,
-     body_size::usual, last_segment::one, audited::no},
-    {"GET", "/api/monitoring/alerts", needs::viewer, "active limit *", limited<standard, list_alerts_of_heady>},
-    {"POST", "/api/monitoring/alerts/{id}/resolve", needs::operator_, "*", writing<standard, resolve_alert_of_heady>},
-    {"GET", "/api/monitoring/status", needs::viewer, "*", limited<health, show_monitoring>},
-    {"POST", "/api/monitoring/start", needs::operator_, "*", writing<standard, start_monitoring>},
-    {"POST", "/api/monitoring/stop", needs::operator_, "*", writing<standard, stop_monitoring>},
+  std::vector<route> rows{
+    route{"GET", "/api/monitoring/metrics/latest", needs::viewer, limited<health, show_latest>}
+      .named("headyLatestMetrics", "Get the latest machine metrics (Heady API)")
+      .ignores_unknown_parameters()
+      .returns(200, "HeadyLatestMetricsResponse", "The latest sample."),
+    route{"GET", "/api/monitoring/metrics/history", needs::viewer, limited<standard, show_history>}
+      .named("headyMetricsHistory", "Get the history of machine metrics (Heady API)")
+      .takes(in_query("since", "integer", "Unix time in milliseconds.").at_least(0))
+      .takes(in_query("limit", "integer", "Maximum number of items.").between(1, 2147483647).by_default("100"))
+      .ignores_unknown_parameters()
+      .returns(200, "HeadyMetricsHistoryResponse", "Samples, oldest first."),
+    route{"GET", "/api/monitoring/services", needs::viewer, limited<health, list_services>}
+      .named("headyServices", "List services (Heady API)")
+      .ignores_unknown_parameters()
+      .returns(200, "HeadyServicesResponse", "Services."),
+    route{"GET", "/api/monitoring/services/{name}", needs::viewer, limited<health, show_service>}
+      .named("headyService", "Get a service (Heady API)")
+      .takes(in_path("name", "string", "Service name."))
+      .ignores_unknown_parameters()
+      .returns(200, "HeadyService", "The service.")
+      .fails_with({404}),
+    route{"POST", "/api/monitoring/services/{name}/status", needs::operator_, writing<standard, set_service>}
+      .named("headySetService", "Report a service's status (Heady API)")
+      .takes(in_path("name", "string", "Service name."))
+      .ignores_unknown_parameters()
+      .needs_body("HeadySetServiceRequest")
+      .example(R"({"status": "degraded", "message": "slow"})")
+      .returns(200, R"({"type": "object", "required": ["success"], "properties": {"success": {"const": true}}})",
+               "The status was recorded.")
+      .fails_with({507})
+      .unaudited(),
+    route{"GET", "/api/monitoring/alerts", needs::viewer, limited<standard, list_alerts_of_heady>}
+      .named("headyAlerts", "List alerts (Heady API)")
+      .takes(in_query("active", "string", "`true` omits resolved alerts."))
+      .takes(in_query("limit", "integer", "Maximum number of items, capped at 1,000.")
+               .between(1, 2147483647)
+               .by_default("100"))
+      .ignores_unknown_parameters()
+      .returns(200, "HeadyAlertsResponse", "The newest alerts, oldest first."),
+    route{"POST", "/api/monitoring/alerts/{id}/resolve", needs::operator_, writing<standard, resolve_alert_of_heady>}
+      .named("headyResolveAlert", "Resolve an alert (Heady API)")
+      .takes(in_path("id", "string", "Alert id."))
+      .ignores_unknown_parameters()
+      .returns(200, R"({"type": "object", "required": ["success"], "properties": {"success": {"const": true}}})",
+               "The alert is resolved.")
+      .fails_with({404, 507}),
+    route{"GET", "/api/monitoring/status", needs::viewer, limited<health, show_monitoring>}
+      .named("headyMonitoring", "Get the status of machine monitoring (Heady API)")
+      .ignores_unknown_parameters()
+      .returns(200, "HeadyMonitoringResponse", "The monitoring status."),
+    route{"POST", "/api/monitoring/start", needs::operator_, writing<standard, start_monitoring>}
+      .named("headyStartMonitoring", "Start machine monitoring (Heady API)")
+      .details("Updates the cluster's `system` monitor.")
+      .ignores_unknown_parameters()
+      .allows_body(R"({"type": "object", "properties": {"intervalMs": {"type": "number", "default": 5000}}})")
+      .example(R"({"intervalMs": 10000})")
+      .returns(200, "HeadyStartMonitoringResponse", "Monitoring is running.")
+      .fails_with({507}),
+    route{"POST", "/api/monitoring/stop", needs::operator_, writing<standard, stop_monitoring>}
+      .named("headyStopMonitoring", "Stop machine monitoring (Heady API)")
+      .details("Pauses the cluster's `system` monitor, which then raises no alerts.")
+      .ignores_unknown_parameters()
+      .returns(200, R"({"type": "object", "required": ["success"], "properties": {"success": {"const": true}}})",
+               "Monitoring is stopped.")
+      .fails_with({507}),
   };
+  return tagged("dialects", std::move(rows));
 }
 
 } // namespace overwatch::http::heady

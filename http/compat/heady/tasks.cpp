@@ -1,4 +1,5 @@
 #include "http/api/door_limits.hpp"
+#include "http/api/shared_parameters.hpp"
 #include "http/compat/heady/answers.hpp"
 #include "http/compat/heady/json.hpp"
 #include "http/compat/import/id.hpp"
@@ -558,25 +559,105 @@ response show_queue(service& s, const request&) {
 
 std::vector<route> task_routes() {
   constexpr auto standard = purpose::standard;
-  constexpr auto operates = needs::task_operator;
-  constexpr auto usual = body_size::usual;
-  constexpr auto one = last_segment::one;
-  return {
-    {"POST", "/api/tasks", operates, "*", writing<standard, create_for_heady>, usual, one, audited::no},
-    {"GET", "/api/tasks", needs::viewer, "status priority type assignedTo tags limit cursor *",
-     limited<standard, list_for_heady>},
-    {"GET", "/api/tasks/stats", needs::viewer, "*", limited<standard, show_statistics>},
-    {"GET", "/api/tasks/active", needs::viewer, "limit cursor *", limited<standard, list_active>},
-    {"POST", "/api/tasks/cleanup", needs::operator_, "*", writing<standard, clean_up>},
-    {"GET", "/api/tasks/{id}", needs::viewer, "*", limited<standard, show_execution>},
-    {"DELETE", "/api/tasks/{id}", operates, "*", writing<standard, delete_for_heady>},
-    {"PATCH", "/api/tasks/{id}/status", operates, "*", writing<standard, change_status>, usual, one, audited::no},
-    {"PATCH", "/api/tasks/{id}/progress", operates, "*", writing<standard, change_progress>, usual, one, audited::no},
-    {"POST", "/api/tasks/{id}/cancel", operates, "*", writing<standard, cancel_for_heady>},
-    {"POST", "/api/task/execute", operates, "*", writing<purpose::execution, execute_for_heady>, usual, one,
-     audited::no},
-    {"GET", "/api/queue/status", needs::viewer, "*", limited<standard, show_queue>},
+  std::vector<route> rows{
+    route{"POST", "/api/tasks", needs::task_operator, writing<standard, create_for_heady>}
+      .named("headyCreateTask", "Create a task (Heady API)")
+      .ignores_unknown_parameters()
+      .needs_body("HeadyTaskDefinition")
+      .example(R"({"type": "code_generation", "description": "Generate React component", "priority": 2})")
+      .returns(201, "HeadyExecution", "The task.")
+      .with_header(location_header())
+      .fails_with({507})
+      .unaudited(),
+    route{"GET", "/api/tasks", needs::viewer, limited<standard, list_for_heady>}
+      .named("headyListTasks", "List tasks, newest first (Heady API)")
+      .takes(in_query("status", "string", "Comma-separated values; any may match."))
+      .takes(in_query("priority", "string", "Comma-separated numbers; any may match."))
+      .takes(in_query("type", "string", "Comma-separated values; any may match."))
+      .takes(in_query("assignedTo", "string", "Comma-separated values; any may match."))
+      .takes(in_query("tags", "string", "Matches tasks with any of these."))
+      .takes(in_query("limit", "integer", "Maximum number of items, capped at 1,000.")
+               .between(1, 2147483647)
+               .by_default("50"))
+      .takes(in_query("cursor", "string", "The Overwatch-Next-Cursor header of the previous page."))
+      .ignores_unknown_parameters()
+      .returns(200, "HeadyExecutions", "Tasks.")
+      .with_header(next_page_header())
+      .with_header(next_cursor_header()),
+    route{"GET", "/api/tasks/stats", needs::viewer, limited<standard, show_statistics>}
+      .named("headyTaskStats", "Count tasks (Heady API)")
+      .ignores_unknown_parameters()
+      .returns(200, "HeadyTaskStats", "Counters."),
+    route{"GET", "/api/tasks/active", needs::viewer, limited<standard, list_active>}
+      .named("headyActiveTasks", "List unfinished tasks (Heady API)")
+      .takes(in_query("limit", "integer", "Maximum number of items, capped at 1,000.")
+               .between(1, 2147483647)
+               .by_default("50"))
+      .takes(in_query("cursor", "string", "The Overwatch-Next-Cursor header of the previous page."))
+      .ignores_unknown_parameters()
+      .returns(200, "HeadyExecutions", "Tasks.")
+      .with_header(next_page_header())
+      .with_header(next_cursor_header()),
+    route{"POST", "/api/tasks/cleanup", needs::operator_, writing<standard, clean_up>}
+      .named("headyCleanUp", "Delete old finished tasks (Heady API)")
+      .ignores_unknown_parameters()
+      .allows_body("HeadyCleanUpRequest")
+      .example(R"({"olderThanMs": 3600000})")
+      .returns(200, "HeadyCleanUpResponse", "What was deleted.")
+      .fails_with({507}),
+    route{"GET", "/api/tasks/{id}", needs::viewer, limited<standard, show_execution>}
+      .named("headyGetTask", "Get a task (Heady API)")
+      .takes(heady_task_parameter())
+      .ignores_unknown_parameters()
+      .returns(200, "HeadyExecution", "The task.")
+      .fails_with({404}),
+    route{"DELETE", "/api/tasks/{id}", needs::task_operator, writing<standard, delete_for_heady>}
+      .named("headyDeleteTask", "Delete a task (Heady API)")
+      .details("An unfinished task is cancelled first.")
+      .ignores_unknown_parameters()
+      .returns(204, "The task was deleted.")
+      .fails_with({404, 507}),
+    route{"PATCH", "/api/tasks/{id}/status", needs::task_operator, writing<standard, change_status>}
+      .named("headySetStatus", "Set the status of a client-driven task (Heady API)")
+      .takes(heady_task_parameter())
+      .ignores_unknown_parameters()
+      .needs_body("HeadySetStatusRequest")
+      .example(R"({"status": "completed", "data": {"files": 2}})")
+      .returns(200, "HeadyExecution", "The task.")
+      .fails_with({404, 409, 507})
+      .unaudited(),
+    route{"PATCH", "/api/tasks/{id}/progress", needs::task_operator, writing<standard, change_progress>}
+      .named("headySetProgress", "Report a task's progress (Heady API)")
+      .takes(heady_task_parameter())
+      .ignores_unknown_parameters()
+      .needs_body("HeadySetProgressRequest")
+      .example(R"({"progress": 50, "message": "Generating code..."})")
+      .returns(200, "HeadyExecution", "The task.")
+      .fails_with({404, 409, 507})
+      .unaudited(),
+    route{"POST", "/api/tasks/{id}/cancel", needs::task_operator, writing<standard, cancel_for_heady>}
+      .named("headyCancelTask", "Cancel a task (Heady API)")
+      .takes(heady_task_parameter())
+      .ignores_unknown_parameters()
+      .allows_body(R"({"type": "object", "properties": {"reason": {"type": "string"}}})")
+      .example(R"({"reason": "not needed"})")
+      .returns(200, "HeadyExecution", "The task.")
+      .fails_with({404, 507}),
+    route{"POST", "/api/task/execute", needs::task_operator, writing<purpose::execution, execute_for_heady>}
+      .named("headyExecuteTask", "Create a task for a tool (Heady API)")
+      .ignores_unknown_parameters()
+      .needs_body("HeadyTaskDefinition")
+      .example(R"({"type": "code_generation", "description": "Generate React component", "priority": 2})")
+      .returns(200, "HeadyExecution", "The task.")
+      .with_header(location_header())
+      .fails_with({507})
+      .unaudited(),
+    route{"GET", "/api/queue/status", needs::viewer, limited<standard, show_queue>}
+      .named("headyQueue", "Count waiting and running tasks (Heady API)")
+      .ignores_unknown_parameters()
+      .returns(200, "HeadyQueueResponse", "Counters."),
   };
+  return tagged("dialects", std::move(rows));
 }
 
 } // namespace overwatch::http::heady

@@ -158,7 +158,30 @@ response import_tasks(service& s, const request& x) {
 } // namespace
 
 std::vector<route> import_routes() {
-  return {{"POST", "/api/overwatch/import", needs::operator_, "from dry_run", import_tasks, body_size::batch}};
+  return {
+    route{"POST", "/api/overwatch/import", needs::operator_, import_tasks}
+      .named("importTasks", "Import up to 1,000 tasks from another system")
+      .tagged("tasks")
+      .details("Accepts tasks in the format of Heady, the Task Executor or another Overwatch, with their log lines in "
+               "`logs`. Finished tasks are stored with their outcome, and all others are submitted. Existing tasks are "
+               "left unchanged.")
+      .takes(in_query("from", R"({"type": "string", "enum": ["heady", "executor", "overwatch"]})",
+                      "Accept only this system's format. By default it is detected from each task's fields."))
+      .takes(in_query("dry_run", "boolean", "Only report what would be imported.").by_default("false"))
+      .needs_body("ImportTasksRequest")
+      .example(R"([{"id": "task_12_1760000000000", "task": {"id": "task_12_1760000000000",
+        "type": "code_generation", "description": "Generate a form"}, "status": "completed", "progress": 100,
+        "logs": [{"timestamp": 1760000001000, "level": "info", "message": "begun"}], "startedAt": 1760000001000,
+        "completedAt": 1760000003500}])")
+      .as("application/x-ndjson", "ImportTasksRequestText")
+      .example(R"("{\"id\":\"6f1c2f0e-8a39-4c52-9f53-0a4d0e6f7b11\",\"problem_id\":\"pod-failure-1\",\"status\":\"pending\"}\n")")
+      .returns(200, "ImportReply", "Each task is accepted or rejected individually.")
+      .example(R"({"dry_run": false, "accepted": 1, "existing": 0, "refused": 0,
+        "tasks": [{"id": "0199c82c-c000-739f-8000-2a5506190e13", "from": "heady", "status": "completed",
+        "existing": false}]})")
+      .fails_with({507})
+      .with_body_size(body_size::batch),
+  };
 }
 
 } // namespace overwatch::http

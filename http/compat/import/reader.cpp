@@ -15,8 +15,6 @@ constexpr std::array<std::string_view, 6> foreign_levels{"debug", "info", "warni
 constexpr std::array<log_level, 6> meant_levels{log_level::debug, log_level::info,    log_level::warning,
                                                 log_level::error, log_level::warning, log_level::error};
 
-bool has_member(const json::object& x, std::string_view name) { return x.contains({name.data(), name.size()}); }
-
 log_level level_of(const foreign_object& x) {
   const auto* value = x.find("level");
   auto at = x.in().at.child("level");
@@ -101,11 +99,11 @@ std::optional<import_source> source_of(const json::value& x) {
   const auto* object = x.if_object();
   if (object == nullptr)
     return std::nullopt;
-  if (has_member(*object, "problem_id"))
+  if (object->contains("problem_id"))
     return import_source::executor;
   if (const auto* task = object->if_contains("task"); task != nullptr && task->is_object())
     return import_source::heady;
-  if (has_member(*object, "task_type") && has_member(*object, "id"))
+  if (object->contains("task_type") && object->contains("id"))
     return import_source::overwatch;
   return std::nullopt;
 }

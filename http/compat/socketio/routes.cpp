@@ -27,12 +27,17 @@ response refuse_put(service&, const request&) { return socketio::refuse(socketio
 // A key may come later than the first request, in what a client says of itself when it enters a namespace. Polls are
 // served promptly, so that the one that a client gave up comes before its next.
 std::vector<route> socketio_routes() {
-  constexpr auto usual = body_size::usual;
-  constexpr auto one = last_segment::one;
   return {
-    {"GET", "/socket.io/", needs::nothing, "*", ask_engine, usual, one, audited::yes, ask_engine, false},
-    {"POST", "/socket.io/", needs::nothing, "*", tell_engine, body_size::session, one, audited::no, tell_engine},
-    {"PUT", "/socket.io/", needs::nothing, "*", refuse_put, usual, one, audited::no},
+    route{"GET", "/socket.io/", needs::nothing, ask_engine}
+      .ignores_unknown_parameters()
+      .with_fast_path(ask_engine)
+      .untimed(),
+    route{"POST", "/socket.io/", needs::nothing, tell_engine}
+      .ignores_unknown_parameters()
+      .with_body_size(body_size::session)
+      .unaudited()
+      .with_fast_path(tell_engine),
+    route{"PUT", "/socket.io/", needs::nothing, refuse_put}.ignores_unknown_parameters().unaudited(),
   };
 }
 

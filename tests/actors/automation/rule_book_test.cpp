@@ -239,7 +239,7 @@ TEST_F(RuleBookTest, FaultsNameTheField) {
     return fault_of(book.put("a", x)).field;
   };
   EXPECT_EQ(field([](auto& x) { x.make.clear(); }), "/task");
-  EXPECT_EQ(field([](auto& x) { x.task_json = "{}"; }), "/make");
+  EXPECT_EQ(field([](auto& x) { x.task_json = "{}"; }), "/task");
   EXPECT_EQ(field([](auto& x) { x.make.resize(max_chunk_bytes + 1); }), "/make");
   EXPECT_EQ(field([](auto& x) { x.condition.resize(max_chunk_bytes + 1); }), "/condition");
   EXPECT_EQ(field([](auto& x) { x.holds_for = -1ms; }), "/for");

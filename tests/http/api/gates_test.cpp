@@ -1,4 +1,5 @@
-#include "http/json/gate_windows.hpp"
+#include "http/json/described_json.hpp"
+#include "messages/fields/tables.hpp"
 #include "tests/http/server_fixture.hpp"
 
 using namespace overwatch;
@@ -17,10 +18,10 @@ protected:
 };
 
 std::vector<time_window> windows_of(const char* text, http::error_list& errors) {
-  std::vector<time_window> out;
+  gate_definition gate;
   auto value = boost::json::parse(text);
-  http::read_windows({value, http::place{}, errors}, out);
-  return out;
+  http::read_field({value, http::place{}, errors}, *fields::gate_fields().find("windows"), &gate);
+  return gate.windows;
 }
 
 } // namespace

@@ -181,7 +181,7 @@ TEST_F(MonitorsTest, WhatIsWrongIsNamed) {
     {R"({"kind":"system","every":5})", "/every"},
     {R"({"kind":"system","interval":0.5})", "/interval"},
     {R"({"kind":"heartbeat","interval":"33d"})", "/interval"},
-    {R"({"kind":"system","timeout":"10m"})", "/timeout"},
+    {R"({"kind":"system","timeout":"25h"})", "/timeout"},
     {R"({"kind":"system","target":5})", "/target"},
     {R"({"kind":"system","options":[]})", "/options"},
     {R"({"kind":"system","options":{"a":[]}})", "/options/a"},

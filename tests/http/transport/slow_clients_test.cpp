@@ -20,7 +20,7 @@ protected:
       auto download = [](http::service&, const http::request&) {
         return http::json_response(std::string(download_bytes, ' '));
       };
-      return std::vector<http::route>{{"GET", "/download", http::needs::any_role, "", download}};
+      return std::vector<http::route>{{"GET", "/download", http::needs::any_role, download}};
     };
   }
 

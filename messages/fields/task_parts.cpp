@@ -1,0 +1,100 @@
+#include "messages/fields/tables.hpp"
+
+namespace overwatch::fields {
+
+using namespace std::chrono_literals;
+
+namespace {
+
+template <auto Member>
+row key_field(std::string_view text) {
+  return field<Member>("key", text).bytes(1, task_limits::label_bytes).store_key().required();
+}
+
+} // namespace
+
+const table<retry_policy>& retry_policy_fields() {
+  static const auto rows = {
+    field<&retry_policy::max_attempts>("max_attempts", "Number of failed attempts after which the task fails.")
+      .between(1, task_limits::max_attempts),
+    field<&retry_policy::backoff>("backoff", "Whether the delay stays at `base` or doubles with each retry.")
+      .one_of(backoff_kind_names),
+    field<&retry_policy::base>("base", "Delay before the second attempt.").between(0s, task_limits::max_timeout),
+    field<&retry_policy::max>("max", "Maximum delay.").between(0s, task_limits::max_timeout),
+    field<&retry_policy::jitter>("jitter", "Scales the delay by a random factor from 1 - jitter to 1 + jitter.")
+      .between(0, 1),
+  };
+  static const table<retry_policy> all{"retry", rows};
+  return all;
+}
+
+const table<resource_request>& reservation_fields() {
+  static const auto rows = {
+    field<&resource_request::cpu>("cpu", "Share of the node's capacity.").between(0, 1),
+    field<&resource_request::memory_mb>("memory_mb", "MiB.").between(0, UINT32_MAX),
+    field<&resource_request::io>("io", "Share of the node's capacity.").between(0, 1),
+    field<&resource_request::exclusive>("exclusive", "Names of locks that one task holds at a time.")
+      .entries(0, task_limits::list_entries)
+      .bytes(1, task_limits::label_bytes)
+      .store_key(),
+  };
+  static const table<resource_request> all{"reservation", rows};
+  return all;
+}
+
+const table<concurrency_limit>& concurrency_fields() {
+  static const auto rows = {
+    key_field<&concurrency_limit::key>("Tasks with the same key share the limit."),
+    field<&concurrency_limit::limit>("limit", "Maximum number of running tasks.").between(1, UINT32_MAX),
+  };
+  static const table<concurrency_limit> all{"concurrency", rows};
+  return all;
+}
+
+const table<rate_limit>& rate_fields() {
+  static const auto rows = {
+    key_field<&rate_limit::key>("Tasks with the same key share the rate."),
+    field<&rate_limit::limit>("limit", "Maximum number of starts.").between(1, task_limits::max_rate),
+    field<&rate_limit::per>("per", "The length of the window.").between(1ms, task_limits::max_timeout),
+  };
+  static const table<rate_limit> all{"rate", rows};
+  return all;
+}
+
+const table<result_cache>& cache_fields() {
+  static const auto rows = {
+    key_field<&result_cache::key>("Tasks with the same key share the result."),
+    field<&result_cache::ttl>("ttl", "The maximum age of the result.")
+      .between(1ms, task_limits::max_timeout)
+      .required(),
+  };
+  static const table<result_cache> all{"cache", rows};
+  return all;
+}
+
+const table<task_placement>& placement_fields() {
+  static const auto rows = {
+    field<&task_placement::node>("node", "Node name.").bytes(0, task_limits::label_bytes).or_null(),
+    field<&task_placement::labels>("labels", "Labels that the node must all have.")
+      .entries(0, task_limits::list_entries)
+      .bytes(0, task_limits::label_bytes),
+  };
+  static const table<task_placement> all{"placement", rows};
+  return all;
+}
+
+const table<snapshot_scope>& snapshot_fields() {
+  static const auto rows = {
+    field<&snapshot_scope::keys>("keys", "KV key prefixes.")
+      .entries(0, task_limits::list_entries)
+      .bytes(1, task_limits::label_bytes)
+      .store_key(),
+    field<&snapshot_scope::files>("files", "Paths on the executing node.")
+      .entries(0, task_limits::list_entries)
+      .bytes(1, task_limits::path_bytes),
+  };
+  static const table<snapshot_scope> all{"snapshot", rows};
+  return all;
+}
+
+} // namespace overwatch::fields
