@@ -242,6 +242,7 @@ class Supervisor:
     def _enforce_stop(self, assignment: _Assignment, now: float) -> None:
         if assignment.executor is None:
             if now >= self._unplaced[assignment.attempt.key] or self._drain_until is not None:
+                self._session.note_late_child()
                 self._release(assignment)
         elif assignment.interrupt_at == math.inf:
             if self._drain_until is not None and now >= self._drain_until:
