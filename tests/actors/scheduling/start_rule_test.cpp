@@ -251,7 +251,8 @@ protected:
     for (const auto& x : sources)
       EXPECT_FALSE(could_start(x)) << "a slot idles beside source " << x.spec.name;
     if (urgent != nullptr && !urgent->waiting.empty()) {
-      EXPECT_LE(time() - urgent->waiting.front().submitted, 4 * longest_task) << "urgent tasks wait for the backlog";
+      EXPECT_LE(time() - std::max(urgent->waiting.front().submitted, urgent_key_taken), 4 * longest_task)
+        << "urgent tasks wait for the backlog";
     }
   }
 
@@ -294,6 +295,11 @@ protected:
       std::remove_if(from.waiting.begin(), from.waiting.end(), [&](const waiting_task& x) { return x.id == id; }),
       from.waiting.end());
     ++from.started;
+    // No slot may idle, so a key goes to a lower priority while the urgent task has no slot. Its wait begins again.
+    if (urgent != nullptr && &from != urgent && has_key(urgent->spec, database.key) &&
+        has_key(from.spec, database.key) &&
+        std::none_of(workers.begin(), workers.end(), [&](auto& x) { return has_free_slot(x, urgent->spec.task_type); }))
+      urgent_key_taken = time();
     if (!from.spec.rate.key.empty())
       rate_starts.push_back(given.started_at);
     running.push_back({std::move(given), &from, &on, time() + from.duration});
@@ -342,6 +348,7 @@ protected:
   rate_limit mail;
   std::deque<source> sources;
   source* urgent = nullptr; // needs a fifteenth of one slot
+  timestamp urgent_key_taken;
   std::vector<worker> workers;
   std::vector<attempt> running;
   std::vector<timestamp> rate_starts;
