@@ -32,7 +32,7 @@ using front_requests = caf::typed_actor<
   caf::replies_to<failures_request>::with<failure_page>,
   // The same two, with the conditions that their released layout lacks.
   caf::replies_to<search_tasks_request>::with<task_page>, caf::replies_to<search_failures_request>::with<failure_page>,
-  // Retries a finished task; falls back to `retry_request` while a node runs an older release.
+  // Retries a finished task.
   caf::replies_to<retry_task_request>::with<submit_receipt>,
   // Task types whose work fails.
   caf::replies_to<type_health_request>::with<type_health_reply>,

@@ -75,7 +75,7 @@ typename Inspector::result_type inspect(Inspector& f, metric_rule& x) {
 /// What is done about a resource that is bad, before a person is called.
 struct repair_plan {
   submission task;                  ///< the template; none: nothing is done
-  std::string task_json;            ///< optional: `task` as a REST client sent it. Clear it when you change `task`
+  std::string task_json;            ///< optional: how a REST client spelled `task`; ignored once the two differ
   uint32_t most_per_hour = 3;       ///< 1 to 60; then a person is called
   milliseconds check_after{30'000}; ///< of the end of the task: then the resource has to be healthy
 };

@@ -35,7 +35,7 @@ struct schedule_definition {
   overlap_policy overlap = overlap_policy::skip;
   bool paused = false;
   submission task;       ///< the template; id, scheduled_at, created_at, unique_key and origin are set per slot
-  std::string task_json; ///< optional: `task` as a REST client sent it. Clear it when you change `task`
+  std::string task_json; ///< optional: how a REST client spelled `task`; ignored once the two differ
 };
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, schedule_definition& x) {

@@ -354,8 +354,11 @@ std::vector<route> step_routes() {
       .fails_with({404}),
     route{"GET", "/api/overwatch/tasks/{id}/values/{name}", needs::viewer, read_values}
       .named("getPublishedValue", "Read or wait for a published value")
-      .details("Returns once the value has a version above `after`, the task has ended, or `wait` has passed. For a "
-               "task that failed or was cancelled, the response describes its newest retry.")
+      .details(
+        "Returns once the value has a version above `after`, the task has ended, or `wait` has passed. For a "
+        "task that failed or was cancelled, the response describes its newest retry. If the task lacks the "
+        "value, the request follows its successors. 404: there is no such task, or the value was dropped to make "
+        "room for newer ones.")
       .takes(task_id_parameter())
       .takes(in_path("name", "string", "The value's name.").at_most(256).example(R"("payment_url")"))
       .takes(in_query("wait", "string", "How long to wait, 0 to 60 s.").by_default(R"("0")").example(R"("0s")"))
@@ -366,7 +369,7 @@ std::vector<route> step_routes() {
       .named("sendSignal", "Send a signal to a task")
       .details("The signal is appended to the task's queue for its name, and wakes the task if it waits for it. A "
                "repeat is not stored again. A task that failed or was cancelled passes the signal to its newest retry. "
-               "409: the task ended without this signal.")
+               "A task keeps at most 1,000 signals that no wait has taken. 409: the task ended without this signal.")
       .takes(task_id_parameter())
       .takes(in_path("name", "string", "The signal's name.").at_most(256).example(R"("shipped")"))
       .takes(

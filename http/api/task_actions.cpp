@@ -180,10 +180,12 @@ std::vector<route> task_action_routes() {
     route{"POST", "/api/overwatch/tasks/{id}/retry", needs::task_operator, retry_task}
       .named("retryTask", "Resubmit a finished task")
       .tagged("tasks")
-      .details("Resumes a held task, and returns it. Creates nothing if the task's retry is unfinished, or has "
-               "completed although the task did not: the response is then that retry, with the header "
-               "`Overwatch-Existing: true`, or 409 if it has been deleted. A failed or cancelled task of a workflow is "
-               "rerun in the workflow, with the failed tasks before it and the tasks after it.")
+      .details(
+        "Resumes a held task, and returns it. Creates nothing if the task's retry is unfinished, or has "
+        "completed although the task did not: the response is then that retry, with the header "
+        "`Overwatch-Existing: true`, or 409 if it has been deleted. A failed or cancelled task of a workflow is "
+        "rerun in the workflow, with the failed tasks before it and the tasks after it. 409 also: completed steps "
+        "may be stale after an undo or a cleanup (use `force` or `fresh`), or another task holds the entity's key.")
       .takes(task_id_parameter())
       .allows_body("Retry")
       .returns(200, "WholeTask", "The retry. Its origin refers to the original.")
