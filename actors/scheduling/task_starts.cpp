@@ -16,6 +16,28 @@ constexpr uint32_t least_said = 16;
 // A refused start has held a slot for one entry, so under a full limit only one entry in this time tries direct starts.
 constexpr std::chrono::seconds crowded_pause{1};
 
+// A limit offers its next task only once the end of the last one is applied. If a lower priority took the slot
+// meanwhile, a limited backlog would wait for one slow task before each of its own.
+std::vector<const attempts::attempt*> find_slots_to_keep(const std::vector<contenders::queue>& queues,
+                                                         const command_batch& entry, const attempts& running,
+                                                         const fleet& nodes) {
+  std::vector<const attempts::attempt*> result;
+  for (const auto& one : entry.commands) {
+    const auto* finish = std::get_if<finish_command>(&one);
+    const auto* ended = finish != nullptr ? running.find(finish->id) : nullptr;
+    if (ended == nullptr || ended->reporter == nullptr || !has_ordered_name(*ended->spec))
+      continue;
+    std::optional<priority> highest;
+    for (const auto& x : queues)
+      if (const auto next = x.next(); (!highest || next.queue.importance < *highest) &&
+                                      nodes.competes(next.task_type, next.task, *ended->reporter, true))
+        highest = next.queue.importance;
+    if (highest > ended->spec->importance)
+      result.push_back(ended);
+  }
+  return result;
+}
+
 } // namespace
 
 bool holds_up(standstill x, const std::string& task_type) {
@@ -97,6 +119,9 @@ void task_starts::start_queued(const std::vector<std::string>& types, command_ba
   if (queues.empty())
     return;
   const auto has_rivals = queues.size() > 1 || queues.front().lanes->tenants() > 1;
+  const auto kept = find_slots_to_keep(queues, entry, running_, nodes_);
+  for (const auto* x : kept)
+    nodes_.take(*x->reporter, x->demand);
   contenders all{nodes_, turns_, races_,
                  [&](const auto& task_type, const auto& x) { return pool_for(task_type, x, now); }};
   for (const auto& x : queues)
@@ -128,6 +153,8 @@ void task_starts::start_queued(const std::vector<std::string>& types, command_ba
     }
     all.add(from);
   }
+  for (const auto* x : kept)
+    nodes_.give_back(*x->reporter, x->demand);
   races_.put_in_order(limited, entry, now);
 }
 
