@@ -11,6 +11,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <unordered_map>
 #include <utility>
 
 namespace overwatch {
@@ -139,6 +140,9 @@ private:
   std::map<std::string, of_type> types_;
   std::set<std::string> active_; // types that were used since `wanted_pages`, which removes what has become idle
   uint64_t newest_arrival_ = 0;
+  // By a hash of a lane: the first arrival since its last start, if that task has left. A limit offers a tenant's tasks
+  // one by one, and each may expire before its turn.
+  std::unordered_map<uint64_t, uint64_t> unserved_since_;
   std::map<std::pair<std::string, std::map<std::string, std::string>>, std::shared_ptr<const task_placement>>
     placements_;               // each once, so that pointers can be compared
   size_t used_placements_ = 0; // when they were last pruned

@@ -49,7 +49,7 @@ turn_time start_turns::turn_for_slot(const start_candidate& x, turn_time since) 
 
 turn_time start_turns::turn_for_limit(const start_candidate& x, uint64_t limit) const {
   const auto* own = find(x, x.queue.is_contested ? queue_hash_of(x.task_type, x.queue) : limit);
-  return std::max({turn_time{x.task.arrival}, forgotten_until_, own != nullptr ? own->applied : turn_time{}});
+  return std::max({turn_time{x.task.waits_since}, forgotten_until_, own != nullptr ? own->applied : turn_time{}});
 }
 
 start_turns::last_start& start_turns::note(proposed_start& start, uint64_t scope) {

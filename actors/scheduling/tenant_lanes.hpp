@@ -27,8 +27,8 @@ public:
   /// `lane_limit` is the initial size of a new lane's window, which grows when it runs dry.
   void insert(const ready_key& key, uint64_t index, size_t lane_limit);
 
-  /// The task has left the queue. Unless it has started, any turn that was counted for it is open again.
-  void erase(const ready_position& x, bool started);
+  /// The task has left the queue. Without a start, its tenant's turn goes back to `waits_since`.
+  void erase(const ready_position& x, std::optional<uint64_t> waits_since);
 
   /// The oldest task of the tenant whose turn it is; null if none is in memory. Valid until the queue changes.
   const ready_key* next() const { return by_turn_.empty() ? nullptr : &(*by_turn_.begin())->tasks.front(); }

@@ -55,7 +55,8 @@ void waiting_tasks::place(const task_change& change, uint64_t index) {
   if (!state.waits_for.empty()) {
     if (is_woken_here(state.waits_for))
       parked_.insert(state.waits_for, {parked_rank(spec, state), spec.id}, index);
-    ready_.erase(spec, state.order);
+    if (change.before == task_status::queued)
+      ready_.erase(spec, state.order);
   } else if (state.status == task_status::queued) {
     ready_.insert(spec, state, index);
     paused_.note(spec);
