@@ -66,7 +66,7 @@ start_turns::last_start& start_turns::note(proposed_start& start, uint64_t scope
 }
 
 turn_time start_turns::count(const start_candidate& x, const fleet::pool& on, uint64_t newest_arrival) {
-  const turn_time time{newest_arrival, ++starts_};
+  const auto time = last_ = {newest_arrival, last_.start + 1};
   if (tenants_.size() >= max_remembered_tenants) {
     tenants_.clear();
     forgotten_until_ = time;

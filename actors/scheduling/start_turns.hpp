@@ -34,6 +34,9 @@ public:
   /// The start is being proposed, and `settle` must follow. Returns its time.
   turn_time count(const start_candidate& x, const fleet::pool& on, uint64_t newest_arrival);
 
+  /// Later than every start so far.
+  turn_time next_time() const { return {last_.arrival, last_.start + 1}; }
+
   /// The start also counts under a limit for which other queues compete. Call it after `count`.
   void count_for_limit(const start_candidate& x, uint64_t limit);
   void settle(const task_id& id, bool started);
@@ -64,7 +67,7 @@ private:
   std::unordered_map<uint64_t, std::vector<last_start>> tenants_; // by a hash with the priority; the newest is last
   std::unordered_map<task_id, proposed_start> proposed_;
   turn_time forgotten_until_;
-  uint64_t starts_ = 0;
+  turn_time last_;
 };
 
 /// A hash of the type and the queue.
