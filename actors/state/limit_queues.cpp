@@ -339,6 +339,8 @@ std::string limit_queues::overtaken_by(const task_spec& spec) {
   if (place.at == limit_stage::elsewhere)
     if (const auto blocker = find_blocker(own, {}))
       return own.all[*blocker].reason;
+  if (own.line() && passes_own_lane(*own.line()))
+    return own.all.front().reason;
   for (size_t i = 0; i < own.limits.size(); ++i) {
     const auto& x = own.all[i];
     const auto& first = find_group(x.reason, x.group)->first;
