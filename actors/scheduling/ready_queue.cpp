@@ -22,10 +22,11 @@ constexpr size_t tolerated_growth = 16;
 
 constexpr size_t max_unserved_lanes = 100'000;
 
+// It tells limits apart, as a contested queue does.
 uint64_t lane_hash_of(const task_spec& spec) {
   stable_hash hash;
   hash.add(spec.task_type).add(static_cast<uint64_t>(spec.importance));
-  return hash.add(constraint_class_of(spec)).add(spec.fairness_key).value();
+  return hash.add(ready_position_of(spec, contested_order_bit).queue.constraints).add(spec.fairness_key).value();
 }
 
 // A gate can be closed on some nodes only, so each required gate restricts the placement, as a label without a value.
@@ -230,9 +231,8 @@ bool ready_queue::idle(const task_spec& spec) const {
     return true;
   const auto& all = own->second.all;
   ready_queue_id id{priority::critical, spec.further.get(task_rank).value_or(0), false, constraint_class_of(spec)};
-  for (size_t i = 0; i < 2 * priority_names.size(); ++i) {
-    id.importance = static_cast<priority>(i / 2);
-    id.is_contested = i % 2 == 1;
+  for (size_t i = 0; i < priority_names.size(); ++i) {
+    id.importance = static_cast<priority>(i);
     if (const auto queue = all.find(id); queue != all.end() && !queue->second.idle())
       return false;
   }

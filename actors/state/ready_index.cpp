@@ -1,6 +1,7 @@
 #include "actors/state/ready_index.hpp"
 
 #include "actors/state/constraint_class.hpp"
+#include "actors/state/shared_limit.hpp"
 #include "actors/state/task_codec.hpp"
 #include "messages/task_rank.hpp"
 
@@ -28,6 +29,16 @@ std::optional<ready_index_record> read_ready_record(const store_reader& db, part
   return read_stored<ready_index_record>(db, keys::prefix(partition, ready_index_kind), "the ready index is readable");
 }
 
+// A task must not wait behind those of another limit either. A lock beside other limits is mostly that of one record,
+// and would give each task turns of its own.
+uint64_t contested_limits_of(const task_spec& spec) {
+  const auto limits = shared_limits_of(spec);
+  uint64_t sum = 0;
+  for (const auto& x : limits)
+    sum += !x.is_serial() || limits.size() == 1 ? stable_hash{}.add(x.reason).value() : 0;
+  return sum;
+}
+
 std::string ready_key_of_entry(partition_id partition, const ready_index::entry& x) {
   return x.spec != nullptr ? ready_index_key(partition, x.spec->task_type, ready_position_of(*x.spec, x.order)) : "";
 }
@@ -44,11 +55,10 @@ std::string older_ready_key_of(partition_id partition, const ready_index::entry&
 } // namespace
 
 ready_position ready_position_of(const task_spec& spec, uint64_t order) {
-  return {{spec.importance, static_cast<uint8_t>(order >> order_rank_shift), (order & contested_order_bit) != 0,
-           constraint_class_of(spec)},
-          tenant_hash_of(spec.fairness_key),
-          order,
-          spec.id};
+  const auto is_contested = (order & contested_order_bit) != 0;
+  const ready_queue_id queue{spec.importance, static_cast<uint8_t>(order >> order_rank_shift), is_contested,
+                             constraint_class_of(spec) + (is_contested ? contested_limits_of(spec) : 0)};
+  return {queue, tenant_hash_of(spec.fairness_key), order, spec.id};
 }
 
 std::string ready_index_prefix(partition_id partition, std::string_view task_type) {

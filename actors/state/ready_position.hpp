@@ -21,7 +21,7 @@ struct ready_queue_id {
   priority importance = priority::normal;
   uint8_t rank = 0;          ///< see `task_rank`
   bool is_contested = false; ///< see `contested_order_bit`
-  uint64_t constraints = 0;  ///< see `constraint_class_of`
+  uint64_t constraints = 0;  ///< see `constraint_class_of`; if contested, also the limits
 
   bool operator<(const ready_queue_id& y) const {
     return std::tie(importance, rank, is_contested, constraints) <
