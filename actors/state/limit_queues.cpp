@@ -332,6 +332,21 @@ std::string limit_queues::assign(const task_spec& spec, std::string_view refused
   return own.all[*blocker].reason;
 }
 
+// A task that was offered earlier must not take the last capacity in the entry that frees it, before the other groups
+// have offered theirs.
+bool limit_queues::passes_waking_group(const seat& x) {
+  if (context_.format < arrival_format || woken_.count(x.reason) == 0)
+    return false;
+  const auto& groups = queues_.find(x.reason)->groups;
+  const auto& own = groups.at(x.group);
+  return groups.size() > 1 && capacity_of(x.reason, own).free == 1 &&
+         std::any_of(groups.begin(), groups.end(), [&](const auto& other) {
+           const auto& group = other.second;
+           return other.first != x.group && group.first && group.offered.empty() &&
+                  group.importance <= own.importance && admits(x.reason, group, *group.first);
+         });
+}
+
 // A group that offers a task has had its chance: that task has no worker, or the scheduler prefers it.
 std::string limit_queues::overtaken_by(const task_spec& spec) {
   const auto& place = *places_.find(row_name(spec.id));
@@ -346,7 +361,7 @@ std::string limit_queues::overtaken_by(const task_spec& spec) {
     const auto& first = find_group(x.reason, x.group)->first;
     if (place.at == limit_stage::offered && first && *first < x.turn) // a tenant has arrived since it was offered
       return x.reason;
-    if (passes_own_lane(x) || yields_to_reservation(x.reason, *find_group(x.reason, x.group)))
+    if (passes_own_lane(x) || passes_waking_group(x) || yields_to_reservation(x.reason, *find_group(x.reason, x.group)))
       return x.reason;
     if (!own.limits[i].is_serial())
       continue;

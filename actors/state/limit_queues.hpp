@@ -223,6 +223,7 @@ private:
   bool admits(const std::string& reason, const limit_group& group, const limit_turn& turn);
   std::optional<size_t> find_blocker(const seats& x, std::string_view refused_by);
   bool yields_to_reservation(const std::string& reason, const limit_group& group);
+  bool passes_waking_group(const seat& x);
   void end_reservation(const seat& x);
   void offer(const seat& x);
   void retract(const seat& x);
