@@ -45,7 +45,7 @@ typename Inspector::result_type inspect(Inspector& f, limit_group& x) {
 struct limit_sharing {
   uint64_t tenant = 0;       ///< of its first task; see `tenant_hash_of`
   bool is_mixed = false;     ///< another tenant has joined
-  bool is_contested = false; ///< it is mixed, and a task has had to wait
+  bool is_contested = false; ///< a tenant has had to wait behind another one's task
 };
 
 template <class Inspector>

@@ -144,7 +144,10 @@ bool limit_queues::passes_own_lane(const seat& x) {
 // Call it before the task is counted. The group may have tasks from an earlier format.
 void limit_queues::note_tenant(const seat& x, const std::string& fairness_key) {
   const auto tenant = tenant_hash_of(fairness_key);
-  const auto [known, is_new] = queues_.edit(x.reason).sharing.try_emplace(x.group, limit_sharing{tenant});
+  auto& all = queues_.edit(x.reason).sharing;
+  const auto [known, is_new] = all.try_emplace(x.group, limit_sharing{tenant});
+  if (is_new && all.size() > 1)
+    timed_.insert(x.reason); // for `find_contested`
   if (!is_new) {
     known->second.is_mixed = known->second.is_mixed || known->second.tenant != tenant;
   } else if (const auto tasks = edit_group(x).tasks; tasks > 0) {
@@ -153,15 +156,22 @@ void limit_queues::note_tenant(const seat& x, const std::string& fairness_key) {
   }
 }
 
+// Under a serial limit, tenants also wait for each other's offered tasks, in whichever group.
 void limit_queues::find_contested(const std::string& reason, const hooks& to) {
   const auto* queue = queues_.find(reason);
   if (queue == nullptr)
     return;
-  for (const auto& [hash, sharing] : queue->sharing) {
-    if (!sharing.is_mixed || sharing.is_contested || !queue->groups.at(hash).first)
+  const auto& all = queue->sharing;
+  const auto has_several_tenants = std::any_of(all.begin(), all.end(), [&](const auto& x) {
+    return x.second.is_mixed || x.second.tenant != all.begin()->second.tenant;
+  });
+  for (const auto& [hash, sharing] : all) {
+    const auto& group = queue->groups.at(hash);
+    const auto is_serial = shared_limit{{}, group.limit, group.per}.is_serial();
+    if (sharing.is_contested || !(is_serial ? has_several_tenants : sharing.is_mixed && group.first))
       continue;
     queues_.edit(reason).sharing.at(hash).is_contested = true;
-    for (const auto& turn : queue->groups.at(hash).offered)
+    for (const auto& turn : group.offered)
       to.mark_contested(turn.id);
   }
 }
