@@ -15,7 +15,7 @@ std::string cpp_path_of(const fields::row& x) {
   return name.empty() ? std::string{} : '/' + std::string{name};
 }
 
-// Collects failures. Their paths are completed on the way out, so that a valid value costs no string.
+// Collects failures. Their paths are completed afterwards, so that a valid value costs no string.
 class table_walk {
 public:
   explicit table_walk(text_encoding encoding) : encoding_{encoding} {}
