@@ -3,6 +3,7 @@
 #include "actors/seams/cancellation.hpp"
 #include "actors/seams/file_snapshots.hpp"
 #include "actors/state/change.hpp"
+#include "messages/envelope.hpp"
 #include "messages/inspect_std.hpp"
 #include "messages/requests.hpp"
 #include "messages/worker.hpp"
@@ -98,7 +99,7 @@ struct bounded_offer {
 };
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, bounded_offer& x) {
-  return f(x.offer, x.concurrency);
+  return in_envelope(f, {1, 1}, x.offer, x.concurrency);
 }
 
 /// How an attempt ended, from its pool.
