@@ -9,6 +9,7 @@
 #include "http/json/task_json.hpp"
 #include "http/json/task_template.hpp"
 #include "http/json/time_text.hpp"
+#include "messages/edge.hpp"
 #include "messages/fields/tables.hpp"
 
 #include <algorithm>
@@ -109,6 +110,11 @@ response put_schedule(service& s, const request& x) {
   };
   if (auto error = read_body(x, read))
     return std::move(*error);
+  // Only REST refuses this. For C++ programs, it has always meant a run on that one node.
+  if (const auto& spec = *definition.task.spec; spec.further.get(on_each_node) && !spec.placement.node.empty())
+    return error_response(make_error(
+      ec::invalid, "the task is placed on one node; select nodes with task.placement.labels, or omit each_node",
+      "/each_node"));
   if (auto refused = limit_task(x.who, definition.task))
     return error_response(*refused);
   return schedule_response(s, put_definition(s, x, put_schedule_request{x.values.front(), std::move(definition)}));

@@ -21,13 +21,6 @@ void set_for_each_node(schedule_definition& x, bool value) {
   x.task.spec = std::move(spec);
 }
 
-void check_schedule_rules(const schedule_definition& x, faults& out) {
-  check_run_times(x, out);
-  if (is_for_each_node(x) && !x.task.spec->placement.node.empty())
-    out.push_back(
-      {"each_node", "the task is placed on one node; select nodes with task.placement.labels, or omit each_node"});
-}
-
 } // namespace
 
 void check_run_times(const schedule_definition& x, faults& out) {
@@ -61,7 +54,7 @@ const table<schedule_definition>& schedule_fields() {
     view<is_for_each_node, set_for_each_node>(
       "each_node", "Each run creates one task on every server and edge node that has `task.placement.labels`."),
   };
-  static const table<schedule> all{"schedule", rows, check_schedule_rules};
+  static const table<schedule> all{"schedule", rows, check_run_times};
   return all;
 }
 

@@ -103,7 +103,8 @@ std::vector<both_forms<Request>> template_values(Find find, const std::pair<std:
        x.cache = {"k", 5s};
      }},
     {R"("cache": {"key": "k"})", [](auto& x) { x.cache.key = "k"; }},
-    {R"("placement": {"node": "a"})", [](auto& x) { x.placement.node = "a"; }},
+    // Not a node: beside `each_node`, REST has always refused one, and C++ has always accepted it.
+    {R"("placement": {"labels": {"zone": "a"}})", [](auto& x) { x.placement.labels["zone"] = "a"; }},
   };
   std::vector<both_forms<Request>> out;
   for (const auto& option : options) {
