@@ -422,6 +422,7 @@ TEST_F(RouterTest, EveryRequestThatCarriesANewerTaskIsRefusedWithTheOlderNodes) 
   plain.spec = spec;
   EXPECT_EQ(refusal(send<workflow_record>(submit_workflow_request{{}, "w", true, {{"a", plain, {}}}})), expected);
   put_schedule_request schedule;
+  schedule.definition.interval = std::chrono::minutes{1};
   schedule.definition.task = task;
   EXPECT_EQ(refusal(send<schedule_record>(schedule)), expected);
   put_monitor_request monitor;

@@ -7,6 +7,7 @@
 #include <caf/actor_system_config.hpp>
 #include <caf/event_based_actor.hpp>
 #include <caf/scoped_actor.hpp>
+#include <boost/json.hpp>
 #include <gtest/gtest.h>
 
 using namespace overwatch;
@@ -52,11 +53,12 @@ TEST(ReceiverRoutesTest, ShowNamesAndKindsAndTryThem) {
   support::http_client client{(*server)->port()};
   const std::string from_file = R"("managed":false,"hides_managed":false,"paused":false,"paused_by":null,)"
                                 R"("changed_at":null,"by":null,"options":{}})";
-  EXPECT_EQ(client.get("/api/overwatch/receivers").body,
-            R"({"receivers":[{"name":"my pager","kind":"ntfy","status":"failing",)"
-            R"("failing_since":"1970-01-01T00:00:00.000000Z","error":"HTTP 403",)" +
+  EXPECT_EQ(boost::json::parse(client.get("/api/overwatch/receivers").body),
+            boost::json::parse(
+              R"({"receivers":[{"name":"my pager","kind":"ntfy","status":"failing",)"
+              R"("failing_since":"1970-01-01T00:00:00.000000Z","error":"HTTP 403",)" +
               from_file + R"(,{"name":"ops","kind":"email","status":"unknown","failing_since":null,"error":null,)" +
-              from_file + R"(],"notifies":true,"routing_only":false})");
+              from_file + R"(],"notifies":true,"routing_only":false})"));
   auto tried = client.post("/api/overwatch/receivers/my%20pager/test");
   EXPECT_EQ(tried.status, 200);
   EXPECT_EQ(tried.body, R"({"receiver":"my pager","taken":false,"answer":"it answered 403"})");
