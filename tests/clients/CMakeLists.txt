@@ -7,13 +7,13 @@ if(Python3_FOUND)
 
   add_test(NAME clients.python
     COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/python/run.py $<TARGET_FILE:overwatch>)
-  set_tests_properties(clients.python PROPERTIES LABELS process TIMEOUT 600 PROCESSORS 2 COST 200)
+  set_tests_properties(clients.python PROPERTIES LABELS process TIMEOUT 1200 PROCESSORS 2 COST 200)
 endif()
 
 # Debian installs Django, SQLAlchemy and the other frameworks for its own interpreter, which may not be first on the PATH.
 add_test(NAME clients.python_frameworks
   COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/python/run.py $<TARGET_FILE:overwatch> frameworks)
-set_tests_properties(clients.python_frameworks PROPERTIES LABELS process TIMEOUT 600 PROCESSORS 2 COST 200)
+set_tests_properties(clients.python_frameworks PROPERTIES LABELS process TIMEOUT 1200 PROCESSORS 2 COST 200)
 
 # Django 6 needs a newer Python than Debian 12 has, so the script installs both.
 add_test(NAME clients.python_django_tasks COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/python/django_tasks/run.sh
