@@ -163,7 +163,8 @@ std::vector<route> event_routes() {
       .returns(200, "Server-sent events, until the client or the node closes the stream. A heartbeat is sent after 15 "
                     "s without events. If a fault ends the stream, a final `event: error` message carries a Problem.")
       .as("text/event-stream", "WatchEventsResponseStream")
-      .example(R"("retry: 1000\n\nid: 0.12.0\nevent: task_completed\ndata: {\"cursor\":\"0.12.0\",\"time\":\"2026-11-22T06:06:38.245026Z\",\"kind\":\"task_completed\",\"task\":{...},\"status\":\"completed\",\"attempt\":1,\"progress\":{\"percent\":100.0,\"message\":\"\"},\"error\":null,\"message\":\"\",\"execution_time\":0.2}\n\n: heartbeat\nid: 0.12.0\n\n")")
+      .example(
+        R"("retry: 1000\n\nid: 0.12.0\nevent: task_completed\ndata: {\"cursor\":\"0.12.0\",\"time\":\"2026-11-22T06:06:38.245026Z\",\"kind\":\"task_completed\",\"task\":{...},\"status\":\"completed\",\"attempt\":1,\"progress\":{\"percent\":100.0,\"message\":\"\"},\"error\":null,\"message\":\"\",\"execution_time\":0.2}\n\n: heartbeat\nid: 0.12.0\n\n")")
       .never_returns({504}),
   };
 }

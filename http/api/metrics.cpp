@@ -40,7 +40,8 @@ std::vector<route> metrics_routes() {
       .named("getMetrics", "Get Prometheus metrics")
       .returns(200, "Prometheus text format 0.0.4.")
       .as("text/plain", "string")
-      .example(R"("# HELP overwatch_tasks_submitted_total Tasks ever submitted.\n# TYPE overwatch_tasks_submitted_total counter\noverwatch_tasks_submitted_total 1\n")"),
+      .example(
+        R"("# HELP overwatch_tasks_submitted_total Tasks ever submitted.\n# TYPE overwatch_tasks_submitted_total counter\noverwatch_tasks_submitted_total 1\n")"),
     route{"GET", "/api/overwatch/metrics/series", needs::viewer, metric_series}
       .named("getMetricSeries", "Get the history of a metric")
       .details("Monitor readings are kept at 10 s resolution for 2 days, 5 minutes for 30 days and 1 hour for 2 years. "
@@ -62,7 +63,8 @@ std::vector<route> metrics_routes() {
       .named("scrapeMetrics", "Get Prometheus metrics at the default scrape path")
       .returns(200, "Prometheus text format 0.0.4.")
       .as("text/plain", "string")
-      .example(R"("# HELP overwatch_tasks_submitted_total Tasks ever submitted.\n# TYPE overwatch_tasks_submitted_total counter\noverwatch_tasks_submitted_total 1\n")"),
+      .example(
+        R"("# HELP overwatch_tasks_submitted_total Tasks ever submitted.\n# TYPE overwatch_tasks_submitted_total counter\noverwatch_tasks_submitted_total 1\n")"),
   };
   return tagged("observation", std::move(rows));
 }

@@ -174,7 +174,8 @@ std::vector<route> import_routes() {
         "logs": [{"timestamp": 1760000001000, "level": "info", "message": "begun"}], "startedAt": 1760000001000,
         "completedAt": 1760000003500}])")
       .as("application/x-ndjson", "ImportTasksRequestText")
-      .example(R"("{\"id\":\"6f1c2f0e-8a39-4c52-9f53-0a4d0e6f7b11\",\"problem_id\":\"pod-failure-1\",\"status\":\"pending\"}\n")")
+      .example(
+        R"("{\"id\":\"6f1c2f0e-8a39-4c52-9f53-0a4d0e6f7b11\",\"problem_id\":\"pod-failure-1\",\"status\":\"pending\"}\n")")
       .returns(200, "ImportReply", "Each task is accepted or rejected individually.")
       .example(R"({"dry_run": false, "accepted": 1, "existing": 0, "refused": 0,
         "tasks": [{"id": "0199c82c-c000-739f-8000-2a5506190e13", "from": "heady", "status": "completed",

@@ -53,8 +53,8 @@ TEST_F(MetricsTest, PrometheusAcceptsThem) {
 }
 
 TEST(PrometheusTextTest, EscapesALabelThatIsNotUtf8) {
-  const auto text = http::prometheus_text(
-    {{"a", "A.", metric_type::gauge, {{{{"id", "K\xFChl"}}, 1, {}}, {{{"id", "Kühl"}}, 2, {}}}}});
+  const auto text =
+    http::prometheus_text({{"a", "A.", metric_type::gauge, {{{{"id", "K\xFChl"}}, 1, {}}, {{{"id", "Kühl"}}, 2, {}}}}});
   EXPECT_EQ(text, "# HELP a A.\n# TYPE a gauge\na{id=\"K%FChl\"} 1\na{id=\"Kühl\"} 2\n");
 }
 
