@@ -180,11 +180,11 @@ protected:
     auto ends_first = [](const attempt& x, const attempt& y) { return x.ends < y.ends; };
     const auto first = std::min_element(running.begin(), running.end(), ends_first);
     if (first != running.end() && first->ends <= next_tick) {
-      const auto ended = *first;
-      wait_until(ended.ends);
-      running.erase(std::find_if(running.begin(), running.end(),
-                                 [&](const attempt& x) { return x.given.task.spec->id == ended.given.task.spec->id; }));
-      finish(ended.given);
+      const auto position = first - running.begin(); // `wait_until` appends the attempts that start meanwhile
+      wait_until(first->ends);
+      const auto ended = std::move(running[static_cast<size_t>(position)].given);
+      running.erase(running.begin() + position);
+      finish(ended);
       observe();
       return;
     }
