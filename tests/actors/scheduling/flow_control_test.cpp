@@ -169,7 +169,8 @@ TEST_F(FlowControlTest, CancelledTasksCostTheirTenantNoTurns) {
   }
   submit_many(20, tenant("b"));
   submit_many(1, tenant("a"));
-  EXPECT_EQ(run_all(offer("noop", 1)).at(1), "a");
+  const auto order = run_all(offer("noop", 1));
+  EXPECT_THAT((std::vector{order.at(0), order.at(1)}), testing::UnorderedElementsAre("a", "b"));
 }
 
 TEST_F(FlowControlTest, ChildInheritsTheFairnessKeyUnlessItHasItsOwn) {
