@@ -45,11 +45,22 @@ bool contenders::waits_for_its_type(const queue& x) const {
   });
 }
 
+// An older task that could start has one of the same serial limits.
+bool contenders::waits_for_lock(const level& all, const queue& x) const {
+  const auto& own = *x.lanes->next();
+  if (std::none_of(own.limits.begin(), own.limits.end(), [](const ready_limit& y) { return y.is_serial; }))
+    return false;
+  return std::any_of(all.begin(), all.end(), [&](const queue& y) {
+    const auto& other = *y.lanes->next();
+    return other.is_older_than(own) && shares_serial_limit(own, other) && may_start(y);
+  });
+}
+
 // The first queue that `is_wanted`. A lane learns of its tenant's starts in other queues only when it comes up here.
 template <class Predicate>
 contenders::level::iterator contenders::find(level& all, Predicate is_wanted) {
   for (auto i = all.begin(); i != all.end();) {
-    if (!is_wanted(*i) || waits_for_its_type(*i)) {
+    if (!is_wanted(*i) || waits_for_its_type(*i) || waits_for_lock(all, *i)) {
       ++i;
     } else if (pool_for(*i) == nullptr) {
       i = all.erase(i);
@@ -65,41 +76,20 @@ contenders::level::iterator contenders::find(level& all, Predicate is_wanted) {
   return all.end();
 }
 
-// The queue itself, unless an older task that could start has one of the same serial limits.
-contenders::level::iterator contenders::first_under_locks(level& all, level::iterator x) {
-  const auto& own = *x->lanes->next();
-  if (std::none_of(own.limits.begin(), own.limits.end(), [](const ready_limit& y) { return y.is_serial; }))
-    return x;
-  const auto older = std::find_if(all.begin(), all.end(), [&](const queue& y) {
-    const auto& other = *y.lanes->next();
-    return other.is_older_than(own) && shares_serial_limit(own, other) && may_start(y);
-  });
-  return older != all.end() ? first_under_locks(all, older) : x;
-}
-
-// The turn is the tenant's, so it uses the slot for its oldest task that can start. If all of them are behind others
-// under serial limits, it gives the turn to the task in front.
+// The turn is the tenant's, so it uses the slot for its oldest task that can start.
 contenders::level::iterator contenders::prefer_older(level& all, level::iterator chosen) {
-  if (all.size() == 1)
-    return chosen;
   const auto own = chosen->next();
+  if (all.size() == 1 || own.queue.is_contested)
+    return chosen;
   const auto& pool = *pool_for(*chosen);
-  const auto in_front = first_under_locks(all, chosen);
-  auto oldest = in_front == chosen ? chosen : all.end();
-  for (auto i = all.begin(); i != all.end() && !own.queue.is_contested; ++i) {
-    const auto other = i->next();
-    if (other.task.tenant == own.task.tenant && !other.queue.is_contested &&
-        (oldest == all.end() || other.task.is_older_than(*oldest->lanes->next())) &&
+  for (auto i = all.begin(); i != all.end(); ++i)
+    if (const auto other = i->next();
+        other.task.tenant == own.task.tenant && !other.queue.is_contested &&
+        other.task.is_older_than(*chosen->lanes->next()) &&
         nodes_.competes(other.task_type, other.task, pool, own.task.demand.takes_resources()) && may_start(*i) &&
-        first_under_locks(all, i) == i)
-      oldest = i;
-  }
-  if (oldest != all.end())
-    return oldest;
-  auto node = all.extract(chosen);
-  node.value().lanes->postpone(std::max(node.value().lanes->turn(), turns_.next_time()));
-  all.insert(std::move(node));
-  return in_front;
+        !waits_for_lock(all, *i))
+      chosen = i;
+  return chosen;
 }
 
 // The priorities that wait for one of the aged task's limits. Nothing if it has had its share of such a limit.

@@ -52,10 +52,10 @@ private:
 
   template <class Predicate>
   level::iterator find(level& all, Predicate is_wanted);
-  level::iterator first_under_locks(level& all, level::iterator x);
   level::iterator prefer_older(level& all, level::iterator chosen);
   std::optional<passed_priorities> pass_under_limits(const queue& aged, timestamp now);
   bool waits_for_its_type(const queue& x) const;
+  bool waits_for_lock(const level& all, const queue& x) const;
   bool may_start(const queue& x) const { return pool_for(x) != nullptr && !waits_for_its_type(x); }
   fleet::pool* pool_for(const queue& x) const { return pool_for_(*x.task_type, *x.lanes->next()); }
 

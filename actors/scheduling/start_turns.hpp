@@ -34,9 +34,6 @@ public:
   /// The start is being proposed, and `settle` must follow. Returns its time.
   turn_time count(const start_candidate& x, const fleet::pool& on, uint64_t newest_arrival);
 
-  /// Later than every start so far.
-  turn_time next_time() const { return {last_.arrival, last_.start + 1}; }
-
   /// The start also counts under a limit for which other queues compete. Call it after `count`.
   void count_for_limit(const start_candidate& x, uint64_t limit);
   void settle(const task_id& id, bool started);
