@@ -37,16 +37,16 @@ attempt_outcome sent_back(const attempts::attempt& x, std::string message) {
 
 // -- starting ------------------------------------------------------------------
 
-void attempts::start(const task_id& id, fleet::pool& pool, const resource_demand& demand, priority importance) {
+void attempts::start(const task_id& id, fleet::pool& pool, const resource_demand& demand) {
   nodes_.take(pool, demand);
-  starting_[id] = {&pool, demand, importance};
+  starting_[id] = {&pool, demand};
 }
 
 void attempts::refuse_start(const task_id& id) {
   auto refused = starting_.find(id);
   if (refused == starting_.end())
     return;
-  if (const auto& [pool, demand, importance] = refused->second; pool)
+  if (const auto& [pool, demand] = refused->second; pool)
     nodes_.give_back(*pool, demand);
   starting_.erase(refused);
 }
@@ -62,7 +62,7 @@ void attempts::hand_over(const task_id& id) {
     talk_.settle(*running.reporter, {id, running.state.fence, false});
   if (running.pool) {
     talk_.say(*running.pool, stop_attempt{id, running.state.fence, cancellation::cause::stale});
-    handed_over_[key_of(id, running.state.fence)] = {running.pool, running.demand, running.spec->importance};
+    handed_over_[key_of(id, running.state.fence)] = {running.pool, running.demand};
   }
   running_.erase(taken);
 }
@@ -257,9 +257,9 @@ std::map<const fleet::pool*, priority_counts> attempts::taken(const fleet::node&
   for (const auto& [id, running] : running_)
     add(running.pool, running.spec->importance);
   for (const auto& [id, slot] : starting_)
-    add(slot.pool, slot.importance);
+    add(slot.pool, slot.demand.importance);
   for (const auto& [key, slot] : handed_over_)
-    add(slot.pool, slot.importance);
+    add(slot.pool, slot.demand.importance);
   return result;
 }
 

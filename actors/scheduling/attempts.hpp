@@ -63,7 +63,7 @@ public:
   // -- starting
 
   /// The start of an attempt there is on its way into the log.
-  void start(const task_id& id, fleet::pool& pool, const resource_demand& demand, priority importance);
+  void start(const task_id& id, fleet::pool& pool, const resource_demand& demand);
 
   /// It was cancelled, is the copy of another, or has to wait for something.
   void refuse_start(const task_id& id);
@@ -178,7 +178,6 @@ private:
   struct taken_slot {
     fleet::pool* pool = nullptr;
     resource_demand demand;
-    priority importance = priority::normal;
   };
   using attempt_key = std::tuple<task_id, uint64_t, uint32_t>; // and its fencing token
   using taken_slots = std::map<attempt_key, taken_slot>;

@@ -123,7 +123,7 @@ bool attempts::take_from_worker(attempt_outcome& x, const access_limits& limits,
     x.execution = now.corrections.age(*x.started_at, now.wall);
   if (auto* pool = std::exchange(running->pool, nullptr)) { // no claim waits for its slot
     talk_.say(*pool, stop_attempt{x.id, x.fence, cancellation::cause::stale});
-    handed_over_[key_of(x.id, x.fence)] = {pool, running->demand, running->spec->importance};
+    handed_over_[key_of(x.id, x.fence)] = {pool, running->demand};
   }
   running->acknowledge = std::move(acknowledge);
   return true;

@@ -64,7 +64,7 @@ contenders::level::iterator contenders::find(level& all, Predicate is_wanted) {
       ++i;
     } else if (pool_for(*i) == nullptr) {
       i = all.erase(i);
-    } else if (const auto turn = turns_.turn_for_slot(i->next(), i->lanes->turn()); i->lanes->turn() < turn) {
+    } else if (const auto turn = turns_.turn_for_slot(i->next()); i->lanes->turn() < turn) {
       auto node = all.extract(i++);
       node.value().lanes->postpone(turn);
       const auto moved = all.insert(std::move(node)).position;

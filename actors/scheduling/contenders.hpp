@@ -35,7 +35,7 @@ public:
   /// The pool that could take the task now, at least by prefetching it; null if there is none.
   using find_pool = std::function<fleet::pool*(const std::string& task_type, const ready_key&)>;
 
-  contenders(fleet& nodes, const start_turns& turns, limit_races& races, find_pool pool_for)
+  contenders(fleet& nodes, start_turns& turns, limit_races& races, find_pool pool_for)
     : nodes_{nodes}, turns_{turns}, races_{races}, pool_for_{std::move(pool_for)} {}
 
   /// Ignores a queue without a task in memory. While it is added, only this class may change it.
@@ -60,7 +60,7 @@ private:
   fleet::pool* pool_for(const queue& x) const { return pool_for_(*x.task_type, *x.lanes->next()); }
 
   fleet& nodes_;
-  const start_turns& turns_;
+  start_turns& turns_;
   limit_races& races_;
   find_pool pool_for_;
   std::array<level, priority_names.size()> levels_;

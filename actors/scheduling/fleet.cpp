@@ -27,10 +27,6 @@ void for_each_share(fleet::pool& x, Each each) {
 
 fleet::address address_of(const caf::actor_addr& x) { return x ? fleet::address{x.id(), x.node()} : fleet::address{}; }
 
-resource_demand demand_of(const task_spec& x) {
-  return {x.resources.cpu, x.resources.io, x.resources.memory_mb, isolation::none, false, x.importance};
-}
-
 void fleet::start_over() {
   paused_.clear(); // the settings are read again
   removed_.clear();

@@ -258,6 +258,4 @@ private:
 /// Nobody: nothing.
 fleet::address address_of(const caf::actor_addr& x);
 
-resource_demand demand_of(const task_spec& x);
-
 } // namespace overwatch

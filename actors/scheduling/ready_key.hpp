@@ -48,7 +48,6 @@ struct ready_key {
   uint64_t tenant = 0;  ///< see `tenant_hash_of`
   uint64_t arrival = 0; ///< in microseconds; unlike `order`, it can be compared between lanes in every format
   std::vector<ready_limit> limits{};
-  uint64_t waits_since = 0; ///< its `arrival`, or that of an earlier task of its lane that left without a start
 
   bool is_older_than(const ready_key& y) const { return std::tie(arrival, id) < std::tie(y.arrival, y.id); }
 };
@@ -58,12 +57,7 @@ inline bool operator<(const ready_key& x, const ready_key& y) {
 }
 inline bool operator==(const ready_key& x, const ready_key& y) { return x.order == y.order && x.id == y.id; }
 
-/// Since when a tenant has waited for a start: an arrival, or a start. The smaller one goes first.
-struct turn_time {
-  uint64_t arrival = 0; ///< of a start: the newest arrival before it
-  uint64_t start = 0;   ///< counts the leader's starts; 0: this is an arrival
-
-  bool operator<(const turn_time& y) const { return std::tie(arrival, start) < std::tie(y.arrival, y.start); }
-};
+/// Since when a tenant has waited for a start, by the counter of `start_turns`. The smaller one goes first; 0: unknown.
+using turn_time = uint64_t;
 
 } // namespace overwatch

@@ -20,15 +20,6 @@ constexpr size_t least_lane_limit = 16;
 // Beyond this multiple of the window, a type gives up the tasks of absent nodes.
 constexpr size_t tolerated_growth = 16;
 
-constexpr size_t max_unserved_lanes = 100'000;
-
-// It tells limits apart, as a contested queue does.
-uint64_t lane_hash_of(const task_spec& spec) {
-  stable_hash hash;
-  hash.add(spec.task_type).add(static_cast<uint64_t>(spec.importance));
-  return hash.add(ready_position_of(spec, contested_order_bit).queue.constraints).add(spec.fairness_key).value();
-}
-
 // A gate can be closed on some nodes only, so each required gate restricts the placement, as a label without a value.
 std::shared_ptr<const task_placement> placement_with_gates(const task_spec& spec) {
   if (spec.placement.empty() && spec.required_gates.empty())
@@ -48,22 +39,26 @@ std::vector<ready_limit> ready_limits_of(const task_spec& spec) {
   return result;
 }
 
+resource_demand demand_of(const task_spec& x) {
+  return {x.resources.cpu, x.resources.io, x.resources.memory_mb, isolation::none, false, x.importance};
+}
+
 ready_key ready_key_of(const task_spec& spec, const task_state& state) {
-  const auto& x = spec.resources;
   const auto queued = state.queued_at.value_or(spec.created_at);
   const auto place = arrival_in_order(state.order);
   const auto arrival = place >= first_arrival ? place : static_cast<uint64_t>(queued.time_since_epoch().count());
+  auto demand = demand_of(spec);
+  demand.needs_free_slot = !may_prefetch(spec, state.fence.attempt + 1);
   return {state.order,
           spec.id,
           queued,
-          {x.cpu, x.io, x.memory_mb, isolation::none, !may_prefetch(spec, state.fence.attempt + 1), spec.importance},
+          demand,
           placement_with_gates(spec),
           spec.subsystem,
           state.lost_in_a_row,
           tenant_hash_of(spec.fairness_key),
           arrival,
-          ready_limits_of(spec),
-          arrival};
+          ready_limits_of(spec)};
 }
 
 bool allows(const task_placement& x, const std::string& node, const std::map<std::string, std::string>& labels) {
@@ -79,10 +74,6 @@ bool allows(const task_placement& x, const std::string& node, const std::map<std
 ready_key ready_queue::key_of(const task_spec& spec, const task_state& state) {
   constexpr size_t many = 1'000;
   auto key = ready_key_of(spec, state);
-  newest_arrival_ = std::max(newest_arrival_, key.arrival);
-  if (const auto i = unserved_since_.empty() ? unserved_since_.end() : unserved_since_.find(lane_hash_of(spec));
-      i != unserved_since_.end())
-    key.waits_since = std::min(key.arrival, i->second);
   if (!key.where)
     return key;
   if (placements_.size() >= used_placements_ * 2 + many) {
@@ -136,24 +127,13 @@ void ready_queue::insert(const task_spec& spec, const task_state& state, uint64_
 }
 
 void ready_queue::erase(const task_spec& spec, uint64_t order, bool started) {
-  if (order == 0)
-    return;
-  if (unserved_since_.size() >= max_unserved_lanes)
-    unserved_since_.clear();
-  std::optional<uint64_t> waits_since;
-  if (!started) {
-    auto& since = unserved_since_.try_emplace(lane_hash_of(spec), UINT64_MAX).first->second;
-    waits_since = since = std::min(since, arrival_in_order(order));
-  } else if (!unserved_since_.empty()) {
-    unserved_since_.erase(lane_hash_of(spec));
-  }
   const auto own = types_.find(spec.task_type);
-  if (own == types_.end())
+  if (order == 0 || own == types_.end())
     return;
   const auto position = ready_position_of(spec, order);
   if (const auto queue = own->second.all.find(position.queue); queue != own->second.all.end()) {
     active_.insert(spec.task_type);
-    queue->second.erase(position, waits_since);
+    queue->second.erase(position, started);
   }
 }
 

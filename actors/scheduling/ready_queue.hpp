@@ -16,6 +16,7 @@
 
 namespace overwatch {
 
+resource_demand demand_of(const task_spec& x);
 ready_key ready_key_of(const task_spec& spec, const task_state& state);
 std::vector<ready_limit> ready_limits_of(const task_spec& spec);
 
@@ -78,9 +79,6 @@ public:
   double risen(const tenant_lanes& x, timestamp now) const;
   std::chrono::seconds ageing_step() const { return options_.ageing_step; }
 
-  /// No task in memory has arrived later; see `ready_key::arrival`.
-  uint64_t newest_arrival() const { return newest_arrival_; }
-
   // These take at most `limit` tasks out of memory, which the caller must propose to examine again.
 
   /// Those that are pinned to an absent node, once their type has very many in memory.
@@ -139,10 +137,6 @@ private:
   clock_record clock_;
   std::map<std::string, of_type> types_;
   std::set<std::string> active_; // types that were used since `wanted_pages`, which removes what has become idle
-  uint64_t newest_arrival_ = 0;
-  // By a hash of a lane: the first arrival since its last start, if that task has left. A limit offers a tenant's tasks
-  // one by one, and each may expire before its turn.
-  std::unordered_map<uint64_t, uint64_t> unserved_since_;
   std::map<std::pair<std::string, std::map<std::string, std::string>>, std::shared_ptr<const task_placement>>
     placements_;               // each once, so that pointers can be compared
   size_t used_placements_ = 0; // when they were last pruned

@@ -21,56 +21,60 @@ uint64_t queue_hash_of(const std::string& task_type, const ready_queue_id& x) {
   return hash.add(static_cast<uint64_t>(x.is_contested)).add(x.constraints).value();
 }
 
-const start_turns::last_start* start_turns::find(const start_candidate& x, uint64_t scope) const {
-  const auto own = tenants_.find(turn_holder_of(x));
-  if (own == tenants_.end())
-    return nullptr;
-  const auto found =
-    std::find_if(own->second.begin(), own->second.end(), [&](const last_start& y) { return y.scope == scope; });
-  return found != own->second.end() ? &*found : nullptr;
+start_turns::last_start* start_turns::tenant::find(uint64_t scope) {
+  const auto found = std::find_if(starts.begin(), starts.end(), [&](const last_start& x) { return x.scope == scope; });
+  return found != starts.end() ? &*found : nullptr;
+}
+
+// Forgotten tenants are asked for in the order of their lanes' turns, so they keep that order.
+start_turns::tenant& start_turns::find_or_add(uint64_t holder) {
+  if (const auto known = tenants_.find(holder); known != tenants_.end())
+    return known->second;
+  if (tenants_.size() >= max_remembered_tenants)
+    tenants_.clear();
+  return tenants_[holder] = {++last_};
 }
 
 // With another type, only an older task can have taken this one's turn.
-turn_time start_turns::turn_for_slot(const start_candidate& x, turn_time since) const {
-  if (since.start == 0)
-    since = std::max(since, forgotten_until_);
+turn_time start_turns::turn_for_slot(const start_candidate& x) {
+  auto& own = find_or_add(turn_holder_of(x));
+  auto turn = own.since;
   if (x.queue.is_contested) {
-    const auto* own = find(x, queue_hash_of(x.task_type, x.queue));
-    return own != nullptr ? std::max(since, own->proposed) : since;
+    const auto* last = own.find(queue_hash_of(x.task_type, x.queue));
+    return std::max(turn, last != nullptr ? last->proposed : 0);
   }
-  if (const auto own = tenants_.find(turn_holder_of(x)); own != tenants_.end())
-    for (auto i = own->second.rbegin(); i != own->second.rend(); ++i)
-      if (i->pool != nullptr && since < i->proposed &&
-          (i->pool->task_type == x.task_type || i->task_arrival <= x.task.arrival) &&
-          nodes_.competes(x.task_type, x.task, *i->pool, i->took_resources))
-        since = i->proposed;
-  return since;
+  for (auto i = own.starts.rbegin(); i != own.starts.rend(); ++i)
+    if (i->pool != nullptr && turn < i->proposed &&
+        (i->pool->task_type == x.task_type || i->task_arrival <= x.task.arrival) &&
+        nodes_.competes(x.task_type, x.task, *i->pool, i->took_resources))
+      turn = i->proposed;
+  return turn;
 }
 
-turn_time start_turns::turn_for_limit(const start_candidate& x, uint64_t limit) const {
-  const auto* own = find(x, x.queue.is_contested ? queue_hash_of(x.task_type, x.queue) : limit);
-  return std::max({turn_time{x.task.waits_since}, forgotten_until_, own != nullptr ? own->applied : turn_time{}});
+turn_time start_turns::turn_for_limit(const start_candidate& x, uint64_t limit) {
+  auto& own = find_or_add(turn_holder_of(x));
+  const auto* last = own.find(x.queue.is_contested ? queue_hash_of(x.task_type, x.queue) : limit);
+  return std::max(own.since, last != nullptr ? last->applied : 0);
 }
 
 start_turns::last_start& start_turns::note(proposed_start& start, uint64_t scope) {
-  auto& all = tenants_[start.tenant];
-  auto own = std::find_if(all.begin(), all.end(), [&](const last_start& y) { return y.scope == scope; });
-  if (own == all.end() && all.size() == max_remembered_scopes)
-    *(own = all.begin()) = {scope};
-  else if (own == all.end())
-    own = all.insert(own, {scope});
-  std::rotate(own, std::next(own), all.end());
+  auto& own = find_or_add(start.tenant);
+  auto& all = own.starts;
+  auto* last = own.find(scope);
+  if (last == nullptr && all.size() == max_remembered_scopes) {
+    own.since = std::max(own.since, all.front().applied);
+    last = &(all.front() = {scope});
+  } else if (last == nullptr) {
+    last = &all.emplace_back(last_start{scope});
+  }
+  std::rotate(last, last + 1, all.data() + all.size());
   all.back().proposed = start.time;
   start.scopes.push_back(scope);
   return all.back();
 }
 
-turn_time start_turns::count(const start_candidate& x, const fleet::pool& on, uint64_t newest_arrival) {
-  const auto time = last_ = {newest_arrival, last_.start + 1};
-  if (tenants_.size() >= max_remembered_tenants) {
-    tenants_.clear();
-    forgotten_until_ = time;
-  }
+turn_time start_turns::count(const start_candidate& x, const fleet::pool& on) {
+  const auto time = ++last_;
   auto& start = proposed_[x.task.id] = {turn_holder_of(x), time};
   auto& on_pool = note(start, std::hash<const fleet::pool*>{}(&on));
   on_pool.pool = &on;
@@ -92,21 +96,22 @@ void start_turns::settle(const task_id& id, bool started) {
   if (own == tenants_.end())
     return;
   const auto& start = node.mapped();
-  for (auto& x : own->second) {
+  for (auto& x : own->second.starts) {
     if (std::find(start.scopes.begin(), start.scopes.end(), x.scope) == start.scopes.end())
       continue;
     if (started) {
       x.applied = std::max(x.applied, start.time);
       x.proposed = std::max(x.proposed, start.time);
-    } else if (x.proposed.start == start.time.start) {
+    } else if (x.proposed == start.time) {
       x.proposed = x.applied;
     }
   }
 }
 
 void start_turns::forget(const fleet::pool& x) {
-  for (auto& [tenant, all] : tenants_)
-    all.erase(std::remove_if(all.begin(), all.end(), [&](const last_start& y) { return y.pool == &x; }), all.end());
+  auto is_there = [&](const last_start& y) { return y.pool == &x; };
+  for (auto& [holder, own] : tenants_)
+    own.starts.erase(std::remove_if(own.starts.begin(), own.starts.end(), is_there), own.starts.end());
 }
 
 } // namespace overwatch

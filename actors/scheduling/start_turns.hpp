@@ -25,14 +25,14 @@ class start_turns {
 public:
   explicit start_turns(const fleet& nodes) : nodes_{nodes} {}
 
-  /// The task's turn for a slot. `since` is the turn that its lane has so far.
-  turn_time turn_for_slot(const start_candidate& x, turn_time since) const;
+  /// The task's turn for a slot. A tenant that has had no start waits since the first call for it.
+  turn_time turn_for_slot(const start_candidate& x);
 
   /// Its turn for the capacity of a limit.
-  turn_time turn_for_limit(const start_candidate& x, uint64_t limit) const;
+  turn_time turn_for_limit(const start_candidate& x, uint64_t limit);
 
   /// The start is being proposed, and `settle` must follow. Returns its time.
-  turn_time count(const start_candidate& x, const fleet::pool& on, uint64_t newest_arrival);
+  turn_time count(const start_candidate& x, const fleet::pool& on);
 
   /// The start also counts under a limit for which other queues compete. Call it after `count`.
   void count_for_limit(const start_candidate& x, uint64_t limit);
@@ -47,24 +47,30 @@ private:
     const fleet::pool* pool = nullptr;
     bool took_resources = false;
     uint64_t task_arrival = 0;
-    turn_time proposed{};
-    turn_time applied{};
+    turn_time proposed = 0;
+    turn_time applied = 0;
+  };
+
+  struct tenant {
+    turn_time since = 0;              // its turn where it has no last start
+    std::vector<last_start> starts{}; // the newest is last
+
+    last_start* find(uint64_t scope);
   };
 
   struct proposed_start {
     uint64_t tenant = 0;
-    turn_time time;
+    turn_time time = 0;
     std::vector<uint64_t> scopes{};
   };
 
-  const last_start* find(const start_candidate& x, uint64_t scope) const;
+  tenant& find_or_add(uint64_t holder);
   last_start& note(proposed_start& start, uint64_t scope);
 
   const fleet& nodes_;
-  std::unordered_map<uint64_t, std::vector<last_start>> tenants_; // by a hash with the priority; the newest is last
+  std::unordered_map<uint64_t, tenant> tenants_; // by a hash with the priority
   std::unordered_map<task_id, proposed_start> proposed_;
-  turn_time forgotten_until_;
-  turn_time last_;
+  turn_time last_ = 0;
 };
 
 /// A hash of the type and the queue.

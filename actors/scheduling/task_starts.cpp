@@ -143,7 +143,7 @@ void task_starts::start_queued(const std::vector<std::string>& types, command_ba
       from.lanes->pop({});
     } else {
       const start_candidate candidate{task_type, from.lanes->id(), task};
-      from.lanes->pop(has_rivals ? turns_.count(candidate, *pool, ready_.newest_arrival()) : turn_time{});
+      from.lanes->pop(has_rivals ? turns_.count(candidate, *pool) : 0);
       note_age(candidate, now);
       suspects_.erase(task.id);
       start(task, *pool, chosen->passed, now, entry);
@@ -176,7 +176,7 @@ fleet::pool* task_starts::place(const std::string& task_type, ready_key& task, t
 
 void task_starts::start(const ready_key& task, fleet::pool& pool, passed_priorities passed, timestamp now,
                         command_batch& entry) {
-  running_.start(task.id, pool, task.demand, task.demand.importance);
+  running_.start(task.id, pool, task.demand);
   fleet::count_start(pool, task.demand.importance, passed, now);
   if (auto& reserved = pool.machine().work.reserved_for; reserved == task.id)
     reserved.reset();

@@ -21,8 +21,7 @@ void tenant_lanes::change(lane_map::iterator x, Change edit) {
       lanes_.erase(x);
     has_shortage_ = has_shortage_ || !is_complete_;
   } else if (before == 0) {
-    own.turn = std::min(own.turn, turn_time{own.tasks.front().waits_since});
-    own.first = own.tasks.front().id;
+    own.first = {own.tasks.front().arrival, own.tasks.front().id};
     by_turn_.insert(&own);
   }
 }
@@ -57,18 +56,18 @@ void tenant_lanes::insert(const ready_key& key, uint64_t index, size_t lane_limi
     return;
   }
   auto& x = own->second;
-  if (const turn_time since{key.waits_since}; since < x.turn) // `start_turns` postpones it again if it must
-    set_turn(x, since);
+  if (x.tasks.empty() || key < x.tasks.front()) // it may return from a start that was refused
+    set_turn(x, 0);
   x.caught_up = x.caught_up && x.tasks.size() < x.tasks.limit();
   change(own, [&](auto& tasks) { tasks.insert(key, index); });
 }
 
-void tenant_lanes::erase(const ready_position& x, std::optional<uint64_t> waits_since) {
+void tenant_lanes::erase(const ready_position& x, bool started) {
   const auto own = lanes_.find(x.tenant);
   if (own == lanes_.end())
     return;
-  if (waits_since && turn_time{*waits_since} < own->second.turn)
-    set_turn(own->second, {*waits_since});
+  if (!started)
+    set_turn(own->second, 0);
   change(own, [&](auto& tasks) { tasks.erase({x.order, x.id}); });
 }
 

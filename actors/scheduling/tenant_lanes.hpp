@@ -27,8 +27,8 @@ public:
   /// `lane_limit` is the initial size of a new lane's window, which grows when it runs dry.
   void insert(const ready_key& key, uint64_t index, size_t lane_limit);
 
-  /// The task has left the queue. Without a start, its tenant's turn goes back to `waits_since`.
-  void erase(const ready_position& x, std::optional<uint64_t> waits_since);
+  /// The task has left the queue. Without a start, its tenant's turn is unknown again, because `pop` has counted one.
+  void erase(const ready_position& x, bool started);
 
   /// The oldest task of the tenant whose turn it is; null if none is in memory. Valid until the queue changes.
   const ready_key* next() const { return by_turn_.empty() ? nullptr : &(*by_turn_.begin())->tasks.front(); }
@@ -73,9 +73,9 @@ public:
 private:
   struct lane {
     window<ready_key> tasks;
-    turn_time turn{UINT64_MAX};
-    task_id first{};        // orders equal turns
-    bool caught_up = false; // its last page reached its end, so only new tasks are missing
+    turn_time turn = 0;
+    std::pair<uint64_t, task_id> first{}; // the arrival that orders equal turns
+    bool caught_up = false;               // its last page reached its end, so only new tasks are missing
 
     bool is_low() const { return tasks.incomplete() && tasks.size() <= tasks.limit() / 4; }
   };

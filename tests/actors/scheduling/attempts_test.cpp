@@ -15,7 +15,7 @@ protected:
     auto task = spec(n);
     if (change)
       change(*task);
-    subject.start(task->id, on, demand_of(*task), task->importance);
+    subject.start(task->id, on, demand_of(*task));
     auto x = started(std::move(task), on);
     EXPECT_TRUE(subject.follow(x).empty());
     talk.send_entry();
@@ -99,7 +99,7 @@ TEST_F(AttemptsTest, SlotOfWhatAClientTookOverIsFreeWhenItsPoolDoesNotNameIt) {
 
 TEST_F(AttemptsTest, StartTakesItsSlotAndTellsThePoolOnceItIsInTheLog) {
   auto& pool = add_pool("here");
-  subject.start({1, 1}, pool, {0.5, 0, 0}, priority::normal);
+  subject.start({1, 1}, pool, {0.5, 0, 0});
   EXPECT_TRUE(subject.starts({1, 1}));
   EXPECT_EQ(pool.work.busy, 1u);
   subject.follow(started(spec(1), pool));
@@ -111,7 +111,7 @@ TEST_F(AttemptsTest, StartTakesItsSlotAndTellsThePoolOnceItIsInTheLog) {
 
 TEST_F(AttemptsTest, RefusedStartGivesItsSlotBack) {
   auto& pool = add_pool("here");
-  subject.start({1, 1}, pool, {0.5, 0, 0}, priority::normal);
+  subject.start({1, 1}, pool, {0.5, 0, 0});
   subject.refuse_start({1, 1});
   EXPECT_EQ(pool.work.busy, 0u);
   EXPECT_FALSE(subject.starts_or_runs({1, 1}));
@@ -151,7 +151,7 @@ TEST_F(AttemptsTest, LostAttemptsAreRetriedAtOnceUntilPoison) {
   EXPECT_EQ(command.retry_at, now);
   running.state.lost_in_a_row = 3;
   running.state.fence.attempt = 2;
-  subject.start({1, 1}, pool, {}, priority::normal);
+  subject.start({1, 1}, pool, {});
   subject.follow(running);
   command = end(outcome(running, violation::lost));
   EXPECT_EQ(command.kind, violation::poison);
@@ -233,7 +233,7 @@ TEST_F(AttemptsTest, AttemptsOfANodeThatStaysAwayAreLostAfterAWhile) {
 TEST_F(AttemptsTest, PoolOfThisNodeDoesNotComeBack) {
   auto& pool = add_pool("here");
   run(1, pool);
-  subject.start({2, 1}, pool, {}, priority::normal);
+  subject.start({2, 1}, pool, {});
   auto gone = nodes.remove(pool.who);
   EXPECT_EQ(subject.remove(*gone, clock).size(), 1u);
   EXPECT_EQ(subject.follow(started(spec(2), *gone)).size(), 1u) << "its start was on its way";

@@ -31,7 +31,7 @@ protected:
   held_attempt run(uint64_t n, fleet::pool& on, std::vector<std::string> names = {}) {
     auto task = spec(n);
     task->resources.exclusive = std::move(names);
-    running.start(task->id, on, {}, task->importance);
+    running.start(task->id, on, {});
     running.follow(started(task, on));
     talk.send_entry();
     return {task->id, {1, 1}};
@@ -98,7 +98,7 @@ TEST_F(EdgeSchedulingTest, APinnedCommandWithOneAttemptRunsAgainOnlyIfItNeverBeg
   auto task = spec(1);
   task->task_type = "user_task";
   task->placement.node = "van";
-  running.start(task->id, van, {}, task->importance);
+  running.start(task->id, van, {});
   running.follow(started(task, van));
   talk.send_entry();
   auto runs_again = [this](const attempt_outcome& x) {
@@ -119,7 +119,7 @@ TEST_F(EdgeSchedulingTest, APinnedCommandWithOneAttemptRunsAgainOnlyIfItNeverBeg
 TEST_F(EdgeSchedulingTest, ADisconnectBeforeTheStartDoesNotCountAgainstTheTask) {
   auto& van = connect("van");
   const auto start = started(spec(1), van);
-  running.start(start.spec->id, van, {}, priority::normal);
+  running.start(start.spec->id, van, {});
   disconnect(van);
   EXPECT_TRUE(running.follow(start).at(0).requeue);
 }

@@ -121,7 +121,7 @@ TEST_F(ExplanationTest, ParentsInOtherPartitionsAreNamed) {
 
 TEST_F(ExplanationTest, RunningTaskMayWaitForItsNode) {
   auto& pool = add_pool("far");
-  running.start({1, 1}, pool, {}, priority::normal);
+  running.start({1, 1}, pool, {});
   running.follow(started(spec(1), pool));
   auto task = queued();
   task.state = started(spec(1), pool).state;

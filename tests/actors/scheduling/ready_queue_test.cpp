@@ -59,17 +59,19 @@ protected:
       queue->add_page(read(wanted.at(0)));
   }
 
+  turn_time turn_of(const ready_key& x) { return last_starts.try_emplace(x.tenant, ++starts).first->second; }
+
   // Starts the next task of the first queue that has one in memory. Returns its number, or 0.
   uint64_t start_next() {
     auto* all = queue->queues_of("noop");
     if (all == nullptr)
       return 0;
     for (auto& [id, lanes] : *all) {
-      while (lanes.next() != nullptr && lanes.turn() < last_starts[lanes.next()->tenant]) // as `contenders` does
-        lanes.postpone(last_starts[lanes.next()->tenant]);
+      while (lanes.next() != nullptr && lanes.turn() < turn_of(*lanes.next())) // as `contenders` does
+        lanes.postpone(turn_of(*lanes.next()));
       if (const auto* next = lanes.next()) {
         const auto number = next->id.high >> 16;
-        lanes.pop(last_starts[next->tenant] = {queue->newest_arrival(), ++starts});
+        lanes.pop(last_starts[next->tenant] = ++starts);
         return partition.starts(number) ? number : start_next();
       }
     }
