@@ -39,8 +39,8 @@ limit_queues::seats limit_queues::seats_of(const task_spec& spec, const limit_pl
     const auto& x = result.limits[i];
     auto group = stable_hash{common}.add(x.limit).add(static_cast<uint64_t>(x.per.count()));
     const auto has_lanes = place.has_lanes && !x.is_serial();
-    result.all.push_back(
-      {x.reason, group.value(), {place.turns[i], place.since, spec.id}, has_lanes ? &spec.fairness_key : nullptr});
+    const auto* tenant = has_lanes && !place.has_left_lanes ? &spec.fairness_key : nullptr;
+    result.all.push_back({x.reason, group.value(), {place.turns[i], place.since, spec.id}, tenant});
     line += group.add(x.reason).add(x.reason).value();
     line_has_lanes = line_has_lanes && has_lanes;
   }
@@ -210,8 +210,11 @@ void limit_queues::join(const task_spec& spec, timestamp since, bool resumes, co
       continue;
     auto& tenant = edit_tenant(x);
     ++tenant.with_lane;
-    if (tenant.tasks++ == 0)
-      tenant.last_turn = group.virtual_time;
+    if (tenant.tasks++ > 0)
+      continue;
+    tenant.last_turn = group.virtual_time;
+    if (&x == own.line() && !group.offered.empty())
+      recheck(group.offered.front().id); // it stands for another tenant now
   }
   if (place.has_lanes) {
     place.turns.resize(own.all.size(), no_turn);
@@ -225,7 +228,7 @@ void limit_queues::join(const task_spec& spec, timestamp since, bool resumes, co
 void limit_queues::leave(const task_spec& spec, bool started) {
   auto place = *places_.find(row_name(spec.id));
   const auto own = seats_of(spec, place);
-  if (!started)
+  if (!started && !place.has_left_lanes) // or tasks that expire could keep the front of the line for ever
     count_turns(own, place, false);
   unlink(own, place);
   places_.erase(row_name(spec.id));
@@ -235,7 +238,7 @@ void limit_queues::leave(const task_spec& spec, bool started) {
       group.virtual_time = started ? std::max(group.virtual_time, turn) : group.virtual_time;
       const auto name = x.group_name() + spec.fairness_key;
       auto& tenant = tenants_.edit(name);
-      tenant.last_turn -= !started && x.tenant == nullptr && turn == tenant.last_turn ? 1 : 0;
+      tenant.last_turn -= !started && !place.has_lanes && turn == tenant.last_turn ? 1 : 0;
       tenant.with_lane -= x.tenant != nullptr ? 1 : 0;
       if (--tenant.tasks == 0)
         tenants_.erase(name);
@@ -309,6 +312,7 @@ std::string limit_queues::assign(const task_spec& spec, std::string_view refused
   }
   for (size_t i = 0; i < own.all.size() && place.has_lanes; ++i)
     own.all[i].turn.turn = place.turns[i];
+  leave_lanes(own, place);
   const auto blocker = find_blocker(own, refused_by);
   if (!blocker) {
     place.at = limit_stage::offered;

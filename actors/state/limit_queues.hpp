@@ -96,6 +96,7 @@ struct limit_place {
   std::vector<uint64_t> turns; ///< one for each of `shared_limits_of`; then the line's, once it is not their minimum
   bool was_refused = false;    ///< it was parked by the refusal of its start; since `turns_format`
   bool has_lanes = false;      ///< it gets its turns when it comes first in its lanes; since `arrival_format`
+  bool has_left_lanes = false; ///< those of its limits, to lead its line; see `leave_lanes`
 };
 
 template <class Inspector>
@@ -103,7 +104,7 @@ typename Inspector::result_type inspect(Inspector& f, limit_place& x) {
   const auto done = f(x.at, x.blocker, x.importance, x.since, x.turns);
   if (!Inspector::writes_state && !x.has_lanes) // as for `limit_queue`
     return x.was_refused ? f(x.was_refused) : done;
-  return f(x.was_refused, x.has_lanes);
+  return f(x.was_refused, x.has_lanes, x.has_left_lanes);
 }
 
 /// The queues of exclusive names, concurrency keys and rate keys, since `queue_format`. They are in the store.
@@ -243,6 +244,7 @@ private:
   uint64_t next_turn(const seat& x);
   void draw_turns(const seats& x, limit_place& place);
   void count_turns(const seats& x, const limit_place& place, bool taken);
+  void leave_lanes(seats& x, limit_place& place);
   void set_first_of_lane(const seat& x, std::optional<limit_turn> first);
   void park_in_lane(const seat& x);
   void unpark_from_lane(const seat& x);

@@ -65,10 +65,10 @@ limit_turn limit_queues::turn_in_key(std::string_view key) {
 
 limit_tenant& limit_queues::edit_tenant(const seat& x) { return tenants_.edit(x.group_name() + *x.tenant); }
 
-// A tenant that has missed rounds joins the present one, and does not catch up.
+// A tenant that has missed rounds goes first. It then joins the present round, and does not catch up.
 uint64_t limit_queues::next_turn(const seat& x) {
   const auto& tenant = edit_tenant(x);
-  return tenant.first ? place_in_order(tenant.first->turn) : std::max(tenant.last_turn + 1, edit_group(x).virtual_time);
+  return tenant.first ? place_in_order(tenant.first->turn) : tenant.last_turn + 1;
 }
 
 // A task has a turn in each group that offers it. It keeps that of its line while its limits offer it.
@@ -87,9 +87,38 @@ void limit_queues::count_turns(const seats& x, const limit_place& place, bool ta
     if (own.tenant == nullptr || !holds_turn(x, own, place))
       continue;
     auto& tenant = edit_tenant(own);
-    tenant.last_turn = taken ? std::max(tenant.last_turn + 1, place_in_order(own.turn.turn)) : tenant.last_turn - 1;
+    const auto turn = place_in_order(own.turn.turn);
+    const auto present = edit_group(own).virtual_time;
+    if (taken)
+      tenant.last_turn = std::max({tenant.last_turn + 1, turn, present});
+    else if (tenant.last_turn > 0)
+      tenant.last_turn = std::min(tenant.last_turn, turn < present ? turn : UINT64_MAX) - 1;
     if (tenant.first)
       set_first_of_lane(own, tenant.first);
+  }
+}
+
+// The first task of a line stands for the other tenants in it, so it must not wait for its own tenant's other tasks.
+// It takes the rounds of its line instead, which passes each limit once per round.
+void limit_queues::leave_lanes(seats& x, limit_place& place) {
+  const auto* line = x.line();
+  if (line == nullptr || line->tenant == nullptr || place.has_left_lanes)
+    return;
+  const auto& of_line = edit_group(*line);
+  const auto in_line = edit_tenant(*line).tasks;
+  auto has_other_tasks = [&](const seat& own) { return edit_tenant(own).tasks > in_line; };
+  if (in_line == of_line.tasks || !admits(line->reason, of_line, line->turn) ||
+      std::none_of(x.all.begin(), x.all.end(), has_other_tasks))
+    return;
+  place.has_left_lanes = true;
+  const auto rounds_ahead = std::max(place_in_order(line->turn.turn), of_line.virtual_time) - of_line.virtual_time;
+  for (size_t i = 0; i < x.limits.size(); ++i) {
+    auto& own = x.all[i];
+    const auto& group = edit_group(own);
+    const auto round = group.virtual_time + std::min<uint64_t>(rounds_ahead, group.offered.size() + 1);
+    own.turn.turn = place.turns[i] = with_round(place.turns[i], std::max<uint64_t>(round, 1));
+    --edit_tenant(own).with_lane;
+    own.tenant = nullptr;
   }
 }
 

@@ -349,6 +349,27 @@ TEST_F(StartBoundsTest, TenantWithManySizesHidesNoOtherUnderALimit) {
     step();
 }
 
+// All tasks need the database, and the exports need an API as well. The newcomer has only exports.
+TEST_F(StartBoundsTest, OlderTasksOfOtherTenantsUnderOneLimitDoNotHoldUpATaskWithTwo) {
+  for (const size_t tenants : {1, 20}) {
+    begin(3);
+    const auto three_rounds = 3 * (tenants + 1);
+    for (size_t i = 0; i < tenants; ++i)
+      add("a backlog", std::to_string(i), 10, three_rounds);
+    for (size_t i = 0; i < tenants; ++i)
+      add("exports", std::to_string(i), 3, SIZE_MAX - 1).spec.further.set(more_concurrency, {{"api", 3}});
+    auto& newcomer = add("the newcomer", "new", 0, three_rounds);
+    newcomer.spec.further.set(more_concurrency, {{"api", 3}});
+    for (auto& x : sources)
+      x.spec.concurrency = {"database", 2};
+    open(10);
+    step();
+    arrive(newcomer, 3);
+    for (size_t i = 0; i < 3 * three_rounds; ++i)
+      step();
+  }
+}
+
 TEST_F(StartBoundsTest, YoungTaskOfAnotherTenantDoesNotEndTheShareOfAnAgedBacklog) {
   for (const auto limit : {0U, 2U}) {
     begin(3);

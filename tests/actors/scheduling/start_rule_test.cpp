@@ -367,10 +367,10 @@ TEST_F(StartRuleTest, TenantsGetTheirTurnsNoSlotIdlesAndUrgentWorkKeepsUp) {
 }
 
 // They found a limited task that lost its slot to a lower priority, offered tasks that expired before their turn, turns
-// that went to the holder of a lock, a task that passed its line, and tenants that were hidden behind another limit, an
-// earlier offer or a lock.
+// that went to the holder of a lock, a task that passed its line, tenants that were hidden behind another limit, an
+// earlier offer, a lock or the first task of their line, and a turn that was lost between two limits.
 TEST_F(StartRuleTest, SeedsThatFoundFaultsPass) {
-  for (const uint64_t seed : {70, 110, 259, 645, 864, 1216, 1382}) {
+  for (const uint64_t seed : {70, 110, 259, 645, 864, 1216, 1382, 10002, 20097}) {
     SCOPED_TRACE("seed " + std::to_string(seed));
     run_seed(seed);
   }
