@@ -28,32 +28,50 @@ bool has_numbers_of(const limit_group& x, const limit_group& y) { return x.limit
 
 // -- groups --------------------------------------------------------------------
 
-limit_queues::seats limit_queues::seats_of(const task_spec& spec, const limit_place& place) const {
+// They stay the same from `join` to `leave`, except for what `set_turns` sets.
+limit_queues::seats limit_queues::find_seats(const task_spec& spec, const limit_place& place) {
   seats result{shared_limits_of(spec), {}};
-  invariant(result.limits.size() <= place.turns.size(), "a task has one turn for each of its limits");
   stable_hash common;
   common.add(spec.task_type).add(static_cast<uint64_t>(place.importance)).add(constraint_class_of(spec));
   uint64_t line = place.has_lanes ? 1 : 0; // a sum, because the order in which a task names its limits has no meaning
-  auto line_has_lanes = place.has_lanes;
-  for (size_t i = 0; i < result.limits.size(); ++i) {
-    const auto& x = result.limits[i];
+  for (const auto& x : result.limits) {
     auto group = stable_hash{common}.add(x.limit).add(static_cast<uint64_t>(x.per.count()));
-    const auto has_lanes = place.has_lanes && !x.is_serial();
-    const auto* tenant = has_lanes && !place.has_left_lanes ? &spec.fairness_key : nullptr;
-    result.all.push_back({x.reason, group.value(), {place.turns[i], place.since, spec.id}, tenant});
+    result.all.emplace_back(x.reason, group.value(), spec);
     line += group.add(x.reason).add(x.reason).value();
-    line_has_lanes = line_has_lanes && has_lanes;
   }
-  if (result.limits.size() > 1) {
-    const auto earliest = place.turns.size() > result.limits.size()
-                            ? place.turns.back()
-                            : *std::min_element(place.turns.begin(), place.turns.end());
-    result.all.push_back({std::string{line_reason} + std::to_string(line),
-                          common.value(),
-                          {earliest, place.since, spec.id},
-                          line_has_lanes ? &spec.fairness_key : nullptr});
-  }
+  if (result.limits.size() > 1)
+    result.all.emplace_back(std::string{line_reason} + std::to_string(line), common.value(), spec);
   return result;
+}
+
+void limit_queues::set_turns(seats& x, const limit_place& place) {
+  const auto& turns = place.turns;
+  invariant(x.limits.size() <= turns.size(), "a task has one turn for each of its limits");
+  auto line_has_lanes = place.has_lanes;
+  for (size_t i = 0; i < x.all.size(); ++i) {
+    auto& own = x.all[i];
+    own.turn.turn = i < turns.size() ? turns[i] : *std::min_element(turns.begin(), turns.end());
+    own.turn.since = place.since;
+    if (&own == x.line()) {
+      own.has_lane = line_has_lanes;
+    } else {
+      own.has_lane = place.has_lanes && !place.has_left_lanes && !x.limits[i].is_serial();
+      line_has_lanes = line_has_lanes && !x.limits[i].is_serial();
+    }
+  }
+}
+
+limit_queues::seats& limit_queues::seats_of(const task_spec& spec, const limit_place& place) {
+  if (last_seats_.all.empty() || last_seats_.all.front().turn.id != spec.id)
+    last_seats_ = find_seats(spec, place);
+  set_turns(last_seats_, place);
+  return last_seats_;
+}
+
+const std::string& limit_queues::row_of(const task_id& id) {
+  last_row_.clear();
+  keys::append_id(last_row_, id);
+  return last_row_;
 }
 
 stored_table<limit_queue>& limit_queues::table_of(const std::string& reason) {
@@ -95,7 +113,7 @@ bool limit_queues::yields_to_reservation(const std::string& reason, const limit_
 }
 
 void limit_queues::reserve_for_overtaken(const task_spec& spec) {
-  const auto own = seats_of(spec, *places_.find(row_name(spec.id)));
+  const auto& own = seats_of(spec, *places_.find(row_of(spec.id)));
   for (size_t i = 0; i < own.limits.size(); ++i) {
     const auto& x = own.all[i];
     auto& queue = queues_.edit(x.reason);
@@ -151,12 +169,12 @@ void limit_queues::retract(const seat& x) {
 // `settle` moves a task only to a limit that blocks it, and goes on by itself with the group that the task leaves.
 void limit_queues::park(const seat& x) {
   (settling_ ? timed_ : woken_).insert(x.reason);
-  if (x.tenant != nullptr) {
+  if (x.has_lane) {
     park_in_lane(x);
     return;
   }
   auto& group = edit_group(x);
-  parked_.insert(key_of(x));
+  parked_.insert(key_of(x, x.turn));
   if (!group.first || x.turn < *group.first)
     group.first = x.turn;
 }
@@ -168,45 +186,45 @@ void limit_queues::unpark(const seat& x) {
   (settling_ ? timed_ : woken_).insert(x.reason);
   if (is_first)
     end_reservation(x);
-  if (x.tenant != nullptr) {
+  if (x.has_lane) {
     unpark_from_lane(x);
     return;
   }
-  const auto key = key_of(x);
-  parked_.erase(key);
+  parked_.erase(key_of(x, x.turn));
   if (is_first)
-    remove_first(x, key);
+    remove_first(x, key_of(x, x.turn));
 }
 
 // `key` was that of the group's first parked task, and has been erased.
-void limit_queues::remove_first(const seat& x, const std::string& key) {
-  const auto prefix = keys::limits(context_.partition, keys::limit_table::parked) + x.group_name();
-  const auto next = parked_.first_in(key + '\0', keys::after_prefix(prefix));
+void limit_queues::remove_first(const seat& x, std::string key) {
+  const auto next = parked_.first_in(key += '\0', keys::after_prefix(x.group_key(parked_prefix_)));
   edit_group(x).first = next ? std::optional{turn_in_key(*next)} : std::nullopt;
 }
 
 // -- tasks ---------------------------------------------------------------------
 
 bool limit_queues::has(const task_spec& spec) {
-  return context_.format >= queue_format && has_ordered_name(spec) && places_.find(row_name(spec.id)) != nullptr;
+  return context_.format >= queue_format && has_ordered_name(spec) && places_.find(row_of(spec.id)) != nullptr;
 }
 
 void limit_queues::join(const task_spec& spec, timestamp since, bool resumes, const task_spec* replaced) {
   limit_place place{limit_stage::elsewhere, 0, spec.importance, since, {}};
   place.has_lanes = context_.format >= arrival_format && !resumes &&
-                    (replaced == nullptr || places_.find(row_name(replaced->id))->has_lanes);
+                    (replaced == nullptr || places_.find(row_of(replaced->id))->has_lanes);
   const auto no_turn = ranked_order(spec.further.get(task_rank).value_or(0), 0);
-  place.turns.resize(shared_limits_of(spec).size(), no_turn);
-  const auto own = seats_of(spec, place);
+  auto& own = last_seats_ = find_seats(spec, place);
+  place.turns.resize(place.has_lanes ? own.all.size() : own.limits.size(), no_turn);
+  set_turns(own, place);
   for (size_t i = 0; i < own.all.size(); ++i) {
     const auto& x = own.all[i];
     auto& group = table_of(x.reason).edit(x.reason).groups[x.group];
     if (context_.format >= arrival_format && &x != own.line())
       note_tenant(x, spec.fairness_key);
-    const auto limit = i < own.limits.size() ? own.limits[i] : shared_limit{};
+    const shared_limit of_line;
+    const auto& limit = i < own.limits.size() ? own.limits[i] : of_line;
     if (group.tasks++ == 0)
       std::tie(group.importance, group.limit, group.per) = std::tie(spec.importance, limit.limit, limit.per);
-    if (x.tenant == nullptr)
+    if (!x.has_lane)
       continue;
     auto& tenant = edit_tenant(x);
     ++tenant.with_lane;
@@ -216,32 +234,29 @@ void limit_queues::join(const task_spec& spec, timestamp since, bool resumes, co
     if (&x == own.line() && !group.offered.empty())
       recheck(group.offered.front().id); // it stands for another tenant now
   }
-  if (place.has_lanes) {
-    place.turns.resize(own.all.size(), no_turn);
+  if (place.has_lanes)
     draw_turns(own, place);
-  } else if (!resumes) {
+  else if (!resumes)
     give_turns(spec, own, place, replaced);
-  }
-  places_.put(row_name(spec.id), std::move(place));
+  places_.put(row_of(spec.id), std::move(place));
 }
 
 void limit_queues::leave(const task_spec& spec, bool started) {
-  auto place = *places_.find(row_name(spec.id));
-  const auto own = seats_of(spec, place);
+  auto place = std::move(*places_.find(row_of(spec.id)));
+  const auto& own = seats_of(spec, place);
   if (!started && !place.has_left_lanes) // or tasks that expire could keep the front of the line for ever
     count_turns(own, place, false);
   unlink(own, place);
-  places_.erase(row_name(spec.id));
+  places_.erase(row_of(spec.id));
   for (const auto& x : own.all) {
     auto& group = edit_group(x);
-    if (const auto turn = place_in_order(x.turn.turn); turn != 0 && (&x != own.line() || x.tenant != nullptr)) {
+    if (const auto turn = place_in_order(x.turn.turn); turn != 0 && (&x != own.line() || x.has_lane)) {
       group.virtual_time = started ? std::max(group.virtual_time, turn) : group.virtual_time;
-      const auto name = x.group_name() + spec.fairness_key;
-      auto& tenant = tenants_.edit(name);
+      auto& tenant = edit_tenant(x);
       tenant.last_turn -= !started && !place.has_lanes && turn == tenant.last_turn ? 1 : 0;
-      tenant.with_lane -= x.tenant != nullptr ? 1 : 0;
+      tenant.with_lane -= x.has_lane ? 1 : 0;
       if (--tenant.tasks == 0)
-        tenants_.erase(name);
+        tenants_.erase(x.tenant_row);
     }
     if (--group.tasks > 0)
       continue;
@@ -274,8 +289,8 @@ void limit_queues::unlink(const seats& x, limit_place& place) {
 }
 
 void limit_queues::withdraw(const task_spec& spec) {
-  auto& place = places_.edit(row_name(spec.id));
-  const auto own = seats_of(spec, place);
+  auto& place = places_.edit(row_of(spec.id));
+  const auto& own = seats_of(spec, place);
   count_turns(own, place, false);
   unlink(own, place);
 }
@@ -284,8 +299,9 @@ void limit_queues::withdraw(const task_spec& spec) {
 std::optional<size_t> limit_queues::find_blocker(const seats& x, std::string_view refused_by) {
   std::optional<size_t> crowded;
   for (size_t i = 0; i < x.limits.size(); ++i) {
-    const auto& [reason, hash, turn, tenant] = x.all[i];
-    const auto& group = *find_group(reason, hash);
+    const auto& reason = x.all[i].reason;
+    const auto& turn = x.all[i].turn;
+    const auto& group = *find_group(reason, x.all[i].group);
     const auto free = std::min(capacity_of(reason, group).free, max_offered);
     if (free == 0 || reason == refused_by)
       return i;
@@ -296,8 +312,8 @@ std::optional<size_t> limit_queues::find_blocker(const seats& x, std::string_vie
 }
 
 std::string limit_queues::assign(const task_spec& spec, std::string_view refused_by) {
-  auto& place = places_.edit(row_name(spec.id));
-  auto own = seats_of(spec, place);
+  auto& place = places_.edit(row_of(spec.id));
+  auto& own = seats_of(spec, place);
   const auto was_blocked = place.at == limit_stage::parked || place.at == limit_stage::behind;
   if (!was_blocked && context_.format >= turns_format)
     place.was_refused = !refused_by.empty();
@@ -306,12 +322,9 @@ std::string limit_queues::assign(const task_spec& spec, std::string_view refused
   draw_turns(own, place);
   count_turns(own, place, false);
   unlink(own, place);
-  if (!place.has_lanes && was_blocked && own.line() && context_.format >= turns_format) {
+  if (!place.has_lanes && was_blocked && own.line() && context_.format >= turns_format)
     renew_turns(own, place);
-    own = seats_of(spec, place);
-  }
-  for (size_t i = 0; i < own.all.size() && place.has_lanes; ++i)
-    own.all[i].turn.turn = place.turns[i];
+  set_turns(own, place);
   leave_lanes(own, place);
   const auto blocker = find_blocker(own, refused_by);
   if (!blocker) {
@@ -353,8 +366,8 @@ bool limit_queues::passes_waking_group(const seat& x) {
 
 // A group that offers a task has had its chance: that task has no worker, or the scheduler prefers it.
 std::string limit_queues::overtaken_by(const task_spec& spec) {
-  const auto& place = *places_.find(row_name(spec.id));
-  const auto own = seats_of(spec, place);
+  const auto& place = *places_.find(row_of(spec.id));
+  const auto& own = seats_of(spec, place);
   if (place.at == limit_stage::elsewhere)
     if (const auto blocker = find_blocker(own, {}))
       return own.all[*blocker].reason;

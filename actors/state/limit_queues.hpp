@@ -201,9 +201,12 @@ private:
     std::string reason;
     uint64_t group = 0;
     limit_turn turn;
-    const std::string* tenant = nullptr; // its spec's fairness key, if it has a lane here
+    bool has_lane = false;
+    std::string tenant_row; // the name of the group, then the fairness key
 
-    std::string group_name() const;
+    seat(std::string reason, uint64_t group, const task_spec& spec);
+    std::string_view group_name() const;
+    std::string group_key(const std::string& table) const; // with room for a lane and a turn
   };
 
   // A seat for each limit, and one in its line if it has several.
@@ -215,11 +218,14 @@ private:
 
   using head = std::tuple<priority, timestamp, std::string, uint64_t>; // of a group: and its reason and hash
 
-  seats seats_of(const task_spec& spec, const limit_place& place) const;
+  static seats find_seats(const task_spec& spec, const limit_place& place);
+  static void set_turns(seats& x, const limit_place& place);
+  seats& seats_of(const task_spec& spec, const limit_place& place); // valid until the call for another task
+  const std::string& row_of(const task_id& id);                     // likewise
   stored_table<limit_queue>& table_of(const std::string& reason);
   limit_group& edit_group(const seat& x);
   const limit_group* find_group(const std::string& reason, uint64_t group);
-  std::string key_of(const seat& x) const;
+  std::string key_of(const seat& x, const limit_turn& turn) const;
   limit_usage::capacity capacity_of(const std::string& reason, const limit_group& group);
   bool admits(const std::string& reason, const limit_group& group, const limit_turn& turn);
   std::optional<size_t> find_blocker(const seats& x, std::string_view refused_by);
@@ -231,7 +237,7 @@ private:
   void park(const seat& x);
   void unpark(const seat& x);
   void unlink(const seats& x, limit_place& place);
-  void remove_first(const seat& x, const std::string& key);
+  void remove_first(const seat& x, std::string key);
   void add_heads(const std::string& reason, std::set<head>& heads);
   void set_timer(const std::string& reason, const hooks& to);
 
@@ -265,6 +271,10 @@ private:
   stored_table<limit_tenant> tenants_{context_, keys::limits(context_.partition, keys::limit_table::tenants)};
   stored_table<limit_place> places_{context_, keys::limits(context_.partition, keys::limit_table::places)};
   stored_set parked_{context_};
+  std::string parked_prefix_ = keys::limits(context_.partition, keys::limit_table::parked);
+  std::string lanes_prefix_ = keys::limits(context_.partition, keys::limit_table::lanes);
+  seats last_seats_; // a command asks for those of one task several times
+  std::string last_row_;
 
   // These are empty between log entries.
   std::set<std::string> woken_;

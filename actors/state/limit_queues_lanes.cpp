@@ -10,6 +10,9 @@ namespace overwatch {
 
 namespace {
 
+constexpr size_t group_name_bytes = 10; // besides its reason
+constexpr size_t turn_bytes = 32;
+
 uint64_t with_round(uint64_t turn, uint64_t round) { return turn - place_in_order(turn) + round; }
 
 // The order within a lane.
@@ -28,24 +31,38 @@ void append_limit_turn(std::string& key, const limit_turn& x) {
 
 // -- keys ----------------------------------------------------------------------
 
-std::string limit_queues::seat::group_name() const {
-  std::string name;
-  keys::append_u16(name, static_cast<uint16_t>(reason.size()));
-  name += reason;
-  keys::append_u64(name, group);
-  return name;
+limit_queues::seat::seat(std::string reason, uint64_t group, const task_spec& spec)
+  : reason{std::move(reason)}, group{group}, turn{0, {}, spec.id} {
+  tenant_row.reserve(group_name_bytes + this->reason.size() + spec.fairness_key.size());
+  keys::append_u16(tenant_row, static_cast<uint16_t>(this->reason.size()));
+  tenant_row += this->reason;
+  keys::append_u64(tenant_row, group);
+  tenant_row += spec.fairness_key;
 }
 
-std::string limit_queues::key_of(const seat& x) const {
-  auto key = keys::limits(context_.partition, keys::limit_table::parked) + x.group_name();
-  append_limit_turn(key, x.turn);
+std::string_view limit_queues::seat::group_name() const {
+  return std::string_view{tenant_row}.substr(0, group_name_bytes + reason.size());
+}
+
+std::string limit_queues::seat::group_key(const std::string& table) const {
+  std::string key;
+  key.reserve(table.size() + tenant_row.size() + sizeof(uint16_t) + turn_bytes + 1);
+  key.append(table).append(group_name());
+  return key;
+}
+
+std::string limit_queues::key_of(const seat& x, const limit_turn& turn) const {
+  auto key = x.group_key(parked_prefix_);
+  append_limit_turn(key, turn);
   return key;
 }
 
 std::string limit_queues::lane_of(const seat& x) const {
-  auto key = keys::limits(context_.partition, keys::limit_table::lanes) + x.group_name();
-  keys::append_u16(key, static_cast<uint16_t>(x.tenant->size()));
-  return key += *x.tenant;
+  const auto tenant = std::string_view{x.tenant_row}.substr(x.group_name().size());
+  auto key = x.group_key(lanes_prefix_);
+  keys::append_u16(key, static_cast<uint16_t>(tenant.size()));
+  key += tenant;
+  return key;
 }
 
 std::string limit_queues::lane_key_of(const seat& x) const {
@@ -55,7 +72,6 @@ std::string limit_queues::lane_key_of(const seat& x) const {
 }
 
 limit_turn limit_queues::turn_in_key(std::string_view key) {
-  constexpr size_t turn_bytes = 32;
   key.remove_prefix(key.size() - turn_bytes);
   const std::chrono::microseconds since{static_cast<int64_t>(keys::read_u64(key.substr(8)))};
   return {keys::read_u64(key), timestamp{since}, keys::id_of(key)};
@@ -63,7 +79,7 @@ limit_turn limit_queues::turn_in_key(std::string_view key) {
 
 // -- turns ---------------------------------------------------------------------
 
-limit_tenant& limit_queues::edit_tenant(const seat& x) { return tenants_.edit(x.group_name() + *x.tenant); }
+limit_tenant& limit_queues::edit_tenant(const seat& x) { return tenants_.edit(x.tenant_row); }
 
 // A tenant that has missed rounds goes first. It then joins the present round, and does not catch up.
 uint64_t limit_queues::next_turn(const seat& x) {
@@ -78,13 +94,13 @@ bool limit_queues::holds_turn(const seats& x, const seat& own, const limit_place
 
 void limit_queues::draw_turns(const seats& x, limit_place& place) {
   for (size_t i = 0; i < x.all.size(); ++i)
-    if (const auto& own = x.all[i]; own.tenant != nullptr && !holds_turn(x, own, place))
+    if (const auto& own = x.all[i]; own.has_lane && !holds_turn(x, own, place))
       place.turns[i] = with_round(place.turns[i], next_turn(own));
 }
 
 void limit_queues::count_turns(const seats& x, const limit_place& place, bool taken) {
   for (const auto& own : x.all) {
-    if (own.tenant == nullptr || !holds_turn(x, own, place))
+    if (!own.has_lane || !holds_turn(x, own, place))
       continue;
     auto& tenant = edit_tenant(own);
     const auto turn = place_in_order(own.turn.turn);
@@ -102,7 +118,7 @@ void limit_queues::count_turns(const seats& x, const limit_place& place, bool ta
 // It takes the rounds of its line instead, which passes each limit once per round.
 void limit_queues::leave_lanes(seats& x, limit_place& place) {
   const auto* line = x.line();
-  if (line == nullptr || line->tenant == nullptr || place.has_left_lanes)
+  if (line == nullptr || !line->has_lane || place.has_left_lanes)
     return;
   const auto& of_line = edit_group(*line);
   const auto in_line = edit_tenant(*line).tasks;
@@ -118,7 +134,7 @@ void limit_queues::leave_lanes(seats& x, limit_place& place) {
     const auto round = group.virtual_time + std::min<uint64_t>(rounds_ahead, group.offered.size() + 1);
     own.turn.turn = place.turns[i] = with_round(place.turns[i], std::max<uint64_t>(round, 1));
     --edit_tenant(own).with_lane;
-    own.tenant = nullptr;
+    own.has_lane = false;
   }
 }
 
@@ -128,20 +144,17 @@ void limit_queues::leave_lanes(seats& x, limit_place& place) {
 void limit_queues::set_first_of_lane(const seat& x, std::optional<limit_turn> first) {
   auto& group = edit_group(x);
   auto& tenant = edit_tenant(x);
-  auto listed = x;
   if (const auto before = std::exchange(tenant.first, std::nullopt)) {
-    listed.turn = *before;
-    const auto key = key_of(listed);
-    parked_.erase(key);
+    parked_.erase(key_of(x, *before));
     if (tenant.with_lane == group.tasks) // this saves a scan of the store
       group.first.reset();
     else if (group.first && group.first->id == before->id)
-      remove_first(x, key);
+      remove_first(x, key_of(x, *before));
   }
   if (first) {
     first->turn = with_round(first->turn, next_turn(x));
-    tenant.first = listed.turn = *first;
-    parked_.insert(key_of(listed));
+    tenant.first = first;
+    parked_.insert(key_of(x, *first));
     if (!group.first || *first < *group.first)
       group.first = first;
   }
@@ -155,16 +168,16 @@ void limit_queues::park_in_lane(const seat& x) {
 }
 
 void limit_queues::unpark_from_lane(const seat& x) {
-  const auto key = lane_key_of(x);
+  auto key = lane_key_of(x);
   parked_.erase(key);
   if (const auto& first = edit_tenant(x).first; !first || first->id != x.turn.id)
     return;
-  const auto next = parked_.first_in(key + '\0', keys::after_prefix(lane_of(x)));
+  const auto next = parked_.first_in(key += '\0', keys::after_prefix(lane_of(x)));
   set_first_of_lane(x, next ? std::optional{turn_in_key(*next)} : std::nullopt);
 }
 
 bool limit_queues::passes_own_lane(const seat& x) {
-  const auto* tenant = x.tenant != nullptr ? tenants_.find(x.group_name() + *x.tenant) : nullptr;
+  const auto* tenant = x.has_lane ? tenants_.find(x.tenant_row) : nullptr;
   return tenant != nullptr && tenant->first && without_round(*tenant->first) < without_round(x.turn);
 }
 
@@ -180,7 +193,7 @@ void limit_queues::note_tenant(const seat& x, const std::string& fairness_key) {
   if (!is_new) {
     known->second.is_mixed = known->second.is_mixed || known->second.tenant != tenant;
   } else if (const auto tasks = edit_group(x).tasks; tasks > 0) {
-    const auto* own = tenants_.find(x.group_name() + fairness_key);
+    const auto* own = tenants_.find(x.tenant_row);
     known->second.is_mixed = own == nullptr || own->tasks != tasks;
   }
 }
@@ -208,7 +221,7 @@ void limit_queues::find_contested(const std::string& reason, const hooks& to) {
 bool limit_queues::is_contested(const task_spec& spec) {
   if (!has(spec))
     return false;
-  const auto own = seats_of(spec, *places_.find(row_name(spec.id)));
+  const auto& own = seats_of(spec, *places_.find(row_of(spec.id)));
   return std::any_of(own.all.begin(), own.all.begin() + static_cast<ptrdiff_t>(own.limits.size()), [&](const seat& x) {
     const auto& sharing = queues_.find(x.reason)->sharing;
     const auto group = sharing.find(x.group);

@@ -16,7 +16,12 @@ bool has_same_rank(const limit_turn& x, const limit_turn& y) {
 
 void limit_queues::give_turns(const task_spec& spec, const seats& x, limit_place& place, const task_spec* replaced) {
   const auto rank = spec.further.get(task_rank).value_or(0);
-  const auto inherited = replaced != nullptr ? seats_of(*replaced, *places_.find(row_name(replaced->id))) : seats{};
+  seats inherited;
+  if (replaced != nullptr) {
+    const auto& before = *places_.find(row_of(replaced->id));
+    inherited = find_seats(*replaced, before);
+    set_turns(inherited, before);
+  }
   for (size_t i = 0; i < x.limits.size(); ++i) {
     const auto& own = x.all[i];
     const auto same = std::find_if(inherited.all.begin(), inherited.all.end(),
@@ -24,7 +29,7 @@ void limit_queues::give_turns(const task_spec& spec, const seats& x, limit_place
     const auto inherits = same != inherited.all.end();
     if (x.limits[i].is_serial() || (inherits && place_in_order(same->turn.turn) == 0))
       continue;
-    auto& tenant = tenants_.edit(own.group_name() + spec.fairness_key);
+    auto& tenant = edit_tenant(own);
     ++tenant.tasks;
     if (!inherits)
       tenant.last_turn = std::max(tenant.last_turn, edit_group(own).virtual_time) + 1;
@@ -46,7 +51,7 @@ void limit_queues::renew_turns(const seats& x, limit_place& place) {
 }
 
 bool limit_queues::keeps_position(const task_spec& spec) {
-  const auto& place = *places_.find(row_name(spec.id));
+  const auto& place = *places_.find(row_of(spec.id));
   const auto limits = shared_limits_of(spec);
   for (size_t i = 0; i < limits.size(); ++i) // `join` gives no turn to a task that resumes
     if (!limits[i].is_serial() && place_in_order(place.turns[i]) == 0)
@@ -55,11 +60,11 @@ bool limit_queues::keeps_position(const task_spec& spec) {
 }
 
 std::vector<task_id> limit_queues::offered_in_front(const task_spec& spec) {
-  const auto own = seats_of(spec, *places_.find(row_name(spec.id)));
+  const auto& own = seats_of(spec, *places_.find(row_of(spec.id)));
   std::vector<task_id> result;
   for (size_t i = 0; i < own.limits.size(); ++i) {
-    const auto& [reason, hash, turn, tenant] = own.all[i];
-    for (const auto& other : find_group(reason, hash)->offered)
+    const auto& turn = own.all[i].turn;
+    for (const auto& other : find_group(own.all[i].reason, own.all[i].group)->offered)
       if (other < turn && has_same_rank(other, turn))
         result.push_back(other.id);
   }
@@ -67,11 +72,11 @@ std::vector<task_id> limit_queues::offered_in_front(const task_spec& spec) {
 }
 
 std::vector<task_id> limit_queues::younger_offered_behind(const task_spec& spec) {
-  const auto own = seats_of(spec, *places_.find(row_name(spec.id)));
+  const auto& own = seats_of(spec, *places_.find(row_of(spec.id)));
   std::vector<task_id> result;
   for (size_t i = 0; i < own.limits.size(); ++i) {
-    const auto& [reason, hash, turn, tenant] = own.all[i];
-    const auto& offered = find_group(reason, hash)->offered;
+    const auto& turn = own.all[i].turn;
+    const auto& offered = find_group(own.all[i].reason, own.all[i].group)->offered;
     for (auto other = std::upper_bound(offered.begin(), offered.end(), turn); other != offered.end(); ++other)
       if (other->since > turn.since && has_same_rank(*other, turn))
         result.push_back(other->id);
@@ -80,7 +85,7 @@ std::vector<task_id> limit_queues::younger_offered_behind(const task_spec& spec)
 }
 
 bool limit_queues::is_owed_a_turn(const task_spec& spec) {
-  const auto own = seats_of(spec, *places_.find(row_name(spec.id)));
+  const auto& own = seats_of(spec, *places_.find(row_of(spec.id)));
   return std::all_of(own.all.begin(), own.all.begin() + static_cast<ptrdiff_t>(own.limits.size()), [&](const seat& x) {
     const auto turn = place_in_order(x.turn.turn);
     return turn > 0 && turn <= find_group(x.reason, x.group)->virtual_time;

@@ -9,7 +9,10 @@
 namespace overwatch {
 
 std::string reason_of_limit(limit_kind kind, std::string_view key) {
-  return std::string{name_of(kind)}.append(":").append(key);
+  std::string reason;
+  reason.reserve(name_of(kind).size() + 1 + key.size());
+  reason.append(name_of(kind)).append(":").append(key);
+  return reason;
 }
 
 limit_record record_of_limit(std::string_view reason) {
@@ -42,6 +45,15 @@ bool states_a_limit(const task_spec& spec) {
   return !spec.concurrency.key.empty() || !spec.resources.exclusive.empty() || !spec.rate.key.empty();
 }
 
+// Unlike `concurrency_limits_of` and `rate_limits_of`, it does not copy the only limit that most tasks have.
+template <class Limit, class Visit>
+void for_each_limit(const Limit& first, const std::optional<std::vector<Limit>>& more, Visit visit) {
+  if (!first.key.empty())
+    visit(first);
+  if (more)
+    std::for_each(more->begin(), more->end(), visit);
+}
+
 std::vector<shared_limit> stated_limits_of(const task_spec& spec) {
   std::vector<shared_limit> result;
   if (!states_a_limit(spec))
@@ -52,10 +64,12 @@ std::vector<shared_limit> stated_limits_of(const task_spec& spec) {
   };
   for (const auto& name : spec.resources.exclusive)
     add({reason_of_limit(limit_kind::exclusive, name)});
-  for (const auto& x : concurrency_limits_of(spec))
+  for_each_limit(spec.concurrency, spec.further.get(more_concurrency), [&](const auto& x) {
     add({reason_of_limit(limit_kind::concurrency, x.key), x.limit});
-  for (const auto& x : rate_limits_of(spec))
+  });
+  for_each_limit(spec.rate, spec.further.get(more_rates), [&](const auto& x) {
     add({reason_of_limit(limit_kind::rate, x.key), x.limit, x.per});
+  });
   return result;
 }
 

@@ -18,8 +18,8 @@ public:
   stored_set(const stored_set&) = delete;
   stored_set& operator=(const stored_set&) = delete;
 
-  void insert(const std::string& key) { set(key, true); } ///< the key must be absent
-  void erase(const std::string& key) { set(key, false); } ///< the key must be present
+  void insert(std::string key) { set(std::move(key), true); } ///< the key must be absent
+  void erase(std::string key) { set(std::move(key), false); } ///< the key must be present
 
   /// The lowest key in [first, last).
   std::optional<std::string> first_in(const std::string& first, const std::string& last) const {
@@ -44,8 +44,8 @@ private:
     bool may_be_stored = false;
   };
 
-  void set(const std::string& key, bool present) {
-    auto [i, is_new] = changes_.try_emplace(key);
+  void set(std::string key, bool present) {
+    auto [i, is_new] = changes_.try_emplace(std::move(key));
     i->second = {present, 0, is_new ? !present : i->second.may_be_stored};
     if (!present && !i->second.may_be_stored)
       changes_.erase(i);

@@ -34,9 +34,10 @@ public:
   Value* find(const std::string& name) {
     auto i = rows_.find(name);
     if (i == rows_.end()) {
-      auto stored = name == missing_ ? std::nullopt : read(name);
+      auto stored = has_missing_ && name == missing_ ? std::nullopt : read(name);
       if (!stored) {
         missing_ = name;
+        has_missing_ = true;
         return nullptr;
       }
       i = rows_.emplace(name, row{std::move(*stored)}).first;
@@ -68,12 +69,12 @@ public:
 
 private:
   void flush(write_batch& batch, uint64_t number) override {
-    for (const auto& name : std::exchange(dirty_, {})) {
-      auto& x = rows_.at(name);
+    for (auto* entry : std::exchange(dirty_, {})) {
+      auto& [name, x] = *entry;
       if (x.erased)
-        batch.erase(key_space::state, prefix_ + name);
+        batch.erase(key_space::state, key_of(name));
       else
-        batch.put(key_space::state, prefix_ + name, encode(x.value));
+        batch.put(key_space::state, key_of(name), encode(x.value));
       x.dirty = false;
       x.flush_number = number;
     }
@@ -91,26 +92,33 @@ private:
     uint64_t flush_number = 0; // of the newest flush that wrote it
   };
 
+  std::string key_of(const std::string& name) const {
+    std::string key;
+    key.reserve(prefix_.size() + name.size());
+    key.append(prefix_).append(name);
+    return key;
+  }
+
   std::optional<Value> read(const std::string& name) const {
-    return may_have_rows_ ? read_stored<Value>(base_, prefix_ + name, "a stored value is readable") : std::nullopt;
+    return may_have_rows_ ? read_stored<Value>(base_, key_of(name), "a stored value is readable") : std::nullopt;
   }
 
   row& touch(const std::string& name) {
     may_have_rows_ = true;
-    if (name == missing_)
-      missing_.reset();
-    auto& x = rows_[name];
-    if (!std::exchange(x.dirty, true))
-      dirty_.push_back(name);
-    return x;
+    has_missing_ = has_missing_ && name != missing_;
+    auto& entry = *rows_.try_emplace(name).first;
+    if (!std::exchange(entry.second.dirty, true))
+      dirty_.push_back(&entry);
+    return entry.second;
   }
 
   const store_reader& base_;
   std::string prefix_;
   std::unordered_map<std::string, row> rows_;
-  std::vector<std::string> dirty_;
-  std::optional<std::string> missing_; // the last name that `find` did not find; a command often asks for it again
-  bool may_have_rows_ = true;          // if not, the store is not asked
+  std::vector<std::pair<const std::string, row>*> dirty_;
+  std::string missing_; // the last name that `find` did not find; a command often asks for it again
+  bool has_missing_ = false;
+  bool may_have_rows_ = true; // if not, the store is not asked
 };
 
 } // namespace overwatch
