@@ -2,6 +2,7 @@
 
 #include "actors/state/ready_index.hpp"
 #include "actors/state/task_codec.hpp"
+#include "config/text/affixes.hpp"
 
 #include <algorithm>
 #include <array>
@@ -10,24 +11,21 @@ namespace overwatch {
 
 namespace {
 
-// Calls `each(position, has_more)` with the first key of each group that shares `group_bytes` bytes, while the keys
-// begin with `range`. Returns true if it has reached the end of that range.
+// Calls `each(position, has_more)` with the first key of each group that shares `group_bytes` bytes. Returns true if it
+// has reached the cursor's end.
 template <class Each>
-bool visit_ready_groups(store_cursor& cursor, std::string_view range, size_t group_bytes, size_t limit, Each each) {
-  auto is_in = [&](std::string_view prefix) {
-    return cursor.valid() && cursor.key().substr(0, prefix.size()) == prefix;
-  };
+bool visit_ready_groups(store_cursor& cursor, size_t group_bytes, size_t limit, Each each) {
   std::string group;
-  for (; limit > 0 && is_in(range); --limit) {
+  for (; limit > 0 && cursor.valid(); --limit) {
     const auto position = position_in_ready_key(cursor.key());
     group = cursor.key().substr(0, group_bytes);
     cursor.next();
-    const auto has_more = is_in(group);
+    const auto has_more = cursor.valid() && strings::starts_with(cursor.key(), group);
     each(position, has_more);
     if (has_more)
       cursor.seek(keys::after_prefix(group));
   }
-  return !is_in(range);
+  return !cursor.valid();
 }
 
 } // namespace
@@ -48,7 +46,7 @@ ready_page read_ready_positions(const store_reader& db, partition_id partition, 
     // Each part has its own bounds, or it would end with a walk over the deleted keys of the next lane.
     const auto last = keys::after_prefix(range);
     const auto first = part.continues ? std::min(keys::after_prefix(key.substr(0, group_bytes)), last) : range;
-    found.exhausted = visit_ready_groups(*db.scan(key_space::state, first, last), range, group_bytes, limit,
+    found.exhausted = visit_ready_groups(*db.scan(key_space::state, first, last), group_bytes, limit,
                                          [&](const ready_position& position, bool has_more) {
                                            page.items.push_back({position.id});
                                            found.positions.push_back({position, has_more});
@@ -63,8 +61,8 @@ runnable_page read_runnable(const store_reader& db, partition_id partition) {
   for (const auto& [task_type, count] : read_ready_counts(db, partition)) {
     const auto prefix = ready_index_prefix(partition, task_type);
     std::optional<ready_position> oldest;
-    visit_ready_groups(*db.scan(key_space::state, prefix, keys::after_prefix(prefix)), prefix,
-                       prefix.size() + ready_lane_bytes, max_lanes, [&](const ready_position& x, bool) {
+    visit_ready_groups(*db.scan(key_space::state, prefix, keys::after_prefix(prefix)), prefix.size() + ready_lane_bytes,
+                       max_lanes, [&](const ready_position& x, bool) {
                          if (!oldest || arrival_in_order(x.order) < arrival_in_order(oldest->order))
                            oldest = x;
                        });

@@ -340,6 +340,10 @@ bool fleet::is_at_node_limit(const pool& x) const {
 }
 
 // An attempt that needs a free slot may reach its worker late, so nothing is prefetched that could take the slot first.
+bool fleet::pool::has_type(const std::string& x) const {
+  return task_type == x || std::find(edge.task_types.begin(), edge.task_types.end(), x) != edge.task_types.end();
+}
+
 bool fleet::pool::can_take(bool ahead) const {
   if (work.busy >= usable_slots() || (owner && !owner->can_take(ahead, prefetch)))
     return false;
@@ -376,8 +380,7 @@ fleet::pool* fleet::best_of(const std::vector<pool*>& candidates, const std::str
     auto limit = std::max(limit_of(host), 1U);
     if (!is_open(*one, ahead) || !may_run_on(task, *one) || !has_room(*one, task))
       continue;
-    if (const auto& types = one->edge.task_types;
-        one->is_edge() && std::find(types.begin(), types.end(), task_type) == types.end())
+    if (one->is_edge() && !one->has_type(task_type))
       continue;
     auto used = static_cast<double>(one->work.busy) / slots;
     if (const auto& owner = one->owner; owner && owner->concurrency > 0)
@@ -435,10 +438,7 @@ bool fleet::shares_capacity(const pool& own, const ready_key& task, const pool& 
 }
 
 bool fleet::competes(const std::string& task_type, const ready_key& task, const pool& used, bool took_resources) const {
-  const auto& on_edge = used.edge.task_types;
-  const auto serves_type =
-    used.task_type == task_type || std::find(on_edge.begin(), on_edge.end(), task_type) != on_edge.end();
-  if (serves_type && may_run_on(task, used))
+  if (used.has_type(task_type) && may_run_on(task, used))
     return true;
   const auto own = pools_of_subsystem_.find(task_type);
   if (own == pools_of_subsystem_.end() || used.is_edge())

@@ -111,6 +111,7 @@ public:
     } edge;
 
     bool is_edge() const { return host->session == this; }
+    bool has_type(const std::string& x) const;
 
     /// Whose resources its attempts use.
     node& machine() const { return owner && owner->machine ? *owner->machine : *host; }
