@@ -325,28 +325,30 @@ std::string limit_queues::assign(const task_spec& spec, std::string_view refused
   if (!place.has_lanes && was_blocked && own.line() && context_.format >= turns_format)
     renew_turns(own, place);
   set_turns(own, place);
-  leave_lanes(own, place);
+  const auto* line = own.line();
+  const auto follows_older_task = line != nullptr && passes_own_lane(*line); // so its start would be refused
+  if (!follows_older_task)
+    leave_lanes(own, place);
   const auto blocker = find_blocker(own, refused_by);
-  if (!blocker) {
+  if (!blocker && !follows_older_task) {
     place.at = limit_stage::offered;
     for (size_t i = 0; i < own.limits.size(); ++i)
       offer(own.all[i]);
     count_turns(own, place, true);
     return {};
   }
-  place.blocker = static_cast<uint32_t>(*blocker);
-  const auto* line = own.line();
-  if (line && !admits(line->reason, *find_group(line->reason, line->group), line->turn)) {
+  place.blocker = static_cast<uint32_t>(blocker.value_or(0));
+  if (follows_older_task || (line && !admits(line->reason, *find_group(line->reason, line->group), line->turn))) {
     place.at = limit_stage::behind;
     park(*line);
   } else {
     place.at = limit_stage::parked;
-    park(own.all[*blocker]);
+    park(own.all[place.blocker]);
     if (line)
       offer(*line);
     count_turns(own, place, true);
   }
-  return own.all[*blocker].reason;
+  return own.all[place.blocker].reason;
 }
 
 // A task that was offered earlier must not take the last capacity in the entry that frees it, before the other groups
