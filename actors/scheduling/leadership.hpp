@@ -53,8 +53,9 @@ struct leadership {
   captured_files files;
   rollbacks undone;
   remote_parents parents;
-  size_t deadline_lookups = 0; ///< tasks past their deadline that the replica is being asked for
-  alarm<timestamp> next_time;  ///< of what waits
+  size_t deadline_lookups = 0;    ///< tasks past their deadline that the replica is being asked for
+  std::vector<task_id> due_tasks; ///< their timers wait for those lookups
+  alarm<timestamp> next_time;     ///< of what waits
   alarm<std::chrono::steady_clock::time_point> next_parents; ///< when other partitions are asked
 };
 

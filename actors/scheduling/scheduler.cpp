@@ -537,10 +537,11 @@ void scheduler_state::time_comes(uint64_t alarm) {
   const auto holds_timers = lead_->deadline_lookups > 0 || lead_->entries.background_size() >= max_background_backlog;
   for (const auto& due : holds_timers ? std::vector<timer_queue::timer>{} : lead_->waiting.take_due(options_.clock())) {
     if (due.kind == keys::timer_kind::eligible)
-      lead_->entries.add_background(promote_command{due.id});
+      lead_->due_tasks.push_back(due.id);
     else if (!lead_->running.starts_or_runs(due.id)) // else its pool watches the deadline
       miss_deadline(due.id);
   }
+  promote_due_tasks();
   for (auto& late : lead_->driven.take_late())
     if (lead_->running.take(late, nullptr))
       end_attempt(std::move(late));
@@ -550,11 +551,21 @@ void scheduler_state::time_comes(uint64_t alarm) {
   schedule_send();
 }
 
+// Missed deadlines come first. Otherwise a limit would offer an expired task, and its tenant would lose the turn.
+void scheduler_state::promote_due_tasks() {
+  if (lead_->deadline_lookups > 0)
+    return;
+  for (const auto& id : std::exchange(lead_->due_tasks, {}))
+    lead_->entries.add_background(promote_command{id});
+}
+
 void scheduler_state::miss_deadline(const task_id& id) {
   ++lead_->deadline_lookups;
   auto end_lookup = [this] {
-    if (--lead_->deadline_lookups == 0)
-      set_alarm();
+    if (--lead_->deadline_lookups > 0)
+      return;
+    promote_due_tasks();
+    set_alarm();
   };
   auto found = [this, id, end_lookup](task_record& record) {
     const auto& spec = record.spec;

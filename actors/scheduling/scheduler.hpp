@@ -94,6 +94,7 @@ private:
   void let_go();
   void set_alarm();
   void miss_deadline(const task_id& id);
+  void promote_due_tasks();
   void ask_for_parents();
   void load_parents();
 
