@@ -57,18 +57,29 @@ bool contenders::waits_for_lock(const level& all, const queue& x) const {
 }
 
 // The first queue that `is_wanted`. A lane learns of its tenant's starts in other queues only when it comes up here.
+// One that waits for a lock goes behind the other lanes of its queue.
 template <class Predicate>
 contenders::level::iterator contenders::find(level& all, Predicate is_wanted) {
   for (auto i = all.begin(); i != all.end();) {
-    if (!is_wanted(*i) || waits_for_its_type(*i) || waits_for_lock(all, *i)) {
+    if (!is_wanted(*i) || waits_for_its_type(*i)) {
       ++i;
-    } else if (pool_for(*i) == nullptr) {
+      continue;
+    }
+    if (pool_for(*i) == nullptr) {
       i = all.erase(i);
-    } else if (const auto turn = turns_.turn_for_slot(i->next()); i->lanes->turn() < turn) {
+      continue;
+    }
+    const auto is_locked = waits_for_lock(all, *i);
+    auto turn = turns_.turn_for_slot(i->next());
+    if (is_locked && i->lanes->tenants() > 1)
+      turn = std::max(turn, turns_.last());
+    if (i->lanes->turn() < turn) {
       auto node = all.extract(i++);
       node.value().lanes->postpone(turn);
       const auto moved = all.insert(std::move(node)).position;
       i = i == all.end() || all.key_comp()(*moved, *i) ? moved : i;
+    } else if (is_locked) {
+      ++i;
     } else {
       return i;
     }

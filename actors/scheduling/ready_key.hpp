@@ -57,7 +57,13 @@ inline bool operator<(const ready_key& x, const ready_key& y) {
 }
 inline bool operator==(const ready_key& x, const ready_key& y) { return x.order == y.order && x.id == y.id; }
 
-/// Since when a tenant has waited for a start, by the counter of `start_turns`. The smaller one goes first; 0: unknown.
-using turn_time = uint64_t;
+/// Since when a tenant has waited for a start: an arrival, or a start. The smaller one goes first. Both are 0 while it
+/// is unknown.
+struct turn_time {
+  uint64_t arrival = 0; ///< of a start: the newest arrival before it
+  uint64_t start = 0;   ///< counts the leader's starts; 0: this is an arrival
+
+  bool operator<(const turn_time& y) const { return std::tie(arrival, start) < std::tie(y.arrival, y.start); }
+};
 
 } // namespace overwatch

@@ -74,6 +74,7 @@ bool allows(const task_placement& x, const std::string& node, const std::map<std
 ready_key ready_queue::key_of(const task_spec& spec, const task_state& state) {
   constexpr size_t many = 1'000;
   auto key = ready_key_of(spec, state);
+  newest_arrival_ = std::max(newest_arrival_, key.arrival);
   if (!key.where)
     return key;
   if (placements_.size() >= used_placements_ * 2 + many) {

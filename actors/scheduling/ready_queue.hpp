@@ -79,6 +79,9 @@ public:
   double risen(const tenant_lanes& x, timestamp now) const;
   std::chrono::seconds ageing_step() const { return options_.ageing_step; }
 
+  /// No task in memory has arrived later; see `ready_key::arrival`.
+  uint64_t newest_arrival() const { return newest_arrival_; }
+
   // These take at most `limit` tasks out of memory, which the caller must propose to examine again.
 
   /// Those that are pinned to an absent node, once their type has very many in memory.
@@ -137,6 +140,7 @@ private:
   clock_record clock_;
   std::map<std::string, of_type> types_;
   std::set<std::string> active_; // types that were used since `wanted_pages`, which removes what has become idle
+  uint64_t newest_arrival_ = 0;
   std::map<std::pair<std::string, std::map<std::string, std::string>>, std::shared_ptr<const task_placement>>
     placements_;               // each once, so that pointers can be compared
   size_t used_placements_ = 0; // when they were last pruned

@@ -26,22 +26,23 @@ start_turns::last_start* start_turns::tenant::find(uint64_t scope) {
   return found != starts.end() ? &*found : nullptr;
 }
 
-// Forgotten tenants are asked for in the order of their lanes' turns, so they keep that order.
-start_turns::tenant& start_turns::find_or_add(uint64_t holder) {
-  if (const auto known = tenants_.find(holder); known != tenants_.end())
+start_turns::tenant& start_turns::find_or_add(const start_candidate& x) {
+  if (const auto known = tenants_.find(turn_holder_of(x)); known != tenants_.end())
     return known->second;
-  if (tenants_.size() >= max_remembered_tenants)
+  if (tenants_.size() >= max_remembered_tenants) {
     tenants_.clear();
-  return tenants_[holder] = {++last_};
+    forgotten_until_ = last_;
+  }
+  return tenants_[turn_holder_of(x)] = {std::max(turn_time{x.task.arrival}, forgotten_until_)};
 }
 
 // With another type, only an older task can have taken this one's turn.
 turn_time start_turns::turn_for_slot(const start_candidate& x) {
-  auto& own = find_or_add(turn_holder_of(x));
+  auto& own = find_or_add(x);
   auto turn = own.since;
   if (x.queue.is_contested) {
     const auto* last = own.find(queue_hash_of(x.task_type, x.queue));
-    return std::max(turn, last != nullptr ? last->proposed : 0);
+    return std::max(turn, last != nullptr ? last->proposed : turn_time{});
   }
   for (auto i = own.starts.rbegin(); i != own.starts.rend(); ++i)
     if (i->pool != nullptr && turn < i->proposed &&
@@ -52,13 +53,13 @@ turn_time start_turns::turn_for_slot(const start_candidate& x) {
 }
 
 turn_time start_turns::turn_for_limit(const start_candidate& x, uint64_t limit) {
-  auto& own = find_or_add(turn_holder_of(x));
+  auto& own = find_or_add(x);
   const auto* last = own.find(x.queue.is_contested ? queue_hash_of(x.task_type, x.queue) : limit);
-  return std::max(own.since, last != nullptr ? last->applied : 0);
+  return std::max(own.since, last != nullptr ? last->applied : turn_time{});
 }
 
-start_turns::last_start& start_turns::note(proposed_start& start, uint64_t scope) {
-  auto& own = find_or_add(start.tenant);
+start_turns::last_start& start_turns::note(const start_candidate& x, proposed_start& start, uint64_t scope) {
+  auto& own = find_or_add(x);
   auto& all = own.starts;
   auto* last = own.find(scope);
   if (last == nullptr && all.size() == max_remembered_scopes) {
@@ -73,21 +74,21 @@ start_turns::last_start& start_turns::note(proposed_start& start, uint64_t scope
   return all.back();
 }
 
-turn_time start_turns::count(const start_candidate& x, const fleet::pool& on) {
-  const auto time = ++last_;
+turn_time start_turns::count(const start_candidate& x, const fleet::pool& on, uint64_t newest_arrival) {
+  const auto time = last_ = {newest_arrival, last_.start + 1};
   auto& start = proposed_[x.task.id] = {turn_holder_of(x), time};
-  auto& on_pool = note(start, std::hash<const fleet::pool*>{}(&on));
+  auto& on_pool = note(x, start, std::hash<const fleet::pool*>{}(&on));
   on_pool.pool = &on;
   on_pool.took_resources = x.task.demand.takes_resources();
   on_pool.task_arrival = x.task.arrival;
   if (x.queue.is_contested)
-    note(start, queue_hash_of(x.task_type, x.queue));
+    note(x, start, queue_hash_of(x.task_type, x.queue));
   return time;
 }
 
 void start_turns::count_for_limit(const start_candidate& x, uint64_t limit) {
   if (const auto start = proposed_.find(x.task.id); start != proposed_.end())
-    note(start->second, limit);
+    note(x, start->second, limit);
 }
 
 void start_turns::settle(const task_id& id, bool started) {
@@ -102,7 +103,7 @@ void start_turns::settle(const task_id& id, bool started) {
     if (started) {
       x.applied = std::max(x.applied, start.time);
       x.proposed = std::max(x.proposed, start.time);
-    } else if (x.proposed == start.time) {
+    } else if (x.proposed.start == start.time.start) {
       x.proposed = x.applied;
     }
   }

@@ -25,18 +25,21 @@ class start_turns {
 public:
   explicit start_turns(const fleet& nodes) : nodes_{nodes} {}
 
-  /// The task's turn for a slot. A tenant that has had no start waits since the first call for it.
+  /// The task's turn for a slot. A tenant that has had no start waits since the first of its tasks that is seen here.
   turn_time turn_for_slot(const start_candidate& x);
 
   /// Its turn for the capacity of a limit.
   turn_time turn_for_limit(const start_candidate& x, uint64_t limit);
 
   /// The start is being proposed, and `settle` must follow. Returns its time.
-  turn_time count(const start_candidate& x, const fleet::pool& on);
+  turn_time count(const start_candidate& x, const fleet::pool& on, uint64_t newest_arrival);
 
   /// The start also counts under a limit for which other queues compete. Call it after `count`.
   void count_for_limit(const start_candidate& x, uint64_t limit);
   void settle(const task_id& id, bool started);
+
+  /// The time of the last start that was counted.
+  turn_time last() const { return last_; }
 
   void forget(const fleet::pool& x);
 
@@ -47,12 +50,12 @@ private:
     const fleet::pool* pool = nullptr;
     bool took_resources = false;
     uint64_t task_arrival = 0;
-    turn_time proposed = 0;
-    turn_time applied = 0;
+    turn_time proposed{};
+    turn_time applied{};
   };
 
   struct tenant {
-    turn_time since = 0;              // its turn where it has no last start
+    turn_time since{};                // its turn where it has no last start
     std::vector<last_start> starts{}; // the newest is last
 
     last_start* find(uint64_t scope);
@@ -60,17 +63,18 @@ private:
 
   struct proposed_start {
     uint64_t tenant = 0;
-    turn_time time = 0;
+    turn_time time{};
     std::vector<uint64_t> scopes{};
   };
 
-  tenant& find_or_add(uint64_t holder);
-  last_start& note(proposed_start& start, uint64_t scope);
+  tenant& find_or_add(const start_candidate& x);
+  last_start& note(const start_candidate& x, proposed_start& start, uint64_t scope);
 
   const fleet& nodes_;
   std::unordered_map<uint64_t, tenant> tenants_; // by a hash with the priority
   std::unordered_map<task_id, proposed_start> proposed_;
-  turn_time last_ = 0;
+  turn_time forgotten_until_;
+  turn_time last_;
 };
 
 /// A hash of the type and the queue.

@@ -17,7 +17,8 @@ constexpr uint32_t least_said = 16;
 constexpr std::chrono::seconds crowded_pause{1};
 
 // A limit offers its next task only once the end of the last one is applied. If a lower priority took the slot
-// meanwhile, a limited backlog would wait for one slow task before each of its own.
+// meanwhile, a limited backlog would wait for one slow task before each of its own. So would the tenants of a contested
+// limit, if any other task took it.
 std::vector<const attempts::attempt*> find_slots_to_keep(const std::vector<contenders::queue>& queues,
                                                          const command_batch& entry, const attempts& running,
                                                          const fleet& nodes) {
@@ -27,12 +28,16 @@ std::vector<const attempts::attempt*> find_slots_to_keep(const std::vector<conte
     const auto* ended = finish != nullptr ? running.find(finish->id) : nullptr;
     if (ended == nullptr || ended->reporter == nullptr || !has_ordered_name(*ended->spec))
       continue;
-    std::optional<priority> highest;
-    for (const auto& x : queues)
-      if (const auto next = x.next(); (!highest || next.queue.importance < *highest) &&
-                                      nodes.competes(next.task_type, next.task, *ended->reporter, true))
-        highest = next.queue.importance;
-    if (highest > ended->spec->importance)
+    const auto was_contested = (ended->state.order & contested_order_bit) != 0;
+    auto competes = [&](const contenders::queue& x) {
+      return nodes.competes(*x.task_type, *x.lanes->next(), *ended->reporter, true);
+    };
+    auto may_take_slot = [&, own = ended->spec->importance](const contenders::queue& x) {
+      const auto& id = x.lanes->id();
+      return (id.importance < own || (id.importance == own && (id.is_contested || !was_contested))) && competes(x);
+    };
+    if (std::none_of(queues.begin(), queues.end(), may_take_slot) &&
+        std::any_of(queues.begin(), queues.end(), competes))
       result.push_back(ended);
   }
   return result;
@@ -143,7 +148,7 @@ void task_starts::start_queued(const std::vector<std::string>& types, command_ba
       from.lanes->pop({});
     } else {
       const start_candidate candidate{task_type, from.lanes->id(), task};
-      from.lanes->pop(has_rivals ? turns_.count(candidate, *pool) : 0);
+      from.lanes->pop(has_rivals ? turns_.count(candidate, *pool, ready_.newest_arrival()) : turn_time{});
       note_age(candidate, now);
       suspects_.erase(task.id);
       start(task, *pool, chosen->passed, now, entry);

@@ -21,7 +21,7 @@ void tenant_lanes::change(lane_map::iterator x, Change edit) {
       lanes_.erase(x);
     has_shortage_ = has_shortage_ || !is_complete_;
   } else if (before == 0) {
-    own.first = {own.tasks.front().arrival, own.tasks.front().id};
+    own.first = own.tasks.front().id;
     by_turn_.insert(&own);
   }
 }
@@ -57,7 +57,7 @@ void tenant_lanes::insert(const ready_key& key, uint64_t index, size_t lane_limi
   }
   auto& x = own->second;
   if (x.tasks.empty() || key < x.tasks.front()) // it may return from a start that was refused
-    set_turn(x, 0);
+    set_turn(x, {});
   x.caught_up = x.caught_up && x.tasks.size() < x.tasks.limit();
   change(own, [&](auto& tasks) { tasks.insert(key, index); });
 }
@@ -67,7 +67,7 @@ void tenant_lanes::erase(const ready_position& x, bool started) {
   if (own == lanes_.end())
     return;
   if (!started)
-    set_turn(own->second, 0);
+    set_turn(own->second, {});
   change(own, [&](auto& tasks) { tasks.erase({x.order, x.id}); });
 }
 

@@ -73,9 +73,9 @@ public:
 private:
   struct lane {
     window<ready_key> tasks;
-    turn_time turn = 0;
-    std::pair<uint64_t, task_id> first{}; // the arrival that orders equal turns
-    bool caught_up = false;               // its last page reached its end, so only new tasks are missing
+    turn_time turn{};
+    task_id first{};        // orders equal turns
+    bool caught_up = false; // its last page reached its end, so only new tasks are missing
 
     bool is_low() const { return tasks.incomplete() && tasks.size() <= tasks.limit() / 4; }
   };

@@ -59,7 +59,9 @@ protected:
       queue->add_page(read(wanted.at(0)));
   }
 
-  turn_time turn_of(const ready_key& x) { return last_starts.try_emplace(x.tenant, ++starts).first->second; }
+  turn_time turn_of(const ready_key& x) {
+    return last_starts.try_emplace(x.tenant, turn_time{x.arrival}).first->second;
+  }
 
   // Starts the next task of the first queue that has one in memory. Returns its number, or 0.
   uint64_t start_next() {
@@ -71,7 +73,7 @@ protected:
         lanes.postpone(turn_of(*lanes.next()));
       if (const auto* next = lanes.next()) {
         const auto number = next->id.high >> 16;
-        lanes.pop(last_starts[next->tenant] = ++starts);
+        lanes.pop(last_starts[next->tenant] = {queue->newest_arrival(), ++starts});
         return partition.starts(number) ? number : start_next();
       }
     }

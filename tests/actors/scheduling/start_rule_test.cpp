@@ -368,10 +368,10 @@ TEST_F(StartRuleTest, TenantsGetTheirTurnsNoSlotIdlesAndUrgentWorkKeepsUp) {
 
 // They found a limited task that lost its slot to a lower priority, offered tasks that expired before their turn, turns
 // that went to the holder of a lock, a task that passed its line, tenants that were hidden behind another limit, an
-// earlier offer, a lock or the first task of their line, and a turn that was lost between two limits, and a start that
+// earlier offer, a lock or the first task of their line, and turns that were lost between two limits, and a start that
 // was refused and offered again without end.
 TEST_F(StartRuleTest, SeedsThatFoundFaultsPass) {
-  for (const uint64_t seed : {70, 110, 259, 645, 864, 1216, 1382, 10002, 20097, 32228}) {
+  for (const uint64_t seed : {70, 110, 259, 645, 864, 1216, 1382, 10002, 20097, 32228, 40323, 40678}) {
     SCOPED_TRACE("seed " + std::to_string(seed));
     run_seed(seed);
   }
