@@ -36,7 +36,8 @@ start_turns::tenant& start_turns::find_or_add(const start_candidate& x) {
   return tenants_[turn_holder_of(x)] = {std::max(turn_time{x.task.arrival}, forgotten_until_)};
 }
 
-// With another type, only an older task can have taken this one's turn.
+// With another type, only an older task can have taken this one's turn. The turns under its limits count too, or it
+// would take the slot from a task that wins the limit, and neither would start.
 turn_time start_turns::turn_for_slot(const start_candidate& x) {
   auto& own = find_or_add(x);
   auto turn = own.since;
@@ -49,6 +50,9 @@ turn_time start_turns::turn_for_slot(const start_candidate& x) {
         (i->pool->task_type == x.task_type || i->task_arrival <= x.task.arrival) &&
         nodes_.competes(x.task_type, x.task, *i->pool, i->took_resources))
       turn = i->proposed;
+  for (const auto& limit : x.task.limits)
+    if (const auto* last = own.find(limit.name); last != nullptr && last->task_arrival <= x.task.arrival)
+      turn = std::max(turn, last->applied);
   return turn;
 }
 
@@ -76,7 +80,7 @@ start_turns::last_start& start_turns::note(const start_candidate& x, proposed_st
 
 turn_time start_turns::count(const start_candidate& x, const fleet::pool& on, uint64_t newest_arrival) {
   const auto time = last_ = {newest_arrival, last_.start + 1};
-  auto& start = proposed_[x.task.id] = {turn_holder_of(x), time};
+  auto& start = proposed_[x.task.id] = {turn_holder_of(x), time, {}, x.task.arrival};
   auto& on_pool = note(x, start, std::hash<const fleet::pool*>{}(&on));
   on_pool.pool = &on;
   on_pool.took_resources = x.task.demand.takes_resources();
@@ -101,6 +105,7 @@ void start_turns::settle(const task_id& id, bool started) {
     if (std::find(start.scopes.begin(), start.scopes.end(), x.scope) == start.scopes.end())
       continue;
     if (started) {
+      x.task_arrival = x.pool == nullptr ? start.task_arrival : x.task_arrival;
       x.applied = std::max(x.applied, start.time);
       x.proposed = std::max(x.proposed, start.time);
     } else if (x.proposed.start == start.time.start) {

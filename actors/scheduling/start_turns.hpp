@@ -65,6 +65,7 @@ private:
     uint64_t tenant = 0;
     turn_time time{};
     std::vector<uint64_t> scopes{};
+    uint64_t task_arrival = 0;
   };
 
   tenant& find_or_add(const start_candidate& x);

@@ -366,12 +366,12 @@ TEST_F(StartRuleTest, TenantsGetTheirTurnsNoSlotIdlesAndUrgentWorkKeepsUp) {
   }
 }
 
-// They found a limited task that lost its slot to a lower priority, offered tasks that expired before their turn, turns
-// that went to the holder of a lock, a task that passed its line, tenants that were hidden behind another limit, an
-// earlier offer, a lock or the first task of their line, and turns that were lost between two limits, and a start that
-// was refused and offered again without end.
+// Each found a fault under a limit: a task lost its slot to a lower priority or to a start that was then refused,
+// offered tasks expired before their turn, a turn went to the holder of a lock or was lost between two limits, a task
+// passed its line or was refused without end, and tenants were hidden behind another limit, an earlier offer, a lock or
+// a line.
 TEST_F(StartRuleTest, SeedsThatFoundFaultsPass) {
-  for (const uint64_t seed : {70, 110, 259, 645, 864, 1216, 1382, 10002, 20097, 32228, 40323, 40678}) {
+  for (const uint64_t seed : {70, 110, 259, 645, 864, 1216, 1382, 10002, 20097, 32228, 40323, 40678, 50351}) {
     SCOPED_TRACE("seed " + std::to_string(seed));
     run_seed(seed);
   }
