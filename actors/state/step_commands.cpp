@@ -224,8 +224,9 @@ failure step_commands::publish(const task_entry& task, const step_write& x) {
 
 command_result step_commands::run(const submit_command& x, applied_entry& out) {
   const auto& fields = x.task.spec->further;
+  const auto* same_id = x.check_id ? tasks_.lookup(x.task.spec->id) : nullptr;
   if (context_.format >= settlement_format) {
-    if (const auto* same_id = x.check_id ? tasks_.lookup(x.task.spec->id) : nullptr)
+    if (same_id != nullptr)
       if (auto fault = check_same_type(*x.task.spec, *same_id->spec))
         return refused(x.task.spec->id, std::move(fault));
     if (auto signal = fields.get(submit_signal))
@@ -234,7 +235,7 @@ command_result step_commands::run(const submit_command& x, applied_entry& out) {
   const auto earlier =
     context_.format >= replay_format && !fields.empty() ? fields.get(earlier_children) : std::nullopt;
   if (!earlier || tasks_.lookup(x.task.spec->id) != nullptr)
-    return lifecycle_.add_task(x.task, x.check_id, out);
+    return lifecycle_.add_task(x.task, same_id != nullptr, out);
   auto spec = std::make_shared<task_spec>(*x.task.spec);
   spec->further.take(earlier_children);
   return resumption_.add_child({std::move(spec), x.task.payload}, *earlier, out);
