@@ -128,15 +128,17 @@ typename Inspector::result_type inspect(Inspector& f, step_summary& x) {
            x.waits_to_resume, x.resumed_by);
 }
 
-/// Identifies a signal that was delivered before its task started over. Without a `name`, which every signal has, it
-/// identifies a dropped value, whose name is in `message_id`.
+/// Identifies either a signal that was delivered before its task started over, or a dropped value.
 struct delivered_message {
   std::string name;
   std::string message_id;
+  std::string dropped_value{}; ///< the value's name; the other two are then empty
 };
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, delivered_message& x) {
-  return f(x.name, x.message_id);
+  if (Inspector::writes_state || !x.dropped_value.empty())
+    return f(x.name, x.message_id, x.dropped_value);
+  return f(x.name, x.message_id); // the bytes of a signal are also a stored key
 }
 
 struct stored_payload {

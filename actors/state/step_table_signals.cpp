@@ -235,17 +235,17 @@ uint32_t step_table::choose_position(const task_id& id, uint32_t attempt, const 
 }
 
 void step_table::remember_message(const task_id& id, const delivered_message& x) {
-  const auto& ring = x.name.empty() ? ring_of_values : ring_of_ids;
+  const auto& ring = x.dropped_value.empty() ? ring_of_ids : ring_of_values;
   const auto key = step_key(id, ring.slot((edit_summary(id).*ring.count)++));
   if (const auto* oldest = messages_.find(key))
     indexes_.erase(delivered_message_key(id, *oldest));
   messages_.put(key, x);
   indexes_.put(delivered_message_key(id, x), {});
-  context_.dirty_bytes += 2 * (key.size() + x.name.size() + x.message_id.size());
+  context_.dirty_bytes += 2 * (key.size() + x.name.size() + x.message_id.size() + x.dropped_value.size());
 }
 
 bool step_table::has_dropped_value(const task_id& id, const std::string& name) const {
-  return indexes_.peek(delivered_message_key(id, {{}, name})).has_value();
+  return indexes_.peek(delivered_message_key(id, {{}, {}, name})).has_value();
 }
 
 void step_table::copy_messages(const task_id& from, const task_id& to) {

@@ -67,7 +67,7 @@ void step_table::drop_value(const task_id& id, uint32_t number) {
   step.record.status = step_status::cancelled;
   step.record.result.clear();
   step.record.note.clear();
-  remember_message(id, {{}, step.record.name});
+  remember_message(id, {{}, {}, step.record.name});
   replace(id, number, std::move(step));
   auto& listed = indexes_.edit(value_list_key(id)).values;
   listed.erase(std::remove(listed.begin(), listed.end(), number), listed.end());
