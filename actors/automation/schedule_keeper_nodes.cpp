@@ -1,8 +1,6 @@
 #include "actors/automation/schedule_keeper.hpp"
 #include "actors/state/edge_documents.hpp"
 
-#include <algorithm>
-#include <set>
 #include <utility>
 
 /// The part of the schedule keeper that keeps the history of each node.

@@ -29,10 +29,7 @@ std::string suggestions(const std::string& name) {
   }
   std::sort(near.begin(), near.end());
   near.resize(std::min(near.size(), max_suggestions));
-  std::string result;
-  for (const auto& [distance, zone] : near)
-    result += (result.empty() ? "" : ", ") + zone;
-  return result;
+  return strings::join(near, ", ", [](const auto& x) { return x.second; });
 }
 
 } // namespace

@@ -13,7 +13,6 @@
 #include "actors/state/server_document.hpp"
 #include "messages/codec.hpp"
 
-#include <algorithm>
 #include <set>
 
 namespace overwatch {

@@ -1,5 +1,7 @@
 #include "actors/events/resource_metrics.hpp"
 
+#include "config/text/strings.hpp"
+
 #include <algorithm>
 #include <array>
 #include <map>
@@ -116,7 +118,6 @@ bool is_reserved(std::string_view word) {
   return std::find(words.begin(), words.end(), word) != words.end();
 }
 
-char lower(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; }
 bool is_upper(char c) { return c >= 'A' && c <= 'Z'; }
 
 // `heapUsed`, `heap-used` and `heap.used` are `heap` and `used`.
@@ -124,7 +125,7 @@ std::vector<std::string> words_of(std::string_view metric) {
   std::vector<std::string> result;
   bool begins = true;
   for (size_t i = 0; i < metric.size(); ++i) {
-    auto c = lower(metric[i]);
+    auto c = strings::lower(metric[i]);
     if ((c < 'a' || c > 'z') && (c < '0' || c > '9')) {
       begins = true;
       continue;

@@ -142,12 +142,6 @@ std::string expiring(partition_id partition, expiring_kind kind, std::string_vie
 
 std::string setting(partition_id partition, std::string_view name) { return with_text(partition, 'o', name); }
 
-std::string resource_ready_prefix(partition_id partition, std::string_view task_type, priority importance) {
-  auto key = ready_prefix(partition, task_type, importance);
-  key[2] = 'Q';
-  return key;
-}
-
 std::string resource_ready(partition_id partition, const task_id& id, std::string_view task_type, priority importance,
                            uint64_t order) {
   auto key = ready(partition, id, task_type, importance, order);

@@ -138,7 +138,6 @@ std::string finished_at(partition_id partition, timestamp time);
 std::string finished(partition_id partition, const task_id& id, timestamp time);
 std::string expiring(partition_id partition, expiring_kind kind, std::string_view name = {});
 std::string setting(partition_id partition, std::string_view name);
-std::string resource_ready_prefix(partition_id partition, std::string_view task_type, priority importance);
 std::string resource_ready(partition_id partition, const task_id& id, std::string_view task_type, priority importance,
                            uint64_t order);
 std::string parked_prefix(partition_id partition, std::string_view reason);

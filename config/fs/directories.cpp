@@ -33,6 +33,16 @@ std::vector<std::string> path_components(const std::string& path) {
   return result;
 }
 
+std::string normal_path(const std::string& path) {
+  std::string result;
+  for (const auto& part : path_components(path))
+    if (part == "..")
+      result.resize(result.empty() ? 0 : result.rfind('/'));
+    else if (part != ".")
+      result += '/' + part;
+  return result.empty() ? "/" : result;
+}
+
 owned_fd open_directory(const std::string& path, int flags) {
   return open_below(AT_FDCWD, path, flags, mount_points::cross);
 }

@@ -18,6 +18,9 @@ enum class mount_points { cross, refuse };
 /// The non-empty components of a path.
 std::vector<std::string> path_components(const std::string& path);
 
+/// The absolute path without empty components, `.` and `..`. It follows no symbolic link.
+std::string normal_path(const std::string& path);
+
 /// Opens a directory by its absolute path and follows no symbolic link. `flags` is O_RDONLY or O_PATH. On failure the
 /// result is invalid and errno is set: ELOOP for a link.
 owned_fd open_directory(const std::string& path, int flags);

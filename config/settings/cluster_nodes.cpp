@@ -1,6 +1,7 @@
 #include "config/settings/cluster_nodes.hpp"
 
 #include "config/text/digits.hpp"
+#include "config/text/strings.hpp"
 
 #include <unistd.h>
 
@@ -18,8 +19,7 @@ std::string with_port(const std::string& host, uint16_t port) {
 std::string cluster_node::address() const { return with_port(host, port); }
 
 bool is_node_name(const std::string& text) {
-  constexpr const char* allowed = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_.";
-  return !text.empty() && text.size() <= max_node_name && text.find_first_not_of(allowed) == std::string::npos;
+  return text.size() <= max_node_name && strings::is_alphanumeric_or(text, "-_.");
 }
 
 std::optional<cluster_node> read_node_address(const std::string& text) {
@@ -48,12 +48,12 @@ std::optional<cluster_node> read_cluster_node(const std::string& text) {
   return x;
 }
 
-std::string node_name(const settings& values) {
-  if (!values.node.name.empty())
-    return values.node.name;
+std::string host_name() {
   char name[256] = {};
   return ::gethostname(name, sizeof(name) - 1) == 0 && name[0] != '\0' ? name : "localhost";
 }
+
+std::string node_name(const settings& values) { return values.node.name.empty() ? host_name() : values.node.name; }
 
 std::vector<cluster_node> cluster_nodes(const settings& values) {
   std::vector<cluster_node> result;

@@ -29,6 +29,9 @@ std::optional<cluster_node> read_node_address(const std::string& text);
 /// Letters, digits, `-`, `_` and `.`; not too long.
 bool is_node_name(const std::string& text);
 
+/// `localhost` if the host has no name.
+std::string host_name();
+
 /// `node.name`, or else the host's name.
 std::string node_name(const settings& values);
 

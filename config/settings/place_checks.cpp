@@ -1,3 +1,4 @@
+#include "config/fs/paths.hpp"
 #include "config/settings/checks.hpp"
 #include "config/text/glob.hpp"
 #include "config/text/strings.hpp"
@@ -27,25 +28,6 @@ std::string plain(const std::string& path) {
   return result;
 }
 
-bool lies_in(const std::string& path, const std::string& directory) {
-  return directory == "/" || path == directory || path.compare(0, directory.size() + 1, directory + "/") == 0;
-}
-
-bool has_dots(const std::string& path) {
-  auto closed = path + "/";
-  return closed.find("/./") != std::string::npos || closed.find("/../") != std::string::npos;
-}
-
-std::string resolved(const std::string& path) {
-  char buffer[PATH_MAX];
-  return ::realpath(path.c_str(), buffer) != nullptr ? buffer : std::string{};
-}
-
-bool is_directory(const std::string& path) {
-  struct stat st {};
-  return ::stat(path.c_str(), &st) == 0 && S_ISDIR(st.st_mode);
-}
-
 std::string wrong_directory(const std::string& path) {
   if (path.empty() || path.front() != '/')
     return "must be an absolute path";
@@ -58,25 +40,25 @@ std::string wrong_directory(const std::string& path) {
 check_finding hindrance(const std::string& given, const settings& values) {
   const auto& roots = values.maintenance.roots;
   auto quoted = "\"" + given + "\" ";
-  if (has_dots(given))
+  if (has_dot_component(given))
     return {"", quoted + "contains '.' or '..', which are not resolved: use the directory's real path", false, true};
   auto path = plain(given);
-  auto above = std::find_if(roots.begin(), roots.end(), [&](const auto& x) { return lies_in(path, plain(x)); });
+  auto above = std::find_if(roots.begin(), roots.end(), [&](const auto& x) { return is_within(path, plain(x)); });
   if (above == roots.end())
     return {"",
             quoted + "is outside maintenance.roots (" + strings::join(roots, ", ") +
               "), so its tasks will fail: add the directory to that option",
             false, true};
-  if (!is_directory(path))
+  if (!is_directory_path(path))
     return {"", quoted + "is not a directory on this machine: its tasks fail until it is created", false};
   auto root = plain(*above);
-  auto top = resolved(root);
-  if (resolved(path) != (top == "/" ? "" : top) + path.substr(root.size()))
+  auto top = resolved_path(root);
+  if (resolved_path(path) != (top == "/" ? "" : top) + path.substr(root.size()))
     return {"",
             quoted + "contains a symbolic link below " + root +
-              ", which is not followed, so its tasks will fail: use the real path, " + resolved(path),
+              ", which is not followed, so its tasks will fail: use the real path, " + resolved_path(path),
             false, true};
-  if (auto own = resolved(values.node.data_dir); !own.empty() && lies_in(resolved(path), own))
+  if (auto own = resolved_path(values.node.data_dir); !own.empty() && is_within(resolved_path(path), own))
     return {"", quoted + "is inside the node's data directory: its tasks will fail", false, true};
   return {};
 }
@@ -132,7 +114,7 @@ void check_backup(const settings& values, std::vector<check_finding>& findings) 
     auto place = plain(x.destination);
     if (place.front() != '/')
       warn("backup.destination", "\"" + x.destination + "\" is not an absolute path");
-    else if (!is_directory(place) && !is_directory(place.substr(0, std::max<size_t>(place.rfind('/'), 1))))
+    else if (!is_directory_path(place) && !is_directory_path(place.substr(0, std::max<size_t>(place.rfind('/'), 1))))
       warn("backup.destination",
            "\"" + x.destination +
              "\" cannot be created because its parent directory does not exist: backups will fail until it does");
@@ -147,7 +129,7 @@ void check_places(const settings& values, std::vector<check_finding>& findings) 
   check_maintenance(values, findings);
   check_backup(values, findings);
   for (const auto& root : values.snapshots.roots)
-    if (!is_directory(root))
+    if (!is_directory_path(root))
       findings.push_back(
         {"snapshots.roots",
          "\"" + root + "\" is not a directory on this machine: to capture its files, create it and restart the node",

@@ -1,10 +1,10 @@
 #include "config/text/address.hpp"
 
+#include "config/text/digits.hpp"
 #include "config/text/strings.hpp"
 
 #include <algorithm>
 #include <array>
-#include <cctype>
 #include <optional>
 
 namespace overwatch {
@@ -31,17 +31,13 @@ std::optional<span> credentials_of(std::string_view address) {
   return at == std::string_view::npos ? std::nullopt : std::optional{span{begin, begin + at}};
 }
 
-int digit_of(char c) {
-  auto lower = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-  return lower >= '0' && lower <= '9' ? lower - '0' : lower >= 'a' && lower <= 'f' ? lower - 'a' + 10 : -1;
-}
-
 std::string without_percent_signs(std::string_view text) {
   std::string result;
   for (size_t i = 0; i < text.size(); ++i) {
-    auto is_code = text[i] == '%' && i + 2 < text.size() && digit_of(text[i + 1]) >= 0 && digit_of(text[i + 2]) >= 0;
-    result.push_back(is_code ? static_cast<char>(digit_of(text[i + 1]) * 16 + digit_of(text[i + 2])) : text[i]);
-    i += is_code ? 2 : 0;
+    const auto has_code = text[i] == '%' && i + 2 < text.size();
+    const auto code = has_code ? strings::parse_number<uint8_t>(text.substr(i + 1, 2), 16) : std::nullopt;
+    result.push_back(code ? static_cast<char>(*code) : text[i]);
+    i += code ? 2 : 0;
   }
   return result;
 }

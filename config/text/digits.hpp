@@ -19,6 +19,13 @@ std::optional<Number> parse_number(std::string_view text, Base... base) {
   return read.ec == std::errc{} && read.ptr == end ? std::optional{result} : std::nullopt;
 }
 
+/// The value of the hexadecimal digits at the start of `text`; 0 if there are none, or too many.
+inline uint32_t leading_hex(std::string_view text) {
+  uint32_t result = 0;
+  std::from_chars(text.data(), text.data() + text.size(), result, 16);
+  return result;
+}
+
 /// Upper-case hexadecimal digits, with leading zeros up to `min_digits`.
 inline std::string hex(uint64_t value, size_t min_digits) {
   std::string result;

@@ -71,4 +71,11 @@ std::optional<std::chrono::milliseconds> parse_duration(std::string_view text) {
   return std::chrono::milliseconds{std::llround(*sum)};
 }
 
+std::string duration_in_words(std::chrono::milliseconds x) {
+  const auto count = x.count();
+  if (constexpr int64_t day = 86'400'000; count > day && count % day == 0)
+    return std::to_string(count / day) + " days";
+  return count % 1'000 == 0 ? std::to_string(count / 1'000) + " s" : std::to_string(count) + " ms";
+}
+
 } // namespace overwatch

@@ -2,6 +2,7 @@
 
 #include <chrono>
 #include <optional>
+#include <string>
 #include <string_view>
 
 namespace overwatch {
@@ -10,5 +11,8 @@ namespace overwatch {
 /// `1.5h`, `2d`, `1w`, ISO 8601 (`PT1H30M`), or a plain number of seconds. Ignores surrounding whitespace. Nothing for
 /// other text, for a negative duration, and for more than 100 years. Thread-safe.
 std::optional<std::chrono::milliseconds> parse_duration(std::string_view text);
+
+/// An exact duration for a message: `30 days`, `90 s` or `1500 ms`.
+std::string duration_in_words(std::chrono::milliseconds x);
 
 } // namespace overwatch

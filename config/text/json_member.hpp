@@ -6,18 +6,49 @@
 #include <string>
 #include <string_view>
 
+/// Access to the members of a JSON object that may lack them.
 namespace overwatch {
 
-/// A text in an object; empty when it is missing or something else.
-inline std::string text_in(const boost::json::object& x, std::string_view name) {
-  const auto* value = x.if_contains({name.data(), name.size()});
-  return std::string{value == nullptr ? std::string_view{} : if_text(*value).value_or(std::string_view{})};
+/// Null if `x` is null, is no object or has no such member, so calls can be nested.
+inline const boost::json::value* member_of(const boost::json::object* x, std::string_view name) {
+  return x == nullptr ? nullptr : x->if_contains(name);
 }
 
-/// Likewise, of what may be no object.
+inline const boost::json::value* member_of(const boost::json::value* x, std::string_view name) {
+  return x == nullptr ? nullptr : member_of(x->if_object(), name);
+}
+
+/// Empty unless the member is a string.
+template <class Json>
+std::string_view member_text(const Json* x, std::string_view name) {
+  const auto* member = member_of(x, name);
+  return member == nullptr ? std::string_view{} : if_text(*member).value_or(std::string_view{});
+}
+
+/// Null unless the member is an object.
+inline const boost::json::object* object_in(const boost::json::object& x, std::string_view name) {
+  const auto* member = x.if_contains(name);
+  return member == nullptr ? nullptr : member->if_object();
+}
+
+/// The member, which becomes an empty object or array unless it is one.
+inline boost::json::object& object_at(boost::json::object& x, std::string_view name) {
+  auto& member = x[name];
+  return member.is_object() ? member.get_object() : member.emplace_object();
+}
+
+inline boost::json::array& array_at(boost::json::object& x, std::string_view name) {
+  auto& member = x[name];
+  return member.is_array() ? member.get_array() : member.emplace_array();
+}
+
+/// A copy of `member_text`.
+inline std::string text_in(const boost::json::object& x, std::string_view name) {
+  return std::string{member_text(&x, name)};
+}
+
 inline std::string text_in(const boost::json::value& x, std::string_view name) {
-  const auto* object = x.if_object();
-  return object == nullptr ? std::string{} : text_in(*object, name);
+  return std::string{member_text(&x, name)};
 }
 
 /// A number in an object; nothing when it is missing or of another type.

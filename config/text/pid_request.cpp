@@ -1,11 +1,11 @@
 #include "config/text/pid_request.hpp"
 
+#include "config/text/digits.hpp"
 #include "config/text/glob.hpp"
 
 #include <algorithm>
 #include <array>
 #include <cctype>
-#include <charconv>
 
 namespace overwatch::vehicles {
 
@@ -24,12 +24,6 @@ std::string plain_hex_digits(std::string_view text) {
 
 bool are_hex_digits(std::string_view text) {
   return !text.empty() && text.find_first_not_of("0123456789ABCDEF") == std::string_view::npos;
-}
-
-uint32_t hex_digits_value(std::string_view digits) {
-  uint32_t result = 0;
-  std::from_chars(digits.data(), digits.data() + digits.size(), result, 16);
-  return result;
 }
 
 bool is_diagnostic_header(const std::string& digits) {
@@ -73,12 +67,12 @@ std::string parse_pid_request(std::string_view text, std::vector<uint8_t>& out) 
   if (!are_hex_digits(digits) || digits.size() % 2 != 0 || digits.size() > 2 * max_request_bytes)
     return "write the service and the PID as 1 to 7 hexadecimal bytes of two digits each, such as 220101 or 010C" +
            spreadsheet_hint(digits);
-  if (!is_read_service(static_cast<uint8_t>(hex_digits_value(digits.substr(0, 2)))))
+  if (!is_read_service(static_cast<uint8_t>(strings::leading_hex(digits.substr(0, 2)))))
     return "service " + digits.substr(0, 2) +
            " may change the vehicle and is never sent: use 01 to 03, 05 to 07, 09, 0A, 17 to 1A, 21 or 22";
   out.clear();
   for (size_t i = 0; i < digits.size(); i += 2)
-    out.push_back(static_cast<uint8_t>(hex_digits_value(digits.substr(i, 2))));
+    out.push_back(static_cast<uint8_t>(strings::leading_hex(digits.substr(i, 2))));
   return {};
 }
 
@@ -95,12 +89,12 @@ std::string parse_ecu_header(std::string_view text, ecu_header& out) {
     return "write a diagnostic address in hexadecimal, such as 7E4 (700 to 7FF), 18DA10F1 or 6C10F1, or leave it "
            "empty" +
            spreadsheet_hint(request);
-  out.request = hex_digits_value(request);
+  out.request = strings::leading_hex(request);
   if (colon == std::string_view::npos)
     return {};
   const auto response = plain_hex_digits(text.substr(colon + 1));
   if (are_hex_digits(response) && response.size() == request.size())
-    out.response = hex_digits_value(response);
+    out.response = strings::leading_hex(response);
   const ecu_header other{out.response, 0};
   if (!other.is_can() || other.is_can_11() != out.is_can_11() || out.response > 0x1FFFFFFF ||
       out.response == out.request)

@@ -30,8 +30,10 @@ std::string join_keys(const Map& entries, std::string_view separator) {
 }
 
 /// The parts between any of the characters in `separators`, including empty parts. There is always at least one.
-inline std::vector<std::string> split(std::string_view text, std::string_view separators) {
-  std::vector<std::string> result;
+/// `Part` may be `std::string_view`.
+template <class Part = std::string>
+std::vector<Part> split(std::string_view text, std::string_view separators) {
+  std::vector<Part> result;
   for (size_t from = 0; from <= text.size();) {
     const auto end = std::min(text.find_first_of(separators, from), text.size());
     result.emplace_back(text.substr(from, end - from));
@@ -41,9 +43,10 @@ inline std::vector<std::string> split(std::string_view text, std::string_view se
 }
 
 /// The same without the empty parts.
-inline std::vector<std::string> words(std::string_view text, std::string_view separators) {
-  auto result = split(text, separators);
-  result.erase(std::remove(result.begin(), result.end(), std::string{}), result.end());
+template <class Part = std::string>
+std::vector<Part> words(std::string_view text, std::string_view separators) {
+  auto result = split<Part>(text, separators);
+  result.erase(std::remove(result.begin(), result.end(), Part{}), result.end());
   return result;
 }
 
@@ -56,12 +59,32 @@ inline std::string_view trim(std::string_view text, std::string_view blanks = " 
 }
 
 /// Changes ASCII letters only.
+inline char lower(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; }
+
 inline std::string lower(std::string_view text) {
   std::string result{text};
   for (auto& c : result)
-    if (c >= 'A' && c <= 'Z')
-      c = static_cast<char>(c - 'A' + 'a');
+    c = lower(c);
   return result;
+}
+
+inline bool equals_ignoring_case(std::string_view x, std::string_view y) {
+  return std::equal(x.begin(), x.end(), y.begin(), y.end(), [](char a, char b) { return lower(a) == lower(b); });
+}
+
+/// Whether `text` is not empty and has only ASCII letters, digits and the characters in `others`.
+inline bool is_alphanumeric_or(std::string_view text, std::string_view others) {
+  return !text.empty() && std::all_of(text.begin(), text.end(), [others](char c) {
+    return (lower(c) >= 'a' && lower(c) <= 'z') || (c >= '0' && c <= '9') || others.find(c) != std::string_view::npos;
+  });
+}
+
+/// One word for a POSIX shell.
+inline std::string shell_quoted(std::string_view text) {
+  std::string result = "'";
+  for (const char c : text)
+    result += c == '\'' ? std::string{"'\\''"} : std::string{c};
+  return result + '\'';
 }
 
 /// Changes ASCII letters only.

@@ -3,7 +3,6 @@
 #include "runtime/handlers/output_lines.hpp"
 #include "runtime/rules/lua_machine.hpp"
 
-#include <algorithm>
 #include <cstdlib>
 #include <ctime>
 

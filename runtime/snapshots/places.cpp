@@ -1,5 +1,6 @@
 #include "runtime/snapshots/places.hpp"
 
+#include "config/fs/paths.hpp"
 #include "runtime/snapshots/trouble.hpp"
 
 #include <algorithm>
@@ -19,23 +20,12 @@ std::string join(const std::vector<std::string>& parts) {
   return result.empty() ? "/" : result;
 }
 
-std::string resolved_or_empty(const std::string& path) {
-  std::unique_ptr<char, decltype(&std::free)> text{::realpath(path.c_str(), nullptr), &std::free};
-  return text ? text.get() : "";
-}
-
 /// What is behind `directory` in `path`, with its slash.
 std::string behind(const std::string& path, const std::string& directory) {
   return directory == "/" ? (path == "/" ? "" : path) : path.substr(directory.size());
 }
 
 } // namespace
-
-bool is_within(std::string_view path, std::string_view directory) {
-  return directory == "/" || path == directory ||
-         (path.size() > directory.size() && path.substr(0, directory.size()) == directory &&
-          path[directory.size()] == '/');
-}
 
 std::string directory_of(const std::string& path) {
   auto slash = path.rfind('/');
@@ -46,7 +36,7 @@ std::string name_of(const std::string& path) { return path.substr(path.rfind('/'
 
 root_set::root_set(const std::vector<std::string>& roots) {
   for (const auto& given : roots)
-    roots_.push_back({join(path_components(given)), resolved_or_empty(given)});
+    roots_.push_back({join(path_components(given)), resolved_path(given)});
 }
 
 void root_set::refuse(const std::string& path, const std::string& why) const {

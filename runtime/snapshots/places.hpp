@@ -34,9 +34,6 @@ private:
   std::vector<root> roots_;
 };
 
-/// True when `path` is `directory` or lies in it. Both are normalized.
-bool is_within(std::string_view path, std::string_view directory);
-
 /// The directory and the last component of a normalized path.
 std::string directory_of(const std::string& path);
 std::string name_of(const std::string& path);

@@ -1,6 +1,7 @@
 #include "runtime/snapshots/scan.hpp"
 
 #include "config/fs/directory_walker.hpp"
+#include "config/fs/paths.hpp"
 #include "runtime/snapshots/metadata.hpp"
 #include "runtime/snapshots/sqlite_files.hpp"
 #include "runtime/snapshots/trouble.hpp"

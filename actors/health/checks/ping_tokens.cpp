@@ -7,7 +7,6 @@
 #include <unistd.h>
 
 #include <array>
-#include <functional>
 #include <numeric>
 
 namespace overwatch {

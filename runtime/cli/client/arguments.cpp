@@ -126,10 +126,7 @@ boost::json::object object_argument(const std::string& text, const char* flag, c
 }
 
 boost::json::array to_array(const std::vector<std::string>& texts) {
-  boost::json::array result;
-  for (const auto& text : texts)
-    result.emplace_back(text);
-  return result;
+  return boost::json::array(texts.begin(), texts.end());
 }
 
 } // namespace overwatch::cli

@@ -31,6 +31,15 @@ boost::json::value content_of(const rest_reply& reply) {
   return std::move(*content);
 }
 
+void named_commands::add(const char* name, const char* meaning,
+                         exit_code (*run)(const command_context&, const std::string&)) const {
+  auto resource = std::make_shared<std::string>();
+  auto* command = group->add_subcommand(name, meaning);
+  command->add_option("NAME", *resource, argument)->required();
+  command->footer("Example:\n  overwatch " + group->get_name() + ' ' + name + ' ' + example);
+  runs(command, context, [&context = context, resource, run] { return run(context, *resource); });
+}
+
 void print_warnings(const console& console, const boost::json::value& content, const std::string& subject) {
   if (!content.is_object())
     return;

@@ -44,6 +44,16 @@ boost::json::value content_of(const rest_reply& reply);
 /// Makes `action` what `command` does. `action` is called at most once.
 void runs(CLI::App* command, command_context& context, std::function<exit_code()> action);
 
+/// Adds subcommands to `group` whose only argument is the name of a resource.
+struct named_commands {
+  CLI::App* group;
+  command_context& context;
+  const char* argument; ///< its help, such as `Gate name`
+  const char* example;  ///< a name
+
+  void add(const char* name, const char* meaning, exit_code (*run)(const command_context&, const std::string&)) const;
+};
+
 /// Prints the `warnings` of a response on standard error, each after `subject`.
 void print_warnings(const console& console, const boost::json::value& content, const std::string& subject = {});
 

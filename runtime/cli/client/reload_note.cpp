@@ -2,6 +2,7 @@
 
 #include "config/fs/durable_files.hpp"
 #include "config/text/json.hpp"
+#include "runtime/cli/client/arguments.hpp"
 
 #include <boost/json.hpp>
 
@@ -15,8 +16,6 @@ namespace {
 namespace json = boost::json;
 
 std::string path_of(const std::string& data_dir) { return data_dir + "/node.reload"; }
-
-json::array texts_as_json(const std::vector<std::string>& texts) { return json::array(texts.begin(), texts.end()); }
 
 std::vector<std::string> texts_in(const json::object& from, const char* name) {
   std::vector<std::string> result;
@@ -37,10 +36,10 @@ int64_t number_in(const json::object& from, const char* name) {
 bool leave_reload_note(const std::string& data_dir, const reload_note& x) {
   const auto text = json_of(json::object{{"pid", x.pid},
                                          {"times", static_cast<int64_t>(x.times)},
-                                         {"problems", texts_as_json(x.problems)},
-                                         {"warnings", texts_as_json(x.warnings)},
-                                         {"changed", texts_as_json(x.changed)},
-                                         {"need_restart", texts_as_json(x.need_restart)}});
+                                         {"problems", to_array(x.problems)},
+                                         {"warnings", to_array(x.warnings)},
+                                         {"changed", to_array(x.changed)},
+                                         {"need_restart", to_array(x.need_restart)}});
   return write_atomically(path_of(data_dir), text + '\n');
 }
 

@@ -1,6 +1,7 @@
 #include "runtime/cli/render/json_fields.hpp"
 
 #include "config/text/json.hpp"
+#include "config/text/json_member.hpp"
 
 #include <boost/json.hpp>
 #include <cmath>
@@ -30,8 +31,7 @@ std::optional<boost::json::value> parse_json(std::string_view text) {
 }
 
 const boost::json::value* find_field(const boost::json::value& value, std::string_view name) {
-  const auto* object = value.if_object();
-  return object == nullptr ? nullptr : object->if_contains({name.data(), name.size()});
+  return member_of(&value, name);
 }
 
 std::string text_of(const boost::json::value& value) {

@@ -1,5 +1,6 @@
 #include "runtime/monitoring/monitors/git_repository.hpp"
 
+#include "config/fs/paths.hpp"
 #include "config/text/affixes.hpp"
 #include "runtime/platform/system/procfs.hpp"
 
@@ -19,11 +20,6 @@ constexpr size_t small_file_bytes = 8 * 1024;
 constexpr std::string_view reference = "ref: ";
 
 bool is_there(const std::string& path) { return ::access(path.c_str(), F_OK) == 0; }
-
-bool is_directory(const std::string& path) {
-  struct stat found {};
-  return ::stat(path.c_str(), &found) == 0 && S_ISDIR(found.st_mode);
-}
 
 // Without the end of the line.
 std::optional<std::string> read_line(const std::string& path) {
@@ -48,7 +44,7 @@ bool is_object_id(std::string_view text) {
 } // namespace
 
 bool has_git_repository(const std::string& directory) {
-  return is_there(directory + "/.git") || (is_there(directory + "/HEAD") && is_directory(directory + "/objects"));
+  return is_there(directory + "/.git") || (is_there(directory + "/HEAD") && is_directory_path(directory + "/objects"));
 }
 
 std::string git_fault(const std::string& directory) {
@@ -56,21 +52,21 @@ std::string git_fault(const std::string& directory) {
     return directory + " is not a Git repository";
   auto own = directory + "/.git";
   if (!is_there(own))
-    own = directory;        // a bare one
-  if (!is_directory(own)) { // a worktree or a submodule: the file says where it is
+    own = directory;             // a bare one
+  if (!is_directory_path(own)) { // a worktree or a submodule: the file says where it is
     constexpr std::string_view key = "gitdir: ";
     auto line = read_line(own);
     if (!line || !strings::starts_with(*line, key))
       return own + " has no valid gitdir line";
     own = from_folder(directory, line->substr(key.size()));
-    if (!is_directory(own))
+    if (!is_directory_path(own))
       return "the repository " + own + ", referenced by " + directory + "/.git, does not exist";
   }
   auto shared = own;
   if (auto line = read_line(own + "/commondir"))
     shared = from_folder(own, *line);
   for (const auto* needed : {"/objects", "/refs"})
-    if (!is_directory(shared + needed))
+    if (!is_directory_path(shared + needed))
       return shared + needed + " does not exist";
   auto head = read_line(own + "/HEAD");
   if (!head)

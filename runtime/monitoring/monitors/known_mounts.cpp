@@ -7,7 +7,6 @@
 
 #include <mntent.h>
 
-#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <cstring>

@@ -1,5 +1,6 @@
 #include "runtime/monitoring/monitors/options.hpp"
 
+#include "config/text/digits.hpp"
 #include "config/text/duration_text.hpp"
 #include "config/text/address.hpp"
 #include "config/text/monitor_options.hpp"
@@ -7,7 +8,6 @@
 #include "messages/error_code.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <iterator>
 #include <optional>
 #include <sstream>
@@ -30,12 +30,6 @@ std::string names_of_options(monitor_kind kind) {
   return result + strings::join(common_options, ", ", [](const option& x) { return x.name; });
 }
 
-std::optional<int64_t> whole_number(std::string_view text) {
-  int64_t result = 0;
-  auto end = std::from_chars(text.data(), text.data() + text.size(), result);
-  return end.ec == std::errc{} && end.ptr == text.data() + text.size() ? std::optional{result} : std::nullopt;
-}
-
 std::optional<bool> flag(std::string_view text) {
   if (text == "yes" || text == "true")
     return true;
@@ -54,7 +48,7 @@ std::string fault_of(const option& x, const std::string& value) {
     int64_t least = 0;
     int64_t most = 0;
     allowed >> least >> most;
-    auto number = whole_number(value);
+    auto number = strings::parse_number<int64_t>(value);
     return number && *number >= least && *number <= most
              ? std::string{}
              : "an integer from " + std::to_string(least) + " to " + std::to_string(most);
@@ -114,7 +108,7 @@ std::string text_option(const monitor_definition& x, std::string_view name) {
 }
 
 int64_t number_option(const monitor_definition& x, std::string_view name) {
-  return whole_number(text_option(x, name)).value_or(0);
+  return strings::parse_number<int64_t>(text_option(x, name)).value_or(0);
 }
 
 bool flag_option(const monitor_definition& x, std::string_view name) {

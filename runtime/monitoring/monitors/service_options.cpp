@@ -2,6 +2,7 @@
 
 #include "config/text/address.hpp"
 #include "config/text/monitor_options.hpp"
+#include "config/text/strings.hpp"
 #include "messages/error_code.hpp"
 #include "runtime/monitoring/monitors/dns_look.hpp"
 #include "runtime/monitoring/monitors/metrics.hpp"
@@ -44,12 +45,6 @@ bool is_host_and_port(const std::string& text) {
   return read.ec == std::errc{} && read.ptr == end && port > 0 && port < 65'536;
 }
 
-bool is_alphanumeric_or(const std::string& text, std::string_view others) {
-  return !text.empty() && std::all_of(text.begin(), text.end(), [others](char c) {
-    return std::isalnum(static_cast<unsigned char>(c)) != 0 || others.find(c) != std::string_view::npos;
-  });
-}
-
 bool is_service_endpoint(service_protocol protocol, const std::string& text) {
   switch (protocol) {
   case service_protocol::http:
@@ -58,7 +53,7 @@ bool is_service_endpoint(service_protocol protocol, const std::string& text) {
   case service_protocol::tls:
     return is_host_and_port(text);
   case service_protocol::ping:
-    return is_alphanumeric_or(text, ".-_") || !plain_address(text).empty();
+    return strings::is_alphanumeric_or(text, ".-_") || !plain_address(text).empty();
   case service_protocol::unix_socket:
     return text.rfind('/', 0) == 0 && text.size() < sizeof(sockaddr_un::sun_path) &&
            text.find('\0') == std::string::npos;
@@ -95,7 +90,7 @@ std::string targets_of_option(const std::string& name, service_protocol protocol
 }
 
 caf::error check_header_option(const std::string& option, const std::string& name, const std::string& value) {
-  if (!is_alphanumeric_or(name, "!#$%&'*+-.^_`|~"))
+  if (!strings::is_alphanumeric_or(name, "!#$%&'*+-.^_`|~"))
     return service_option_error(option, "must end in a header name, such as X-Api-Key");
   if (std::any_of(value.begin(), value.end(), [](unsigned char c) { return std::iscntrl(c) != 0 && c != '\t'; }))
     return service_option_error(option, "must not contain line breaks or other control characters");
@@ -140,7 +135,7 @@ caf::error read_http_expectations(const monitor_definition& x, http_expectations
       return error;
   for (const auto& [name, path] : expected.json_metrics) {
     // Monitors of earlier releases may have a metric of their own named `body_bytes`.
-    if (!is_alphanumeric_or(name, "_") || (find_metric(x.kind, name) != nullptr && name != "body_bytes"))
+    if (!strings::is_alphanumeric_or(name, "_") || (find_metric(x.kind, name) != nullptr && name != "body_bytes"))
       return service_option_error("metric." + name, "must end in a new metric name of letters, digits and _");
     if (path.empty())
       return wrong_option(x, "metric." + name, "the path of a JSON field, such as queue.depth");
@@ -203,7 +198,7 @@ caf::error read_dns_question(const monitor_definition& x, service_check& check) 
     return wrong_option(x, "lookup", "dns with the options record and resolver");
   if (lookup != "dns" && !has_dns_option)
     return {};
-  if (!is_alphanumeric_or(check.endpoint, ".-_*") || !plain_address(check.endpoint).empty())
+  if (!strings::is_alphanumeric_or(check.endpoint, ".-_*") || !plain_address(check.endpoint).empty())
     return wrong_target(x, "dns:NAME with a name in ASCII (the xn-- form of an international one), or have the option "
                            "lookup=system");
   if (!check.address.empty() && !record.empty() && record != "A" && record != "AAAA")
@@ -245,7 +240,7 @@ caf::expected<service_check> read_service_check(const monitor_definition& x) {
   request.sends_via = (request.method != "GET" && request.method != "HEAD") || !request.headers.empty() ||
                       !result.expected.json_fields.empty() || !result.expected.json_metrics.empty();
   result.server_name = text_option(x, "server-name");
-  if (!result.server_name.empty() && !is_alphanumeric_or(result.server_name, ".-_"))
+  if (!result.server_name.empty() && !strings::is_alphanumeric_or(result.server_name, ".-_"))
     return wrong_option(x, "server-name", "a host name, such as mail.example.org");
   result.address = plain_address(text_option(x, "address"));
   if (result.address.empty() && !text_option(x, "address").empty())

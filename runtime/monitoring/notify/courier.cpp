@@ -1,6 +1,7 @@
 #include "runtime/monitoring/notify/courier.hpp"
 
 #include "config/settings/body_template.hpp"
+#include "config/settings/cluster_nodes.hpp"
 #include "config/settings/http_addresses.hpp"
 #include "config/text/strings.hpp"
 #include "runtime/monitoring/notify/alertmanager_json.hpp"
@@ -15,17 +16,11 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
 #include <cctype>
 
 namespace overwatch {
 
 namespace {
-
-std::string host_name() {
-  std::array<char, 256> name{};
-  return ::gethostname(name.data(), name.size() - 1) == 0 && name.front() != '\0' ? name.data() : "localhost";
-}
 
 bool is_qualified_name(const std::string& name) {
   auto dot = name.rfind('.');

@@ -4,6 +4,7 @@
 #include "config/fs/durable_files.hpp"
 #include "config/fs/owned_fd.hpp"
 #include "config/text/affixes.hpp"
+#include "config/text/strings.hpp"
 
 #include <fcntl.h>
 #include <unistd.h>
@@ -34,15 +35,7 @@ T number_or_zero(std::string_view text) {
 }
 
 std::vector<std::string_view> words_of(std::string_view line) {
-  std::vector<std::string_view> result;
-  for (size_t i = 0; i < line.size();) {
-    auto begin = line.find_first_not_of(" \t\n", i);
-    if (begin == std::string_view::npos)
-      break;
-    i = std::min(line.find_first_of(" \t\n", begin), line.size());
-    result.push_back(line.substr(begin, i - begin));
-  }
-  return result;
+  return strings::words<std::string_view>(line, " \t\n");
 }
 
 std::vector<std::string_view> lines_of(std::string_view text) {

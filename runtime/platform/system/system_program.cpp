@@ -1,6 +1,7 @@
 #include "runtime/platform/system/system_program.hpp"
 
 #include "config/fs/owned_fd.hpp"
+#include "config/text/strings.hpp"
 #include "runtime/handlers/output_lines.hpp"
 
 #include <poll.h>
@@ -66,14 +67,9 @@ std::string program_answer::complaint() const {
 std::string find_system_program(const std::string& name) {
   if (name.front() == '/')
     return ::access(name.c_str(), X_OK) == 0 ? name : std::string{};
-  std::string_view rest{search_path};
-  while (!rest.empty()) {
-    auto end = std::min(rest.find(':'), rest.size());
-    auto path = std::string{rest.substr(0, end)} + "/" + name;
-    if (::access(path.c_str(), X_OK) == 0)
+  for (const auto& directory : strings::words(search_path, ":"))
+    if (auto path = directory + '/' + name; ::access(path.c_str(), X_OK) == 0)
       return path;
-    rest.remove_prefix(std::min(end + 1, rest.size()));
-  }
   return {};
 }
 

@@ -1,5 +1,6 @@
 #include "runtime/tasks/backup/backup_request.hpp"
 
+#include "config/fs/paths.hpp"
 #include "config/fs/private_files.hpp"
 #include "config/text/path_text.hpp"
 #include "config/text/postgres_connection.hpp"
@@ -274,7 +275,7 @@ std::string place_guard::resolve(const std::string& path, std::string_view field
 }
 
 void place_guard::check(const std::string& path, std::string_view field, const std::vector<std::string>& always) const {
-  auto under = [&](const std::string& root) { return snapshots::is_within(path, root); };
+  auto under = [&](const std::string& root) { return is_within(path, root); };
   if (std::any_of(roots_.begin(), roots_.end(), under) || std::any_of(always.begin(), always.end(), under))
     return;
   const auto allowed = strings::join(roots_, ", ");

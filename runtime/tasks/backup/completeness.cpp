@@ -1,5 +1,6 @@
 #include "runtime/tasks/backup/completeness.hpp"
 
+#include "config/fs/paths.hpp"
 #include "runtime/snapshots/places.hpp"
 #include "runtime/tasks/backup/chunk_table.hpp"
 #include "runtime/tasks/backup/postgres_dump.hpp"
@@ -20,7 +21,7 @@ using part_names = std::set<std::string>;
 part_names dumps_of(const manifest& x) {
   part_names result;
   for (const auto& part : x.parts)
-    if (snapshots::is_within(part.name, postgres_directory))
+    if (is_within(part.name, postgres_directory))
       result.insert(part.name);
   return result;
 }
@@ -43,7 +44,7 @@ std::vector<backup_part> parts_in_file_list(const manifest& x, chunk_table& chun
     sources.look(found);
     if (found.path == postgres_directory)
       has_dump_directory = true;
-    else if (snapshots::is_within(found.path, postgres_directory))
+    else if (is_within(found.path, postgres_directory))
       dumps.insert(found.path);
   });
   sources.settle();

@@ -1,5 +1,6 @@
 #include "runtime/tasks/backup/data_backup.hpp"
 
+#include "config/settings/cluster_nodes.hpp"
 #include "runtime/tasks/backup/backup_request.hpp"
 #include "runtime/tasks/backup/backup_results.hpp"
 #include "runtime/tasks/backup/completeness.hpp"
@@ -25,12 +26,6 @@ using namespace backup;
 namespace json = boost::json;
 
 constexpr std::chrono::milliseconds task_report_interval{200};
-
-std::string host_name() {
-  char name[HOST_NAME_MAX + 1] = {};
-  ::gethostname(name, sizeof(name) - 1);
-  return name;
-}
 
 /// Why one of the `missing` parts could not be read, in parentheses; empty if that is not among the first problems.
 std::string first_cause(const problem_list& problems, const std::vector<std::string>& missing) {

@@ -7,8 +7,6 @@
 #include <fcntl.h>
 #include <sys/stat.h>
 
-#include <cstdio>
-
 namespace overwatch::backup {
 
 void write_all(int fd, std::string_view bytes, const std::string& path) {

@@ -2,6 +2,7 @@
 
 #include "actors/state/keys.hpp"
 #include "actors/state/partition_state.hpp"
+#include "config/settings/cluster_nodes.hpp"
 #include "config/text/json_member.hpp"
 #include "messages/codec.hpp"
 #include "runtime/tasks/backup/backup_request.hpp"
@@ -18,8 +19,6 @@
 #include <climits>
 #include <unistd.h>
 
-#include <algorithm>
-
 namespace overwatch {
 
 namespace {
@@ -33,14 +32,6 @@ constexpr size_t max_listed_backups = 1000; // backups in a result
 // A node that is further behind its leaders for so long does not catch up; another one is a better source.
 constexpr std::chrono::seconds catch_up_limit{60};
 constexpr milliseconds catch_up_interval{50};
-
-std::string own_name(const settings& config) {
-  if (!config.node.name.empty())
-    return config.node.name;
-  char name[HOST_NAME_MAX + 1] = {};
-  ::gethostname(name, sizeof(name) - 1);
-  return name;
-}
 
 struct node_request {
   std::string action = "create";
@@ -212,7 +203,7 @@ private:
     wait_for_acknowledged();
     auto copied = request_.verify ? 60.0 : 95.0;
     auto made =
-      require(create_store_backup(store_, request_.destination, own_name(config_), watch(1, copied, "copying")));
+      require(create_store_backup(store_, request_.destination, node_name(config_), watch(1, copied, "copying")));
     for (auto& [name, value] : to_json(made))
       result_[name] = value;
     auto summary = "backup " + std::to_string(made.id) + " of the node's store: " + size_text(made.bytes) +

@@ -1,6 +1,7 @@
 #include "runtime/tasks/backup/restore_places.hpp"
 
 #include "config/fs/directories.hpp"
+#include "config/fs/paths.hpp"
 #include "runtime/tasks/backup/failure.hpp"
 #include "runtime/snapshots/places.hpp"
 
@@ -80,7 +81,7 @@ void restore_places::fail_at(const std::string& path, const std::string& reason)
 
 /// Leaves those that are not above or equal to `directory`.
 void restore_places::leave_to(const std::string& directory) {
-  while (!levels_.empty() && !snapshots::is_within(directory, levels_.back().path)) {
+  while (!levels_.empty() && !is_within(directory, levels_.back().path)) {
     finish_level(levels_.back());
     levels_.pop_back();
   }

@@ -1,6 +1,7 @@
 #include "runtime/tasks/backup/restore_preview.hpp"
 
 #include "config/fs/directories.hpp"
+#include "config/fs/paths.hpp"
 #include "runtime/tasks/backup/restore_choice.hpp"
 #include "runtime/snapshots/places.hpp"
 
@@ -56,7 +57,7 @@ void restore_preview::look(const entry& x) {
 void restore_preview::look_above(const std::string& path) {
   for (const auto& x : std::exchange(above_, {})) {
     struct stat st {};
-    if (x == "/" || !snapshots::is_within(path, x) || ::lstat(place_of(x).c_str(), &st) == 0)
+    if (x == "/" || !is_within(path, x) || ::lstat(place_of(x).c_str(), &st) == 0)
       continue;
     ++counts_.directories;
     plan_.add(problem_kind::create, x, "a directory");

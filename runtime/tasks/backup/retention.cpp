@@ -3,7 +3,6 @@
 #include <date/date.h>
 
 #include <algorithm>
-#include <functional>
 #include <numeric>
 
 namespace overwatch::backup {

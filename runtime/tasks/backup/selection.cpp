@@ -1,6 +1,7 @@
 #include "runtime/tasks/backup/selection.hpp"
 
 #include "config/fs/directories.hpp"
+#include "config/fs/paths.hpp"
 #include "runtime/tasks/backup/entry.hpp"
 #include "runtime/snapshots/places.hpp"
 
@@ -87,7 +88,7 @@ void keep_outermost(std::vector<std::string>& paths) {
   std::sort(paths.begin(), paths.end(), goes_before);
   std::vector<std::string> result;
   for (auto& path : paths) // what is inside another one stands behind it
-    if (result.empty() || !snapshots::is_within(path, result.back()))
+    if (result.empty() || !is_within(path, result.back()))
       result.push_back(std::move(path));
   paths = std::move(result);
 }

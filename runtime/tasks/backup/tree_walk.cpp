@@ -1,6 +1,7 @@
 #include "runtime/tasks/backup/tree_walk.hpp"
 
 #include "config/fs/directories.hpp"
+#include "config/fs/paths.hpp"
 #include "runtime/snapshots/places.hpp"
 
 #include <fcntl.h>
@@ -40,7 +41,7 @@ void tree_walk::run(const std::string& source) {
 void tree_walk::enter_above(const std::string& source) {
   auto deepest = snapshots::directory_of(source);
   std::vector<std::string> above;
-  for (auto at = deepest; at != "/" && !snapshots::is_within(last_above_, at); at = snapshots::directory_of(at))
+  for (auto at = deepest; at != "/" && !is_within(last_above_, at); at = snapshots::directory_of(at))
     above.insert(above.begin(), at);
   for (const auto& path : above) {
     struct stat st {};

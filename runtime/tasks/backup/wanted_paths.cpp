@@ -1,5 +1,7 @@
 #include "runtime/tasks/backup/wanted_paths.hpp"
 
+#include "config/fs/directories.hpp"
+#include "config/fs/paths.hpp"
 #include "runtime/snapshots/places.hpp"
 #include "runtime/snapshots/sqlite_files.hpp"
 
@@ -12,24 +14,7 @@ namespace {
 
 constexpr int max_followed_links = 40; // on the way to one path, as for the kernel
 
-std::string plain(const std::string& path) {
-  if (path.empty() || path.front() != '/')
-    return path;
-  std::vector<std::string> parts;
-  for (size_t from = 0; from < path.size();) {
-    auto end = std::min(path.find('/', from), path.size());
-    auto part = path.substr(from, end - from);
-    if (part == ".." && !parts.empty())
-      parts.pop_back();
-    else if (!part.empty() && part != "." && part != "..")
-      parts.push_back(std::move(part));
-    from = end + 1;
-  }
-  std::string result;
-  for (const auto& part : parts)
-    result += "/" + part;
-  return result.empty() ? "/" : result;
-}
+std::string plain(const std::string& path) { return path.empty() || path.front() != '/' ? path : normal_path(path); }
 
 size_t components_in(const std::string& path) {
   return path == "/" ? 0 : static_cast<size_t>(std::count(path.begin(), path.end(), '/'));
@@ -102,9 +87,9 @@ std::string wanted_paths::resolved(const std::string& path, std::set<std::string
 }
 
 bool wanted_paths::covers(item& x, const std::string& path) {
-  auto result = x.pattern ? x.pattern->matches_at_or_above(path)
-                          : std::any_of(x.exact.begin(), x.exact.end(),
-                                        [&](const auto& exact) { return snapshots::is_within(path, exact); });
+  auto result =
+    x.pattern ? x.pattern->matches_at_or_above(path)
+              : std::any_of(x.exact.begin(), x.exact.end(), [&](const auto& exact) { return is_within(path, exact); });
   x.found = x.found || result;
   return result;
 }
@@ -112,8 +97,7 @@ bool wanted_paths::covers(item& x, const std::string& path) {
 /// True for directories above what is meant.
 bool wanted_paths::leads_to(const item& x, const std::string& path) const {
   if (!x.pattern)
-    return std::any_of(x.exact.begin(), x.exact.end(),
-                       [&](const auto& exact) { return snapshots::is_within(exact, path); });
+    return std::any_of(x.exact.begin(), x.exact.end(), [&](const auto& exact) { return is_within(exact, path); });
   auto pattern = x.path;
   for (auto surplus = components_in(pattern) - std::min(components_in(pattern), components_in(path)); surplus > 0;
        --surplus)

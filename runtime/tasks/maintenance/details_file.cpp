@@ -2,7 +2,6 @@
 
 #include "config/fs/directories.hpp"
 
-#include <algorithm>
 #include <filesystem>
 #include <vector>
 

@@ -1,6 +1,5 @@
 #include "runtime/tasks/maintenance/machine_reports.hpp"
 
-#include <algorithm>
 #include <sstream>
 
 namespace overwatch::maintenance {

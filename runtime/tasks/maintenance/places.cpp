@@ -1,6 +1,7 @@
 #include "runtime/tasks/maintenance/places.hpp"
 
 #include "config/fs/directories.hpp"
+#include "config/fs/paths.hpp"
 #include "config/text/strings.hpp"
 #include "runtime/snapshots/places.hpp"
 
@@ -18,20 +19,9 @@ namespace {
 
 /// The path without repeated and trailing slashes; empty when it is not absolute or has `.` or `..` in it.
 std::string normalized(const std::string& path) {
-  if (path.empty() || path.front() != '/' || path.find('\0') != std::string::npos)
-    return {};
-  std::string result;
-  for (const auto& part : path_components(path)) {
-    if (part == "." || part == "..")
-      return {};
-    result += "/" + part;
-  }
-  return result.empty() ? "/" : result;
-}
-
-std::string resolved(const std::string& path) {
-  char buffer[PATH_MAX];
-  return ::realpath(path.c_str(), buffer) != nullptr ? buffer : std::string{};
+  const auto is_plain =
+    !path.empty() && path.front() == '/' && path.find('\0') == std::string::npos && !has_dot_component(path);
+  return is_plain ? normal_path(path) : std::string{};
 }
 
 /// `relative` is empty or begins with a slash.
@@ -75,9 +65,9 @@ opened_place open_place(const std::vector<std::string>& roots, const std::string
   }
   for (const auto& root : roots) {
     auto spelled = normalized(root);
-    if (spelled.empty() || spelled == "/" || !snapshots::is_within(plain, spelled))
+    if (spelled.empty() || spelled == "/" || !is_within(plain, spelled))
       continue;
-    auto top = resolved(spelled);
+    auto top = resolved_path(spelled);
     if (top.empty() || top == "/") {
       result.why = "its root " + spelled + " does not exist or resolves to the root directory";
       continue;

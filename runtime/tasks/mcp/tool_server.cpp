@@ -3,13 +3,13 @@
 #include "config/text/json.hpp"
 #include "config/settings/values.hpp"
 #include "config/text/json_member.hpp"
+#include "config/text/strings.hpp"
 #include "http/mcp/message.hpp"
 #include "runtime/handlers/output_lines.hpp"
 #include "runtime/tasks/mcp/program_link.hpp"
 #include "runtime/tasks/mcp/web_link.hpp"
 
 #include <algorithm>
-#include <array>
 #include <cctype>
 
 namespace overwatch::mcp {
@@ -113,9 +113,7 @@ std::string task_result(const json::value& answer) {
   auto texts = texts_in(object);
   if (const auto* failed = object.if_contains("isError");
       failed != nullptr && failed->is_bool() && failed->get_bool()) {
-    std::string why;
-    for (const auto& text : texts)
-      why.append(why.empty() ? "" : "\n").append(text);
+    const auto why = strings::join(texts, "\n");
     throw attempt_failed{why.empty() ? "the tool failed without an error message"
                                      : valid_utf8(why, task_limits::message_bytes)};
   }

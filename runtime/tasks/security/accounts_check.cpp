@@ -1,3 +1,4 @@
+#include "config/fs/directories.hpp"
 #include "config/text/affixes.hpp"
 #include "runtime/tasks/security/guard.hpp"
 #include "runtime/tasks/security/scan.hpp"

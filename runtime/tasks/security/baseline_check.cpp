@@ -1,3 +1,5 @@
+#include "config/fs/directories.hpp"
+#include "config/fs/paths.hpp"
 #include "config/text/affixes.hpp"
 #include "runtime/tasks/security/baseline_file.hpp"
 #include "runtime/tasks/security/package_lists.hpp"
@@ -8,7 +10,6 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <map>
 #include <set>
 #include <system_error>
 #include <unordered_map>
@@ -29,11 +30,6 @@ struct difference {
 
 bool may_be_update(const difference& x) {
   return x.rule == std::string_view{"baseline-added"} || strings::starts_with(x.detail, content_changed);
-}
-
-bool lies_in(std::string_view path, std::string_view directory) {
-  return directory == "/" ||
-         (strings::starts_with(path, directory) && (path.size() == directory.size() || path[directory.size()] == '/'));
 }
 
 /// Compares one tree with its baseline while both are read in the same order; writes a new one beside it when there is
@@ -128,7 +124,7 @@ private:
   void pass_over(const std::string& path) {
     for (; before_.current() && (path.empty() || comes_before(before_.current()->path, path)); before_.next()) {
       const auto& gone = before_.current()->path;
-      if (std::none_of(unreadable_.begin(), unreadable_.end(), [&](const auto& x) { return lies_in(gone, x); }))
+      if (std::none_of(unreadable_.begin(), unreadable_.end(), [&](const auto& x) { return is_within(gone, x); }))
         note("baseline-removed", gone, {});
     }
   }

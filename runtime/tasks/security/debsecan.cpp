@@ -4,8 +4,6 @@
 #include "config/text/strings.hpp"
 #include "runtime/tasks/security/lines.hpp"
 
-#include <algorithm>
-
 namespace overwatch::security {
 
 namespace {
@@ -19,12 +17,7 @@ std::string unquoted(std::string_view text) {
   return std::string{text};
 }
 
-bool is_plain_name(std::string_view text) {
-  return !text.empty() && text.size() <= 128 && std::all_of(text.begin(), text.end(), [](char c) {
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' || c == '.' ||
-           c == '+' || c == ':';
-  });
-}
+bool is_plain_name(std::string_view text) { return text.size() <= 128 && strings::is_alphanumeric_or(text, "-.+:"); }
 
 } // namespace
 

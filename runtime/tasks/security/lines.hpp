@@ -1,6 +1,7 @@
 #pragma once
 
 #include "config/text/glob.hpp"
+#include "config/text/strings.hpp"
 
 #include <algorithm>
 #include <string_view>
@@ -26,26 +27,12 @@ inline constexpr std::string_view blanks = " \t\r\n\f\v";
 
 /// The parts between `separator`, also empty ones.
 inline std::vector<std::string_view> split(std::string_view text, char separator) {
-  std::vector<std::string_view> result;
-  for (;;) {
-    auto end = text.find(separator);
-    result.push_back(text.substr(0, end));
-    if (end == std::string_view::npos)
-      return result;
-    text.remove_prefix(end + 1);
-  }
+  return strings::split<std::string_view>(text, {&separator, 1});
 }
 
 /// The words between blanks.
 inline std::vector<std::string_view> words_of(std::string_view text) {
-  std::vector<std::string_view> result;
-  for (auto first = text.find_first_not_of(blanks); first != std::string_view::npos;
-       first = text.find_first_not_of(blanks, first)) {
-    auto end = std::min(text.find_first_of(blanks, first), text.size());
-    result.push_back(text.substr(first, end - first));
-    first = end;
-  }
-  return result;
+  return strings::words<std::string_view>(text, blanks);
 }
 
 /// True when all of `text` fits a pattern of `*` (any characters) and `?` (one). Takes time like the product of both

@@ -1,5 +1,6 @@
 #include "runtime/tasks/security/scan_options.hpp"
 
+#include "config/fs/directories.hpp"
 #include "config/text/path_text.hpp"
 #include "config/text/strings.hpp"
 #include "runtime/handlers/json_text.hpp"
@@ -74,7 +75,7 @@ std::string read_root(const json::object& payload, std::string& root) {
   if (!value->is_string() || value->get_string().empty() || value->get_string().front() != '/' ||
       value->get_string().size() > max_path_bytes)
     return "payload.root is " + shown(*value) + ": it must be the absolute path of a directory; \"/\" is this machine";
-  root = normal_path({value->get_string().data(), value->get_string().size()});
+  root = normal_path(std::string{value->get_string()});
   return {};
 }
 

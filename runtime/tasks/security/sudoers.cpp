@@ -5,7 +5,6 @@
 #include "runtime/tasks/security/lines.hpp"
 
 #include <algorithm>
-#include <array>
 #include <set>
 
 namespace overwatch::security {

@@ -199,20 +199,4 @@ std::string link_at(int directory, const char* name) {
 
 std::string error_sentence(int error) { return std::generic_category().message(error); }
 
-std::string normal_path(std::string_view path) {
-  std::deque<std::string> parts;
-  put_in_front(parts, path);
-  std::vector<std::string> kept;
-  for (auto& part : parts) {
-    if (part != "..")
-      kept.push_back(std::move(part));
-    else if (!kept.empty())
-      kept.pop_back();
-  }
-  std::string result;
-  for (const auto& part : kept)
-    result += "/" + part;
-  return result.empty() ? "/" : result;
-}
-
 } // namespace overwatch::security

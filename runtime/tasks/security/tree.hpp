@@ -83,7 +83,4 @@ std::string link_at(int directory, const char* name);
 /// "Permission denied" for EACCES.
 std::string error_sentence(int error);
 
-/// Absolute, without `.`, empty components and a slash at the end; `..` goes up, at most to the root.
-std::string normal_path(std::string_view path);
-
 } // namespace overwatch::security

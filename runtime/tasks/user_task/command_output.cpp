@@ -9,8 +9,6 @@
 
 #include <boost/json.hpp>
 
-#include <algorithm>
-
 namespace overwatch {
 
 namespace {

@@ -1,9 +1,7 @@
 #include "runtime/vehicles/adapters/elm_adapter.hpp"
 
 #include <algorithm>
-#include <cctype>
 #include <cmath>
-#include <cstdio>
 
 namespace overwatch::vehicles::elm {
 

@@ -1,10 +1,10 @@
 #include "runtime/vehicles/adapters/player_settings.hpp"
 
+#include "config/text/digits.hpp"
 #include "runtime/vehicles/adapters/recording.hpp"
 
 #include <algorithm>
 #include <cctype>
-#include <charconv>
 #include <iterator>
 
 namespace overwatch::vehicles {
@@ -24,12 +24,6 @@ bool fits(std::string_view command, std::string_view pattern) {
       return false;
   }
   return command.size() == pattern.size();
-}
-
-uint32_t settings_number(std::string_view digits) {
-  uint32_t result = 0;
-  std::from_chars(digits.data(), digits.data() + digits.size(), result, 16);
-  return result;
 }
 
 // What an ELM327 takes and a played vehicle does not feel.
@@ -55,7 +49,7 @@ bool player_settings::obey(std::string_view command) {
   if (fits(command, "AT0") || fits(command, "AT1") || fits(command, "AT2")) {
     adaptive = command.back() - '0';
   } else if (fits(command, "SThh")) {
-    const auto count = settings_number(command.substr(2));
+    const auto count = strings::leading_hex(command.substr(2));
     timeout = count == 0 ? usual_timeout : timeout_unit * count;
   } else if (fits(command, "SHhhh") || fits(command, "SHhhhhhh") || fits(command, "SHhhhhhhhh")) {
     header = command.substr(2);
@@ -64,12 +58,12 @@ bool player_settings::obey(std::string_view command) {
   } else if (fits(command, "CRA") || fits(command, "AR")) {
     filter = filter_mask = 0;
   } else if (fits(command, "CRAhhh") || fits(command, "CRAhhhhhhhh")) {
-    filter = settings_number(command.substr(3));
+    filter = strings::leading_hex(command.substr(3));
     filter_mask = 0xFFFFFFFF;
   } else if (fits(command, "CFhhh") || fits(command, "CFhhhhhhhh")) {
-    filter = settings_number(command.substr(2));
+    filter = strings::leading_hex(command.substr(2));
   } else if (fits(command, "CMhhh") || fits(command, "CMhhhhhhhh")) {
-    filter_mask = settings_number(command.substr(2));
+    filter_mask = strings::leading_hex(command.substr(2));
   } else if (fits(command, "SPh") || fits(command, "TPh") || fits(command, "SPAh") || fits(command, "TPAh") ||
              fits(command, "SPhA") || fits(command, "TPhA") || fits(command, "SP00")) {
     const auto number = command[2] == 'A' && command.size() == 4 ? command[3] : command[2];
@@ -94,7 +88,7 @@ bool player_settings::reaches(uint32_t unit, char vehicle_protocol) const {
   // A recording has only the id that an ECU responds with: a filter for exactly that id stands for its header.
   if (filter_mask == 0x7FF || filter_mask == 0x1FFFFFFF)
     return true;
-  const auto to = settings_number(header);
+  const auto to = strings::leading_hex(header);
   if (vehicle_protocol == '6' || vehicle_protocol == '8')
     return to == 0x7DF || unit == to + 8;
   const auto target = to >> 8 & 0xFF;

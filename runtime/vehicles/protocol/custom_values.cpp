@@ -4,7 +4,6 @@
 #include "runtime/vehicles/protocol/message.hpp"
 #include "runtime/vehicles/protocol/readings.hpp"
 
-#include <algorithm>
 #include <map>
 #include <tuple>
 #include <utility>

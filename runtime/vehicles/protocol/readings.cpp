@@ -6,7 +6,6 @@
 #include <boost/json/array.hpp>
 
 #include <algorithm>
-#include <iterator>
 
 namespace overwatch::vehicles {
 

@@ -3,7 +3,6 @@
 #include "runtime/vehicles/protocol/uds_frames.hpp"
 #include "runtime/vehicles/protocol/uds_messages.hpp"
 
-#include <algorithm>
 #include <map>
 #include <utility>
 

@@ -221,15 +221,6 @@ void add_switch_command(CLI::App* gates, command_context& context, const char* n
   });
 }
 
-void add_one_gate_command(CLI::App* gates, command_context& context, const char* name, const char* meaning,
-                          exit_code (*run)(const command_context&, const std::string&)) {
-  auto gate = std::make_shared<std::string>();
-  auto* command = gates->add_subcommand(name, meaning);
-  command->add_option("NAME", *gate, "Gate name")->required();
-  command->footer(std::string{"Example:\n  overwatch gates "} + name + " deploy");
-  runs(command, context, [&context, gate, run] { return run(context, *gate); });
-}
-
 } // namespace
 
 void add_gate_commands(CLI::App& app, command_context& context) {
@@ -243,13 +234,13 @@ void add_gate_commands(CLI::App& app, command_context& context) {
   auto* all = gates->add_subcommand("list", "List declared gates");
   all->footer("Example:\n  overwatch gates list");
   runs(all, context, list);
-  add_one_gate_command(gates, context, "show", "Show a gate's details", show_gate);
-  add_one_gate_command(gates, context, "history", "Show who opened or closed a gate, when and why, newest first",
-                       show_history);
+  const named_commands by_name{gates, context, "Gate name", "deploy"};
+  by_name.add("show", "Show a gate's details", show_gate);
+  by_name.add("history", "Show who opened or closed a gate, when and why, newest first", show_history);
   add_switch_command(gates, context, "open", "Open a gate so that its tasks can start", true);
   add_switch_command(gates, context, "close", "Close a gate so that its tasks cannot start", false);
   add_set_gate_command(gates, context);
-  add_one_gate_command(gates, context, "delete", "Delete a gate; an undeclared gate is treated as open", remove_gate);
+  by_name.add("delete", "Delete a gate; an undeclared gate is treated as open", remove_gate);
 }
 
 } // namespace overwatch::cli

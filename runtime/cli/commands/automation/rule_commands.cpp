@@ -245,15 +245,6 @@ void add_test_command(CLI::App* rules, command_context& context) {
   runs(test, context, [&context, options] { return test_rule(context, *options); });
 }
 
-void add_one_rule_command(CLI::App* rules, command_context& context, const char* name, const char* meaning,
-                          exit_code (*run)(const command_context&, const std::string&)) {
-  auto rule = std::make_shared<std::string>();
-  auto* command = rules->add_subcommand(name, meaning);
-  command->add_option("NAME", *rule, "Rule name")->required();
-  command->footer(std::string{"Example:\n  overwatch rules "} + name + " failures");
-  runs(command, context, [&context, rule, run] { return run(context, *rule); });
-}
-
 } // namespace
 
 void add_rule_commands(CLI::App& app, command_context& context) {
@@ -267,11 +258,12 @@ void add_rule_commands(CLI::App& app, command_context& context) {
   auto* all = rules->add_subcommand("list", "List rules");
   all->footer("Example:\n  overwatch rules list");
   runs(all, context, list);
-  add_one_rule_command(rules, context, "show", "Show a rule's details and scripts", show_rule);
+  const named_commands by_name{rules, context, "Rule name", "failures"};
+  by_name.add("show", "Show a rule's details and scripts", show_rule);
   add_set_rule_command(rules, context);
-  add_one_rule_command(rules, context, "delete", "Delete a rule; its tasks are kept", remove_rule);
-  add_one_rule_command(rules, context, "enable", "Enable a rule", enable_rule);
-  add_one_rule_command(rules, context, "disable", "Disable a rule", disable_rule);
+  by_name.add("delete", "Delete a rule; its tasks are kept", remove_rule);
+  by_name.add("enable", "Enable a rule", enable_rule);
+  by_name.add("disable", "Disable a rule", disable_rule);
   add_test_command(rules, context);
 }
 

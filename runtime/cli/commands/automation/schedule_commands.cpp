@@ -382,15 +382,6 @@ void add_set_schedule_command(CLI::App* schedules, command_context& context) {
   runs(set, context, [&context, options] { return set_schedule(context, *options); });
 }
 
-void add_one_schedule_command(CLI::App* schedules, command_context& context, const char* name, const char* meaning,
-                              exit_code (*run)(const command_context&, const std::string&)) {
-  auto schedule = std::make_shared<std::string>();
-  auto* command = schedules->add_subcommand(name, meaning);
-  command->add_option("NAME", *schedule, "Schedule name")->required();
-  command->footer(std::string{"Example:\n  overwatch schedules "} + name + " nightly");
-  runs(command, context, [&context, schedule, run] { return run(context, *schedule); });
-}
-
 void add_schedule_nodes_command(CLI::App* schedules, command_context& context) {
   auto names = std::make_shared<std::pair<std::string, std::string>>();
   auto* nodes = schedules->add_subcommand("nodes", "Show the latest run on each node, or the history on one");
@@ -427,15 +418,14 @@ void add_schedule_commands(CLI::App& app, command_context& context) {
   auto* all = schedules->add_subcommand("list", "List schedules");
   all->footer("Example:\n  overwatch schedules list");
   runs(all, context, list);
-  add_one_schedule_command(schedules, context, "show", "Show a schedule and its latest runs", show_schedule);
+  const named_commands by_name{schedules, context, "Schedule name", "nightly"};
+  by_name.add("show", "Show a schedule and its latest runs", show_schedule);
   add_set_schedule_command(schedules, context);
   add_update_schedule_command(schedules, context);
-  add_one_schedule_command(schedules, context, "delete", "Delete a schedule; its tasks are kept", remove_schedule);
-  add_one_schedule_command(schedules, context, "pause", "Skip all runs until `resume`", pause_schedule);
-  add_one_schedule_command(schedules, context, "resume", "Resume a schedule; skipped runs are not repeated",
-                           resume_schedule);
-  add_one_schedule_command(schedules, context, "run", "Submit its task now; exits 1 if the task is rejected",
-                           run_schedule);
+  by_name.add("delete", "Delete a schedule; its tasks are kept", remove_schedule);
+  by_name.add("pause", "Skip all runs until `resume`", pause_schedule);
+  by_name.add("resume", "Resume a schedule; skipped runs are not repeated", resume_schedule);
+  by_name.add("run", "Submit its task now; exits 1 if the task is rejected", run_schedule);
   add_next_command(schedules, context);
   add_schedule_nodes_command(schedules, context);
 }

@@ -3,6 +3,7 @@
 #include "config/settings/document.hpp"
 #include "config/text/encoding.hpp"
 #include "config/text/json.hpp"
+#include "config/text/strings.hpp"
 #include "config/text/text_file.hpp"
 #include "config/settings/url_host.hpp"
 #include "runtime/cli/client/arguments.hpp"
@@ -19,7 +20,6 @@
 
 #include <unistd.h>
 
-#include <algorithm>
 #include <cstdlib>
 #include <filesystem>
 #include <ostream>
@@ -103,12 +103,8 @@ std::string crontab_time_zone(const console& console, const std::string& option)
 
 // For a command line that the user copies.
 std::string shell_word(const std::string& text) {
-  if (text.find_first_of(" \t'\"\\$&|;<>()*?[]{}#~!`") == std::string::npos)
-    return text;
-  std::string result = "'";
-  for (const char c : text)
-    result += c == '\'' ? std::string{"'\\''"} : std::string{c};
-  return result + '\'';
+  const auto is_plain = text.find_first_of(" \t'\"\\$&|;<>()*?[]{}#~!`") == std::string::npos;
+  return is_plain ? text : strings::shell_quoted(text);
 }
 
 class crontab_import {

@@ -12,7 +12,6 @@
 #include <algorithm>
 #include <memory>
 #include <ostream>
-#include <set>
 
 /// `overwatch apply`
 namespace overwatch::cli {

@@ -4,7 +4,6 @@
 #include "runtime/cli/render/text.hpp"
 #include "runtime/cli/views/member_lag.hpp"
 
-#include <algorithm>
 #include <set>
 
 /// Who is up, who leads, who is behind, and in which versions.

@@ -4,7 +4,6 @@
 #include "runtime/cli/render/text.hpp"
 #include "runtime/platform/system/procfs.hpp"
 
-#include <deque>
 #include <filesystem>
 #include <fstream>
 

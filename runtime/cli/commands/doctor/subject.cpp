@@ -4,6 +4,7 @@
 #include "config/settings/http_addresses.hpp"
 #include "config/settings/checks.hpp"
 #include "config/settings/url_host.hpp"
+#include "config/text/strings.hpp"
 #include "runtime/cli/render/json_fields.hpp"
 #include "runtime/platform/system/procfs.hpp"
 
@@ -28,12 +29,9 @@ std::string proc_path(const std::string& root, pid_t process, const char* file) 
 
 // As /proc writes command lines and environments: a zero byte behind each.
 std::vector<std::string> texts_before_zeros(const std::string& bytes) {
-  std::vector<std::string> result;
-  for (size_t begin = 0; begin < bytes.size();) {
-    const auto end = std::min(bytes.find('\0', begin), bytes.size());
-    result.push_back(bytes.substr(begin, end - begin));
-    begin = end + 1;
-  }
+  auto result = strings::split(bytes, {"\0", 1});
+  if (result.back().empty())
+    result.pop_back();
   return result;
 }
 

@@ -1,5 +1,6 @@
 #include "runtime/cli/commands/import/import_file.hpp"
 
+#include "config/text/affixes.hpp"
 #include "config/text/encoding.hpp"
 #include "runtime/cli/client/arguments.hpp"
 #include "runtime/cli/render/text.hpp"
@@ -29,8 +30,6 @@ const std::array<known_archive, 3> archives{
   {{{"\x1F\x8B", 2}, "is compressed with gzip: decompress it first (gunzip)"},
    {{"PK\x03\x04", 4}, "is a workbook or a zip archive: save its sheets as CSV, or extract it"},
    {{"PGDMP", 5}, "is a pg_dump archive: convert it to SQL first (pg_restore -f tasks.sql FILE)"}}};
-
-bool begins_so(std::string_view text, std::string_view front) { return text.substr(0, front.size()) == front; }
 
 // The first half of a character that takes two units of UTF-16.
 bool is_first_half(std::string_view unit, bool is_little) {
@@ -82,9 +81,9 @@ import_file::import_file(const std::string& name, std::istream& standard_input)
   if (std::ferror(file_.get()) != 0)
     throw usage_failure("the file '" + name_ + "' cannot be read: " + std::strerror(errno));
   for (const auto& archive : archives)
-    if (begins_so(buffer_, archive.front))
+    if (strings::starts_with(buffer_, archive.front))
       throw usage_failure("the file '" + name_ + "' " + archive.message);
-  if (begins_so(buffer_, little_endian) || begins_so(buffer_, big_endian))
+  if (strings::starts_with(buffer_, little_endian) || strings::starts_with(buffer_, big_endian))
     convert_utf16();
   if (buffer_.find('\0') < 2)
     throw usage_failure("the file '" + name_ +
@@ -146,7 +145,7 @@ bool import_file::fill() {
 
 // Piece by piece, each with the mark that `make_utf8` goes by.
 void import_file::convert_utf16() {
-  const bool is_little = begins_so(buffer_, little_endian);
+  const bool is_little = strings::starts_with(buffer_, little_endian);
   const std::string mark{is_little ? little_endian : big_endian};
   auto converted = temporary_file();
   std::string held; // half a character

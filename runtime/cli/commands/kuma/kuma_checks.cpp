@@ -42,12 +42,6 @@ constexpr const char* kuma_accept_header = "text/html,application/xhtml+xml,appl
 
 std::string kuma_duration(int64_t seconds) { return format_duration(static_cast<double>(seconds)); }
 
-bool has_only_word_bytes(const std::string& text, std::string_view others) {
-  return !text.empty() && std::all_of(text.begin(), text.end(), [others](char c) {
-    return std::isalnum(static_cast<unsigned char>(c)) != 0 || others.find(c) != std::string_view::npos;
-  });
-}
-
 bool is_kuma_ip(const std::string& text, int family) {
   in6_addr address{};
   return ::inet_pton(family, text.c_str(), &address) == 1;
@@ -55,7 +49,7 @@ bool is_kuma_ip(const std::string& text, int family) {
 
 std::string kuma_host(const std::string& text) {
   std::string host{strings::trim(text, " \t\r\n[]")};
-  if (!has_only_word_bytes(host, ".-_") && !is_kuma_ip(host, AF_INET6))
+  if (!strings::is_alphanumeric_or(host, ".-_") && !is_kuma_ip(host, AF_INET6))
     throw kuma_omission{"its host is neither an IP address nor a name in ASCII"};
   return host;
 }
@@ -89,7 +83,7 @@ std::string kuma_json_path(std::string query) {
   std::vector<std::string> steps;
   for (const auto& step : strings::split(query, ".")) {
     const auto parts = strings::split(step, "[");
-    if (has_only_word_bytes(parts.front(), "_") && std::isdigit(static_cast<unsigned char>(step.front())) == 0)
+    if (strings::is_alphanumeric_or(parts.front(), "_") && std::isdigit(static_cast<unsigned char>(step.front())) == 0)
       steps.push_back(parts.front());
     else if (!steps.empty() || !parts.front().empty() || parts.size() == 1)
       throw kuma_omission{unsupported};
@@ -258,7 +252,7 @@ private:
 
   // Replaces a header of this name in any letter case.
   void header(const std::string& name, const std::string& value) {
-    if (!has_only_word_bytes(name, "!#$%&'*+-.^_`|~") ||
+    if (!strings::is_alphanumeric_or(name, "!#$%&'*+-.^_`|~") ||
         std::any_of(value.begin(), value.end(), [](unsigned char c) { return std::iscntrl(c) != 0 && c != '\t'; }))
       throw kuma_omission{"one of its headers has an invalid name or a control character"};
     for (auto i = options_.begin(); i != options_.end();)
@@ -453,7 +447,7 @@ private:
   void unit() {
     kind_ = "process";
     target_ = x_.trimmed("system_service_name");
-    if (!has_only_word_bytes(target_, "._-@"))
+    if (!strings::is_alphanumeric_or(target_, "._-@"))
       throw kuma_omission{"its service name is not that of a systemd unit"};
     options_["by"] = "unit";
     thresholds_["memory_mb"] = boost::json::object{{"warning", nullptr}, {"critical", nullptr}};

@@ -234,15 +234,6 @@ void add_push_command(CLI::App* monitors, command_context& context) {
   });
 }
 
-void add_one_monitor_command(CLI::App* monitors, command_context& context, const char* name, const char* meaning,
-                             exit_code (*run)(const command_context&, const std::string&)) {
-  auto monitor = std::make_shared<std::string>();
-  auto* command = monitors->add_subcommand(name, meaning);
-  command->add_option("NAME", *monitor, "Monitor name")->required();
-  command->footer(std::string{"Example:\n  overwatch monitors "} + name + " web");
-  runs(command, context, [&context, monitor, run] { return run(context, *monitor); });
-}
-
 } // namespace
 
 void add_monitor_commands(CLI::App& app, command_context& context) {
@@ -255,12 +246,13 @@ void add_monitor_commands(CLI::App& app, command_context& context) {
   auto* all = monitors->add_subcommand("list", "List monitors");
   all->footer("Example:\n  overwatch monitors list");
   runs(all, context, list);
-  add_one_monitor_command(monitors, context, "show", "Show a monitor and its latest readings", show_monitor);
+  const named_commands by_name{monitors, context, "Monitor name", "web"};
+  by_name.add("show", "Show a monitor and its latest readings", show_monitor);
   add_define_command(monitors, context, true);
   add_define_command(monitors, context, false);
-  add_one_monitor_command(monitors, context, "pause", "Stop checking until `resume`", pause_monitor);
-  add_one_monitor_command(monitors, context, "resume", "Resume checking", resume_monitor);
-  add_one_monitor_command(monitors, context, "remove", "Delete a monitor and resolve its alerts", remove_monitor);
+  by_name.add("pause", "Stop checking until `resume`", pause_monitor);
+  by_name.add("resume", "Resume checking", resume_monitor);
+  by_name.add("remove", "Delete a monitor and resolve its alerts", remove_monitor);
   add_look_command(monitors, context);
   add_push_command(monitors, context);
   add_monitor_import(*monitors, context);

@@ -17,7 +17,6 @@
 #include <filesystem>
 #include <memory>
 #include <ostream>
-#include <sstream>
 
 /// `overwatch cluster ...`. Certificates are made here, without a node: whoever has the directory of the authority
 /// decides who belongs to the cluster.

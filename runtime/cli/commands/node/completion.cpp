@@ -87,13 +87,6 @@ std::vector<command> commands_of(const CLI::App& app) {
   return result;
 }
 
-std::string shell_quoted(const std::string& text) {
-  std::string result = "'";
-  for (const char c : text)
-    result += c == '\'' ? std::string{"'\\''"} : std::string{c};
-  return result + "'";
-}
-
 std::string words_of(const command& command) {
   std::string result;
   for (const auto& child : command.children)
@@ -112,7 +105,8 @@ std::string find_command_lines(const std::vector<command>& commands) {
   for (const auto& command : commands)
     for (const auto& [name, meaning] : command.children) {
       const auto path = command.path.empty() ? name : command.path + " " + name;
-      result += "      " + shell_quoted(command.path + " " + name) + ") command=" + shell_quoted(path) + " ;;\n";
+      result += "      " + strings::shell_quoted(command.path + " " + name) +
+                ") command=" + strings::shell_quoted(path) + " ;;\n";
     }
   return result + "    esac\n";
 }
@@ -131,13 +125,13 @@ std::string zsh_text(const std::string& text) {
 std::string zsh_flag(const flag& flag, const std::string& name) {
   auto result = name + "[" + zsh_text(flag.meaning) + "]";
   if (!flag.takes_value)
-    return shell_quoted(result);
+    return strings::shell_quoted(result);
   result += ":value:";
   if (!flag.values.empty())
     result += "(" + strings::join(flag.values, " ") + ")";
   else if (flag.takes_file)
     result += "_files";
-  return shell_quoted(result);
+  return strings::shell_quoted(result);
 }
 
 // The groups that have a command of this name, too: `show` is one of `gates`. Fish only sees which words there are.
@@ -168,9 +162,10 @@ std::string bash_completion(const CLI::App& app) {
       if (!flag.takes_value)
         continue;
       for (const auto& name : flag.names) {
-        result += "    " + shell_quoted(command.path + " " + name) + ") ";
+        result += "    " + strings::shell_quoted(command.path + " " + name) + ") ";
         if (!flag.values.empty())
-          result += "COMPREPLY=($(compgen -W " + shell_quoted(strings::join(flag.values, " ")) + " -- \"$current\")); ";
+          result += "COMPREPLY=($(compgen -W " + strings::shell_quoted(strings::join(flag.values, " ")) +
+                    " -- \"$current\")); ";
         else if (flag.takes_file)
           result += "COMPREPLY=($(compgen -f -- \"$current\")); ";
         result += "return ;;\n";
@@ -178,8 +173,8 @@ std::string bash_completion(const CLI::App& app) {
     }
   result += "  esac\n  case \"$command\" in\n";
   for (const auto& command : commands) {
-    result += "    " + shell_quoted(command.path) + ") COMPREPLY=($(compgen -W " + shell_quoted(words_of(command)) +
-              " -- \"$current\"))";
+    result += "    " + strings::shell_quoted(command.path) + ") COMPREPLY=($(compgen -W " +
+              strings::shell_quoted(words_of(command)) + " -- \"$current\"))";
     if (command.takes_file)
       result += "; COMPREPLY+=($(compgen -f -- \"$current\"))";
     result += " ;;\n";
@@ -197,11 +192,11 @@ std::string zsh_completion(const CLI::App& app) {
                        "  for word in \"${(@)words[2,CURRENT-1]}\"; do\n" +
                        find_command_lines(commands) + "  done\n  case \"$command\" in\n";
   for (const auto& command : commands) {
-    result += "    " + shell_quoted(command.path) + ")\n";
+    result += "    " + strings::shell_quoted(command.path) + ")\n";
     if (!command.children.empty()) {
       result += "      children=(";
       for (const auto& [name, meaning] : command.children)
-        result += "\n        " + shell_quoted(name + ":" + zsh_text(meaning));
+        result += "\n        " + strings::shell_quoted(name + ":" + zsh_text(meaning));
       result += ")\n      [[ $words[CURRENT] == -* ]] || _describe command children\n";
     }
     result += "      _arguments";
@@ -209,9 +204,9 @@ std::string zsh_completion(const CLI::App& app) {
       for (const auto& name : flag.names)
         result += " \\\n        " + zsh_flag(flag, name);
     if (!command.values.empty())
-      result += " \\\n        " + shell_quoted("*:value:(" + strings::join(command.values, " ") + ")");
+      result += " \\\n        " + strings::shell_quoted("*:value:(" + strings::join(command.values, " ") + ")");
     else
-      result += " \\\n        " + shell_quoted(command.takes_file ? "*:file:_files" : "*: :");
+      result += " \\\n        " + strings::shell_quoted(command.takes_file ? "*:file:_files" : "*: :");
     result += " ;;\n";
   }
   // Read from a file in fpath it is the function's first call; read by `source` it only defines the function.
@@ -230,11 +225,11 @@ std::string fish_completion(const CLI::App& app) {
         when += (when.empty() ? "" : "; and ") + std::string{"__fish_seen_subcommand_from "} + word;
     if (const auto groups = groups_with(commands, command.path); !groups.empty())
       when += "; and not __fish_seen_subcommand_from " + groups;
-    const auto start = "complete -c overwatch -n " + shell_quoted(when);
+    const auto start = "complete -c overwatch -n " + strings::shell_quoted(when);
     for (const auto& [name, meaning] : command.children)
-      result += start + " -a " + shell_quoted(name) + " -d " + shell_quoted(meaning) + "\n";
+      result += start + " -a " + strings::shell_quoted(name) + " -d " + strings::shell_quoted(meaning) + "\n";
     if (!command.values.empty())
-      result += start + " -a " + shell_quoted(strings::join(command.values, " ")) + "\n";
+      result += start + " -a " + strings::shell_quoted(strings::join(command.values, " ")) + "\n";
     if (command.takes_file)
       result += start + " -F\n";
     for (const auto& flag : command.flags) {
@@ -244,8 +239,8 @@ std::string fish_completion(const CLI::App& app) {
       if (flag.takes_value)
         result += flag.takes_file ? " -r -F" : " -x";
       if (!flag.values.empty())
-        result += " -a " + shell_quoted(strings::join(flag.values, " "));
-      result += " -d " + shell_quoted(flag.meaning) + "\n";
+        result += " -a " + strings::shell_quoted(strings::join(flag.values, " "));
+      result += " -d " + strings::shell_quoted(flag.meaning) + "\n";
     }
   }
   return result;

@@ -5,7 +5,6 @@
 #include "runtime/cli/render/json_fields.hpp"
 #include "runtime/cli/client/sse_parser.hpp"
 
-#include <algorithm>
 #include <cmath>
 #include <future>
 #include <istream>

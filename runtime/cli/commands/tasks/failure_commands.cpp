@@ -13,7 +13,6 @@
 #include <boost/json.hpp>
 #include <cmath>
 #include <cstdlib>
-#include <map>
 #include <memory>
 #include <ostream>
 
