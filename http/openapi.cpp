@@ -1,6 +1,6 @@
 #include "http/routes.hpp"
 
-#include "http/json/json_members.hpp"
+#include "http/json/json_reader.hpp"
 #include "http/openapi/document.hpp"
 
 /// The description of this API.

@@ -13,6 +13,7 @@
 #include <algorithm>
 #include <iterator>
 #include <type_traits>
+#include <utility>
 
 namespace overwatch {
 
@@ -21,6 +22,7 @@ namespace {
 // A row, and its description if the row alone gives its JSON, its check and its schema.
 struct task_row : task_field {
   std::optional<fields::row> described;
+  bool is_checked_only_in_requests = false;
 
   task_row(std::string_view field_name, uint32_t field_number, field_type field_kind = field_type::binary,
            unsigned field_uses = 0, std::string_view text = {}, int64_t low = 0, int64_t high = 0)
@@ -32,13 +34,19 @@ struct task_row : task_field {
     x.name = name;
     x.text = summary;
     x.choices = choices;
-    if (type == field_type::strings)
-      x.entries(0, static_cast<size_t>(max)).bytes(1, task_limits::label_bytes);
+    if (x.access->type >= fields::value_type::list)
+      x.entries(0, static_cast<size_t>(max)).bytes(x.is(fields::trait::store_key) ? 1 : 0, task_limits::label_bytes);
     else if (max > 0)
       x.between(static_cast<double>(min), static_cast<double>(max));
     described = std::move(x);
   }
 };
+
+// See `task_request_fields`.
+task_row in_requests(task_row row) {
+  row.is_checked_only_in_requests = true;
+  return row;
+}
 
 // A field that is a member of the spec. `traits` are bits of `fields::trait`.
 template <auto Member>
@@ -100,15 +108,39 @@ void set_extension(task_spec& spec, extension_type<Field> x) {
     spec.further.set(Field, x);
 }
 
+// For an entity, `fail` differs from making no choice, so it is stored although it is the default.
+void set_exhaustion_policy(task_spec& spec, exhaustion_policy x) {
+  if (x != exhaustion_policy::fail || spec.further.get(submit_signal))
+    spec.further.set(on_exhausted, x);
+}
+
 // A plain option that is an extension field.
-template <const auto& Field>
-task_row plain_extension(task_field row) {
+template <const auto& Field, auto Set = set_extension<Field>>
+task_row plain_extension(task_field row, unsigned traits = 0) {
   row.number = Field.number;
   row.plain.get = [](const task_spec& spec) { return to_option(get_extension<Field>(spec)); };
-  row.plain.set = [](task_spec& spec, option_value x) {
-    set_extension<Field>(spec, from_option<extension_type<Field>>(std::move(x)));
-  };
-  return {std::move(row), fields::view<get_extension<Field>, set_extension<Field>>({}, {})};
+  row.plain.set = [](task_spec& spec, option_value x) { Set(spec, from_option<extension_type<Field>>(std::move(x))); };
+  return {std::move(row), fields::view<get_extension<Field>, Set>({}, {}).with(traits)};
+}
+
+template <auto Member>
+auto get_conflict_option(const task_spec& spec) -> typename fields::member_path<Member>::type {
+  return get_extension<on_conflict>(spec).*Member;
+}
+
+// As with any extension field, the default is not stored.
+template <auto Member>
+void set_conflict_option(task_spec& spec, typename fields::member_path<Member>::type x) {
+  auto rule = get_extension<on_conflict>(spec);
+  if (std::exchange(rule.*Member, x) != x)
+    spec.further.set(on_conflict, rule);
+}
+
+// A member of the extension field `on_conflict`.
+template <auto Member>
+task_row conflict_option(task_field row) {
+  return {std::move(row),
+          fields::view<get_conflict_option<Member>, set_conflict_option<Member>>({}, {}).takes_null().if_set()};
 }
 
 std::vector<task_row> make_task_rows() {
@@ -122,7 +154,9 @@ std::vector<task_row> make_task_rows() {
   constexpr int64_t entries = task_limits::list_entries;
   constexpr int64_t month = task_limits::max_timeout.count();
   return {
-    {"id", 0, type::id, submits | clients, "A client-chosen UUID that makes the submit idempotent."},
+    spec_member<&task_spec::id>(
+      {"id", 0, type::id, submits | clients, "A client-chosen UUID that makes the submit idempotent."},
+      trait::takes_null),
     spec_member<&task_spec::name>(
       {"name", 0, type::string, option, "A short display name.", 1, task_limits::name_bytes}, trait::required),
     spec_member<&task_spec::description>({"description", 0, type::string, option,
@@ -133,21 +167,31 @@ std::vector<task_row> make_task_rows() {
     spec_member<&task_spec::importance>(
       choice_field("priority", 0, option | filters, "Critical tasks run before all others.", priority_names, 2)),
     spec_member<&task_spec::subsystem>(
-      {"subsystem", 0, type::string, option | filters, "A label for routing and filtering.", 1, label}),
+      {"subsystem", 0, type::string, option | filters, "A label for routing and filtering.", 0, label}),
     spec_member<&task_spec::tags>({"tags", 0, type::strings, option | filters, "Labels for filtering.", 0, entries}),
     spec_member<&task_spec::assigned_to>({"assigned_to", 0, type::string, option | filters, "The assignee.", 0, label},
                                          trait::takes_null),
-    {"context", 0, type::object, option, "Named strings, such as a session id, that are added to every log line."},
-    {"origin", 0, type::object, submits | clients | filters, "The task that submits this one: kind task, and its id."},
-    {"scheduled_at", 0, type::time, once, "Earliest start time."},
-    {"deadline", 0, type::time, once | templates, "The task fails if it has not finished by this time."},
+    spec_member<&task_spec::context>({"context", 0, type::object, option,
+                                      "Named strings, such as a session id, that are added to every log line.", 0,
+                                      entries},
+                                     trait::empty_names),
+    in_requests(spec_member<&task_spec::origin>({"origin", 0, type::object, submits | clients | filters,
+                                                 "The task that submits this one: kind task, and its id."},
+                                                fields::origin_fields())),
+    in_requests(spec_member<&task_spec::scheduled_at>({"scheduled_at", 0, type::time, once, "Earliest start time."},
+                                                      trait::nullable)),
+    in_requests(spec_member<&task_spec::deadline>(
+      {"deadline", 0, type::time, once | templates, "The task fails if it has not finished by this time."},
+      trait::nullable)),
     plain_member<&task_spec::timeout>(
       {"timeout", 0, type::duration, option, "Timeout per attempt.", 1, month, task_spec{}.timeout.count()}),
     spec_member<&task_spec::retry>({"retry", 0, type::object, option, "Retry policy for failed attempts."},
                                    fields::retry_policy_fields()),
-    plain_extension<on_exhausted>(choice_field(
-      "on_exhausted", 0, option, "After the last attempt: fail, or hold the task until it is retried or cancelled.",
-      exhaustion_policy_names)),
+    plain_extension<on_exhausted, set_exhaustion_policy>(
+      choice_field("on_exhausted", 0, option,
+                   "After the last attempt: fail, or hold the task until it is retried or cancelled.",
+                   exhaustion_policy_names),
+      trait::read_last),
     spec_member<&task_spec::required_gates>(
       {"required_gates", 0, type::strings, option,
        "Gates that must be open for the task to start. An approval gate opens for this task when a person approves it.",
@@ -157,19 +201,24 @@ std::vector<task_row> make_task_rows() {
       choice_field("on_closed_gate", 0, option, "What to do if a required gate is closed.", gate_policy_names)),
     plain_member<&task_spec::cancel_on_gate_close>(
       {"cancel_on_gate_close", 0, type::boolean, option, "Cancel the task if a required gate closes while it runs."}),
-    {"depends_on", 0, type::ids, option, "Ids of tasks that must finish first.", 0, task_limits::workflow_tasks},
+    spec_member<&task_spec::depends_on>(
+      {"depends_on", 0, type::ids, option, "Ids of tasks that must finish first.", 0, task_limits::workflow_tasks}),
     plain_member<&task_spec::on_dependency_failure>(
       choice_field("on_dependency_failure", 0, option, "What to do if a dependency fails.", dependency_policy_names)),
     spec_member<&task_spec::unique_key>({"unique_key", 0, type::string, once | retries | filters,
                                          "Deduplication key: while a task holds it, another submit returns that task.",
                                          0, label},
                                         trait::nullable | trait::store_key),
-    {"unique_for", 0, type::duration, once | retries, "How long the unique key is held.", 1, month},
+    in_requests(spec_member<&task_spec::unique_for>(
+      {"unique_for", 0, type::duration, once | retries,
+       "How long the unique key is held; by default, until the task finishes.", 1, month},
+      trait::nullable)),
     // A retry must not displace newer work.
-    choice_field("on_conflict", on_conflict.number, once | templates,
-                 "What to do if another task holds the unique key.", conflict_policy_names),
-    {"max_delay", 0, type::duration, once | templates, "How long replacements can postpone the start in total.", 0,
-     month},
+    conflict_option<&conflict_rule::policy>(choice_field("on_conflict", on_conflict.number, once | templates,
+                                                         "What to do if another task holds the unique key.",
+                                                         conflict_policy_names)),
+    conflict_option<&conflict_rule::max_delay>({"max_delay", 0, type::duration, once | templates,
+                                                "How long replacements can postpone the start in total.", 0, month}),
     {"signal", submit_signal.number, type::object, submits | clients,
      "A signal (name, data, message_id) for the holder of the unique key, or else for the new task."},
     spec_member<&task_spec::resources>(
@@ -242,6 +291,14 @@ std::vector<task_row> make_task_rows() {
   };
 }
 
+std::vector<fields::row> described_task_rows(bool checked_only_in_requests) {
+  std::vector<fields::row> rows;
+  for (const auto& x : make_task_rows())
+    if (x.described && x.is_checked_only_in_requests == checked_only_in_requests)
+      rows.push_back(*x.described);
+  return rows;
+}
+
 } // namespace
 
 const std::vector<task_field>& task_fields() {
@@ -253,13 +310,12 @@ const std::vector<task_field>& task_fields() {
 }
 
 const fields::table<task_spec>& fields::task_spec_fields() {
-  static const auto all = [] {
-    std::vector<row> rows;
-    for (const auto& x : make_task_rows())
-      if (x.described)
-        rows.push_back(*x.described);
-    return table<task_spec>{"task", std::move(rows)};
-  }();
+  static const table<task_spec> all{"task", described_task_rows(false)};
+  return all;
+}
+
+const fields::table<task_spec>& fields::task_request_fields() {
+  static const table<task_spec> all{"task_request", described_task_rows(true)};
   return all;
 }
 

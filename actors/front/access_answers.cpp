@@ -6,6 +6,7 @@
 #include "actors/state/document_name.hpp"
 #include "config/log/log.hpp"
 #include "messages/codec.hpp"
+#include "messages/fields/tables.hpp"
 
 #include <algorithm>
 
@@ -14,7 +15,7 @@ namespace overwatch {
 namespace {
 
 failure check_key(const access_key& x, timestamp now) {
-  if (auto fault = check_document_name(x.name, max_access_name_bytes))
+  if (auto fault = check_document_name(x.name, fields::max_access_name_bytes))
     return fault;
   if (auto fault = check_secret_hash(x.hash))
     return fault;

@@ -233,7 +233,7 @@ failure check_request(const patch_request& x) {
     .named("/priority", x.importance, priority_names)
     .time("/scheduled_at", x.scheduled_at.value_or(std::nullopt))
     .time("/deadline", x.deadline.value_or(std::nullopt))
-    .part({}, x.tags ? check_tags(*x.tags) : failure{});
+    .part({}, x.tags ? check_field(*fields::task_spec_fields().find("tags"), &*x.tags, text_encoding::any) : failure{});
 }
 
 failure check_request(const rollback_request& x) {

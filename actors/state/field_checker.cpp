@@ -1,7 +1,9 @@
 #include "actors/state/field_checker.hpp"
 
+#include "config/text/duration_text.hpp"
 #include "config/text/encoding.hpp"
 #include "config/text/json_scan.hpp"
+#include "config/text/strings.hpp"
 
 #include <cmath>
 #include <sstream>
@@ -12,13 +14,6 @@ namespace {
 
 // Deeper text could not be returned as JSON over REST.
 constexpr size_t max_checked_json_depth = 32;
-
-std::string in_largest_unit(milliseconds x) {
-  const auto count = x.count();
-  if (constexpr int64_t day = 86'400'000; count > day && count % day == 0)
-    return std::to_string(count / day) + " days";
-  return count % 1'000 == 0 ? std::to_string(count / 1'000) + " s" : std::to_string(count) + " ms";
-}
 
 } // namespace
 
@@ -83,15 +78,12 @@ field_checker& field_checker::json_object(std::string_view field, std::string_vi
 void field_checker::refuse_duration(std::string_view field, double seconds, milliseconds min, milliseconds max) {
   std::ostringstream message;
   message.precision(13);
-  message << seconds << " s is not between " << in_largest_unit(min) << " and " << in_largest_unit(max);
+  message << seconds << " s is not between " << duration_in_words(min) << " and " << duration_in_words(max);
   refuse(field, message.str());
 }
 
 void field_checker::refuse_number(std::string_view field, size_t number, const std::vector<std::string_view>& names) {
-  std::string known;
-  for (const auto& name : names)
-    known.append(known.empty() ? "" : ", ").append(name);
-  refuse(field, "number " + std::to_string(number) + " is not one of: " + known);
+  refuse(field, "number " + std::to_string(number) + " is not one of: " + strings::join(names, ", "));
 }
 
 } // namespace overwatch

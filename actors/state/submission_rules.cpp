@@ -3,6 +3,8 @@
 #include "actors/state/described_checks.hpp"
 #include "actors/state/field_checker.hpp"
 #include "actors/state/shared_limit.hpp"
+#include "config/fs/paths.hpp"
+#include "config/text/strings.hpp"
 #include "config/text/validated_json.hpp"
 #include "messages/fields/tables.hpp"
 #include "messages/held_tasks.hpp"
@@ -18,33 +20,10 @@ namespace {
 
 namespace limits = task_limits;
 
-failure too_long(std::string_view field, size_t size, size_t limit) {
-  return {ec::invalid, std::string{field},
-          "has " + std::to_string(size) + " bytes; at most " + std::to_string(limit) + " are allowed"};
-}
-
-failure check_list(std::string_view field, const std::vector<std::string>& list) {
-  if (list.size() > limits::list_entries)
-    return {ec::invalid, std::string{field},
-            "has " + std::to_string(list.size()) + " entries; at most " + std::to_string(limits::list_entries) +
-              " are allowed"};
-  for (size_t i = 0; i < list.size(); ++i)
-    if (list[i].size() > limits::label_bytes)
-      return too_long(std::string{field} + '/' + std::to_string(i), list[i].size(), limits::label_bytes);
-  return {};
-}
-
 failure check_context(const task_spec& spec) {
-  if (spec.context.size() > limits::list_entries)
-    return {ec::invalid, "/context",
-            "has " + std::to_string(spec.context.size()) + " entries; at most " + std::to_string(limits::list_entries) +
-              " are allowed"};
-  for (const auto& [key, value] : spec.context) {
-    if (key.size() > limits::label_bytes || value.size() > limits::label_bytes)
-      return too_long("/context/" + key.substr(0, 64), std::max(key.size(), value.size()), limits::label_bytes);
+  for (const auto& [key, value] : spec.context)
     if (further_fields::is_reserved(key))
       return {ec::invalid, "/context/" + key.substr(0, 64), std::string{further_fields::refusal}};
-  }
   const auto signal = spec.further.get(submit_signal); // `check_submit_signal` limits its data
   if (spec.further.size_bytes() > limits::further_bytes + (signal ? signal->data.size() : 0))
     return {ec::invalid,
@@ -52,17 +31,6 @@ failure check_context(const task_spec& spec) {
             "fields of a newer version have " + std::to_string(spec.further.size_bytes()) + " bytes; at most " +
               std::to_string(limits::further_bytes) + " are allowed"};
   return {};
-}
-
-failure check_duration(std::string_view field, milliseconds value) {
-  if (value.count() >= 0 && value <= limits::max_timeout)
-    return {};
-  return {ec::invalid, std::string{field}, "must be between 0 and 30 days"};
-}
-
-template <class Enum, size_t N>
-failure check_named(std::string_view field, Enum x, const std::array<std::string_view, N>& names) {
-  return field_checker{}.named(field, x, names);
 }
 
 template <class Limit>
@@ -87,13 +55,11 @@ failure check_conflict_rule(const task_spec& spec) {
   const auto rule = spec.further.get(on_conflict);
   if (!rule)
     return {};
-  if (auto fault = check_named("/on_conflict", rule->policy, conflict_policy_names))
-    return fault;
   if (rule->policy != conflict_policy::keep && spec.unique_key.empty())
     return {ec::invalid, "/on_conflict", std::string{name_of(rule->policy)} + " needs a unique_key: set one"};
   if (rule->max_delay && rule->policy == conflict_policy::keep)
     return {ec::invalid, "/max_delay", "it limits how long replacements delay a task: set on_conflict to replace"};
-  return rule->max_delay ? check_duration("/max_delay", *rule->max_delay) : failure{};
+  return {};
 }
 
 failure check_submit_signal(const task_spec& spec) {
@@ -102,11 +68,7 @@ failure check_submit_signal(const task_spec& spec) {
     return {};
   const auto policy = spec.further.get(on_conflict).value_or(conflict_rule{}).policy;
   return field_checker{}
-    .require(!signal->name.empty(), "/signal/name", "is empty: use a name of 1 to 256 bytes")
-    .text("/signal/name", signal->name, step_limits::name_bytes)
-    .text("/signal/message_id", signal->message_id, step_limits::name_bytes)
-    .text("/signal/data", signal->data, limits::result_bytes)
-    .json("/signal/data", signal->data)
+    .part("/signal", check_fields(fields::signal_fields(), *signal, text_encoding::any))
     .require(!spec.unique_key.empty(), "/signal", "needs a unique_key, which names the task that gets it: set one")
     .require(!spec.unique_for, "/unique_for", "a finished task could not take a signal: omit it, or omit signal")
     .require(spec.cache.key.empty(), "/cache", "a cached result would not take the signal: omit it, or omit signal")
@@ -123,23 +85,13 @@ failure check_kept_locks(const task_spec& spec) {
 
 failure check_control(const task_spec& spec) {
   for (const auto& fault :
-       {check_limit_list("/concurrency", spec.concurrency, concurrency_limits_of(spec), fields::concurrency_fields()),
+       {check_context(spec),
+        check_limit_list("/concurrency", spec.concurrency, concurrency_limits_of(spec), fields::concurrency_fields()),
         check_limit_list("/rate", spec.rate, rate_limits_of(spec), fields::rate_fields()), check_conflict_rule(spec),
         check_submit_signal(spec), check_kept_locks(spec)})
     if (fault)
       return fault;
   return {};
-}
-
-bool has_dots(std::string_view path) {
-  for (size_t begin = 0; begin < path.size();) {
-    auto end = std::min(path.find('/', begin), path.size());
-    auto part = path.substr(begin, end - begin);
-    if (part == "." || part == "..")
-      return true;
-    begin = end + 1;
-  }
-  return false;
 }
 
 bool lies_under(const std::string& path, const std::string& root) {
@@ -163,7 +115,7 @@ failure unknown_type(const std::string& task_type, const std::set<std::string>& 
 } // namespace
 
 failure check_text(std::string_view field, std::string_view text, size_t limit) {
-  return text.size() > limit ? too_long(field, text.size(), limit) : failure{};
+  return field_checker{}.text(field, text, limit);
 }
 
 failure check_submission(const submission& x, const std::set<std::string>& types) {
@@ -174,16 +126,10 @@ failure check_submission(const submission& x, const std::set<std::string>& types
     return {ec::invalid, "/name", "is missing: give the task a name of 1 to 256 bytes"};
   if (types.count(spec.task_type) == 0)
     return unknown_type(spec.task_type, types);
-  if (x.payload->size() > limits::payload_bytes)
-    return too_long("/payload", x.payload->size(), limits::payload_bytes);
-  if (spec.depends_on.size() > limits::workflow_tasks)
-    return {ec::invalid, "/depends_on",
-            "has " + std::to_string(spec.depends_on.size()) + " tasks; at most " +
-              std::to_string(limits::workflow_tasks) + " are allowed: group them behind intermediate tasks"};
-  for (const auto& fault : {check_fields(fields::task_spec_fields(), spec, text_encoding::any),
-                            check_named("/origin/kind", spec.origin.kind, origin_kind_names), check_context(spec)})
-    if (fault)
-      return fault;
+  if (auto fault = check_text("/payload", *x.payload, limits::payload_bytes))
+    return fault;
+  if (auto fault = check_fields(fields::task_spec_fields(), spec, text_encoding::any))
+    return fault;
   return check_control(spec);
 }
 
@@ -191,18 +137,13 @@ failure check_new_task(const submission& x) {
   if (!x.spec || !x.payload)
     return {};
   const auto& spec = *x.spec;
-  constexpr milliseconds shortest{1};
   constexpr auto keyless = "is missing: a limit has no effect without a key";
-  field_checker fields;
+  field_checker checker;
   if (x.payload->size() <= limits::payload_bytes && !is_validated_object(x.payload))
-    fields.json_object("/payload", *x.payload);
-  return fields.require(spec.id != task_id{~0ULL, ~0ULL}, "/id", "must not be all f: omit the id to generate one")
+    checker.json_object("/payload", *x.payload);
+  return checker.part({}, check_fields(fields::task_request_fields(), spec, text_encoding::any))
     .time("/created_at", spec.created_at)
-    .time("/scheduled_at", spec.scheduled_at)
-    .time("/deadline", spec.deadline)
     .time("/imported_at", spec.further.get(imported_at))
-    .duration("/unique_for", spec.unique_for.value_or(shortest), shortest, limits::max_timeout)
-    .text("/origin/id", spec.origin.id, limits::label_bytes)
     .require(!spec.concurrency.key.empty() || spec.concurrency.limit == concurrency_limit{}.limit, "/concurrency/key",
              keyless)
     .require(!spec.rate.key.empty() || spec.rate.limit == rate_limit{}.limit, "/rate/key", keyless);
@@ -216,8 +157,6 @@ failure check_same_type(const task_spec& x, const task_spec& existing) {
           "task " + to_string(x.id) + " exists and does not have the type " + x.task_type +
             ": give each task its own id, or use unique_key"};
 }
-
-failure check_tags(const std::vector<std::string>& tags) { return check_list("/tags", tags); }
 
 failure check_step_writer(const task_spec& spec, const task_state& state, const fencing_token& fence,
                           const access_limits& limits) {
@@ -241,27 +180,24 @@ failure check_submission(const submission& task, const std::set<std::string>& ty
   const auto& x = task.spec->snapshot;
   // Another node may have other roots, and enforces them when it captures.
   const auto is_placed = !task.spec->placement.node.empty() || !task.spec->placement.labels.empty();
-  std::string allowed;
-  for (const auto& root : roots)
-    allowed += (allowed.empty() ? "" : ", ") + root;
   for (size_t i = 0; i < x.files.size(); ++i) {
     const auto& path = x.files[i];
     auto field = "/snapshot/files/" + std::to_string(i);
     if (path.size() > limits::path_bytes || path.find('\0') != std::string::npos)
       return {ec::invalid, field, "must be a path of at most " + std::to_string(limits::path_bytes) + " bytes"};
-    if (path.empty() || path.front() != '/' || has_dots(path))
+    if (path.empty() || path.front() != '/' || has_dot_component(path))
       return {ec::invalid, field, "\"" + path + "\" must be an absolute path without `.` or `..`"};
     if (!is_placed &&
         std::none_of(roots.begin(), roots.end(), [&](const auto& root) { return lies_under(path, root); }))
       return {ec::invalid, field,
               "\"" + path + "\" is outside the allowed snapshot roots (snapshots.roots: " +
-                (allowed.empty() ? "none" : allowed) + "); add one in the node's configuration"};
+                (roots.empty() ? "none" : strings::join(roots, ", ")) + "); add one in the node's configuration"};
   }
   return {};
 }
 
 failure check_limit_change(const change_limit_request& x) {
-  if (auto fault = check_named("/kind", x.kind, limit_kind_names))
+  if (failure fault = field_checker{}.named("/kind", x.kind, limit_kind_names))
     return fault;
   if (x.key.empty())
     return {ec::invalid, "/key", "the key is empty: name the key that the tasks use"};

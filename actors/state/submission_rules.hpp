@@ -27,8 +27,6 @@ failure check_new_task(const submission& x);
 /// The id of a client's submit `x` belongs to `existing`. Fails with `conflict` if that has another type.
 failure check_same_type(const task_spec& x, const task_spec& existing);
 
-failure check_tags(const std::vector<std::string>& tags);
-
 /// Why the caller may not use the steps of this task as the attempt with this token.
 failure check_step_writer(const task_spec& spec, const task_state& state, const fencing_token& fence,
                           const access_limits& limits);

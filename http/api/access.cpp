@@ -1,7 +1,6 @@
+#include "http/api/described_bodies.hpp"
 #include "http/api/shared_parameters.hpp"
 #include "http/auth/access_secret.hpp"
-#include "http/json/json_text.hpp"
-#include "http/api/service.hpp"
 #include "http/auth/sessions.hpp"
 
 /// Access keys: list, create, get, revoke; and whether the cluster is open.
@@ -9,65 +8,11 @@ namespace overwatch::http {
 
 namespace {
 
-namespace limits = task_limits;
-
-constexpr size_t max_types_of_key = 100;
-constexpr int64_t most_requests_per_minute = 1'000'000;
-
-struct access_key_body {
-  access_key key;
-  timestamp now;
-  bool has_role = false;
-};
-
-constexpr std::array<field_rule<access_key_body>, 8> access_key_rules{{
-  {"name", [](const input& in, access_key_body& x) { read_text(in, 1, limits::label_bytes, x.key.name); }},
-  {"role", [](const input& in, access_key_body& x) { x.has_role = read_name(in, access_role_names, x.key.role); }},
-  {"task_types",
-   [](const input& in, access_key_body& x) {
-     read_texts(in, max_types_of_key, limits::label_bytes, x.key.limits.task_types);
-   }},
-  {"subsystem",
-   [](const input& in, access_key_body& x) {
-     if (!in.value.is_null())
-       read_text(in, 0, limits::label_bytes, x.key.limits.subsystem);
-   }},
-  {"fairness_key",
-   [](const input& in, access_key_body& x) {
-     if (!in.value.is_null())
-       read_text(in, 0, limits::label_bytes, x.key.limits.fairness_key);
-   }},
-  {"requests_per_minute",
-   [](const input& in, access_key_body& x) {
-     if (!in.value.is_null())
-       read_unsigned(in, 1, most_requests_per_minute, x.key.requests_per_minute);
-   }},
-  {"expires_at", [](const input& in, access_key_body& x) { read_optional_time(in, x.now, x.key.expires_at); }},
-  {"by", [](const input& in, access_key_body& x) { read_text(in, 0, limits::label_bytes, x.key.by); }},
-}};
-
-void check_access_key(const access_key_body& x, error_list& errors) {
-  const place root;
-  if (x.key.name.empty())
-    refuse_missing(root, errors, "name");
-  if (!x.has_role)
-    refuse_missing(root, errors, "role");
-}
-
 /// `secret`: only in the answer that makes the key.
 void append_access_key(std::string& out, const access_key& x, std::string_view secret = {}) {
   object_writer json{out};
-  json.text("name", x.name)
-    .text("role", name_of(x.role))
-    .texts("task_types", x.limits.task_types)
-    .text_or_null("subsystem", x.limits.subsystem)
-    .text_or_null("fairness_key", x.limits.fairness_key);
-  if (x.requests_per_minute > 0)
-    json.integer("requests_per_minute", x.requests_per_minute);
-  else
-    json.null("requests_per_minute");
-  json.text_or_null("by", x.by).time("created_at", x.created_at).time("expires_at", x.expires_at);
-  json.boolean("expired", x.expires_at && *x.expires_at <= now());
+  add_fields(json, fields::access_key_fields(), x);
+  add_fields(json, fields::access_key_state_fields(), x);
   if (!secret.empty())
     json.text("secret", secret);
   json.close();
@@ -87,34 +32,18 @@ response access_response(const caf::expected<access_reply>& reply) {
   response out;
   object_writer json{out.body};
   json.text("mode", name_of(reply->mode));
-  auto& list = json.member("keys");
-  append_array(list, reply->keys, [&](const access_key& x) { append_access_key(list, x); });
-  json.close();
+  json.array("keys", reply->keys, [](std::string& list, const access_key& x) { append_access_key(list, x); }).close();
   return out;
 }
 
 response get_access(service& s, const request&) { return access_response(s.ask<access_reply>(access_request{})); }
 
-struct access_mode_body {
-  set_access_mode_request change;
-  bool has_mode = false;
-};
-
-constexpr std::array<field_rule<access_mode_body>, 2> access_mode_rules{{
-  {"mode", [](const input& in, access_mode_body& x) { x.has_mode = read_name(in, access_mode_names, x.change.mode); }},
-  {"by", [](const input& in, access_mode_body& x) { read_text(in, 0, limits::label_bytes, x.change.by); }},
-}};
-
 response put_access(service& s, const request& x) {
-  access_mode_body body;
-  auto check = [](const access_mode_body& sent, error_list& errors) {
-    if (!sent.has_mode)
-      refuse_missing(place{}, errors, "mode");
-  };
-  if (auto error = read_body(x, access_mode_rules, body, check))
+  set_access_mode_request change;
+  if (auto error = read_body_fields(x, {{fields::access_change_fields(), change}}))
     return std::move(*error);
-  body.change.by = author(x.who, std::move(body.change.by));
-  return access_response(s.ask<access_reply>(std::move(body.change)));
+  change.by = author(x.who, std::move(change.by));
+  return access_response(s.ask<access_reply>(std::move(change)));
 }
 
 // The node applies a new key a moment after the leader has confirmed it, and the client's next request may use it.
@@ -124,16 +53,15 @@ void wait_until_accepted(const service& s, const std::string& hash) {
 }
 
 response create_access_key(service& s, const request& x) {
-  access_key_body body;
-  body.now = now();
-  if (auto error = read_body(x, access_key_rules, body, check_access_key))
+  access_key wanted;
+  if (auto error = read_body_fields(x, {{fields::access_key_fields(), wanted}}))
     return std::move(*error);
-  body.key.by = author(x.who, std::move(body.key.by));
+  wanted.by = author(x.who, std::move(wanted.by));
   auto secret = new_access_secret();
-  body.key.hash = hash_of_secret(secret);
-  auto key = s.ask<access_key>(create_access_key_request{body.key});
+  wanted.hash = hash_of_secret(secret);
+  auto key = s.ask<access_key>(create_access_key_request{wanted});
   if (key)
-    wait_until_accepted(s, body.key.hash);
+    wait_until_accepted(s, wanted.hash);
   return access_key_response(key, secret);
 }
 

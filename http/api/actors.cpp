@@ -1,5 +1,4 @@
-#include "http/api/service.hpp"
-#include "http/json/json_text.hpp"
+#include "http/api/described_bodies.hpp"
 
 /// The supervision tree of a server.
 namespace overwatch::http {
@@ -7,27 +6,7 @@ namespace overwatch::http {
 namespace {
 
 response list_actors(service& s, const request& x) {
-  const auto reply = s.ask<actors_reply>(actors_request{x.parameters.text("node")});
-  if (!reply)
-    return error_response(reply.error());
-  response out;
-  object_writer json{out.body};
-  auto& list = json.text("node", reply->node).member("actors");
-  append_array(list, reply->groups, [&list](const actor_group& group) {
-    object_writer{list}
-      .text("kind", group.kind)
-      .integer("depth", group.depth)
-      .integer("count", group.count)
-      .texts("serves", group.serves)
-      .integer("restarts", group.restarts)
-      .number("wait", std::chrono::duration<double>(group.wait).count())
-      .integer("busy", group.busy)
-      .integer("unanswered", group.unanswered)
-      .texts("silent_for", group.silent_for)
-      .close();
-  });
-  json.close();
-  return out;
+  return fields_response(fields::actors_fields(), s.ask<actors_reply>(actors_request{x.parameters.text("node")}));
 }
 
 } // namespace

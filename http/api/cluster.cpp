@@ -1,7 +1,7 @@
+#include "config/text/digits.hpp"
+#include "http/api/described_bodies.hpp"
 #include "http/api/shared_parameters.hpp"
-#include "http/json/json_text.hpp"
 #include "http/api/replication.hpp"
-#include "http/api/service.hpp"
 
 /// The nodes of the cluster and who leads: show, add, remove, drain, transfer.
 namespace overwatch::http {
@@ -9,28 +9,15 @@ namespace overwatch::http {
 namespace {
 
 void append_node(std::string& out, const node_summary& x) {
-  object_writer{out}
-    .text("name", x.node)
-    .text("address", x.address)
+  object_writer json{out};
+  add_fields(json, fields::server_fields(), x)
     .text_or_null("id", x.id == 0 ? std::string{} : std::to_string(x.id))
-    .text("status", x.up ? "up" : "down")
-    .time("since", x.since)
-    .text_or_null("version", x.version)
-    .integer("protocol", x.protocol)
-    .integer("format", x.format)
-    .number("round_trip_ms", static_cast<double>(x.round_trip.count()) / 1000)
-    .number("clock_offset_ms", static_cast<double>(x.clock_offset.count()) / 1000)
-    .boolean("draining", x.draining)
-    .text_or_null("problem", x.problem)
     .close();
 }
 
 void append_member(std::string& out, const group_member& x, const member_lag* lag) {
   object_writer json{out};
-  json.text("node", x.node).text("id", std::to_string(x.id)).text("role", x.voter ? "voter" : "learner");
-  json.integer("match_index", x.match_index);
-  if (x.silent)
-    json.seconds("silent", *x.silent);
+  add_fields(json, fields::replica_fields(), x).text("id", std::to_string(x.id));
   if (lag != nullptr)
     json.boolean("behind", lag->is_behind);
   if (lag != nullptr && lag->entries)
@@ -40,16 +27,9 @@ void append_member(std::string& out, const group_member& x, const member_lag* la
 
 void append_group(std::string& out, const group_status& x, const lag_reply& lag = {}) {
   object_writer json{out};
-  json.integer("partition", x.partition).text_or_null("leader", x.leader).boolean("leads", x.leads);
-  json.boolean("current", x.current).integer("term", x.term).integer("applied_index", x.applied);
-  json.integer("commit_index", x.committed).integer("last_index", x.last);
-  if (x.leaderless_since)
-    json.time("leaderless_since", *x.leaderless_since);
-  if (x.receiving >= 0)
-    json.number("receiving_bytes", x.receiving);
-  auto& members = json.member("members");
-  append_array(members, x.members,
-               [&](const group_member& member) { append_member(members, member, find_lag(lag, x, member)); });
+  add_fields(json, fields::partition_fields(), x);
+  json.array("members", x.members,
+             [&](std::string& list, const group_member& one) { append_member(list, one, find_lag(lag, x, one)); });
   json.close();
 }
 
@@ -61,8 +41,7 @@ response cluster_response(service& s, const caf::expected<cluster_status>& x) {
   object_writer json{out.body};
   json.text("node", x->node).text_or_null("cluster_id", x->cluster == 0 ? std::string{} : std::to_string(x->cluster));
   json.text_or_null("waiting_for", x->waiting_for);
-  auto& nodes = json.member("nodes");
-  append_array(nodes, x->nodes, [&](const node_summary& node) { append_node(nodes, node); });
+  json.array("nodes", x->nodes, append_node);
   auto& partitions = json.member("partitions");
   append_array(partitions, x->partitions, [&](const group_status& group) { append_group(partitions, group, lag); });
   json.texts("removed", x->removed);
@@ -131,18 +110,14 @@ response transfer(service& s, const request& x) {
     if (auto error = read_body(x, transfer_rules, body))
       return std::move(*error);
   const auto& number = x.values.front();
-  if (number.empty() || number.size() > 5 || number.find_first_not_of("0123456789") != std::string::npos ||
-      std::stoul(number) > UINT16_MAX)
+  const auto partition = number.size() > 5 ? std::nullopt : strings::parse_number<partition_id>(number);
+  if (!partition)
     return error_response(404, "not_found",
                           "\"" + number +
                             "\" is not a partition number; GET /api/overwatch/cluster lists the partitions");
-  body.partition = static_cast<partition_id>(std::stoul(number));
-  auto reply = s.ask<group_status>(std::move(body));
-  if (!reply)
-    return error_response(reply.error());
-  response out;
-  append_group(out.body, *reply);
-  return out;
+  body.partition = *partition;
+  return reply_response(s.ask<group_status>(std::move(body)),
+                        [](std::string& out, const group_status& group) { append_group(out, group); });
 }
 
 } // namespace

@@ -1,11 +1,11 @@
 #include "config/settings/options.hpp"
+#include "config/text/digits.hpp"
 #include "http/api/definitions.hpp"
 #include "http/api/shared_parameters.hpp"
 #include "http/json/json_text.hpp"
 #include "http/api/service.hpp"
 
 #include <array>
-#include <charconv>
 
 /// Live settings, and those that need a restart.
 namespace overwatch::http {
@@ -25,11 +25,7 @@ constexpr std::array<live_setting, 4> live_settings{{{"max_concurrent_tasks", "t
 constexpr std::string_view slots_prefix = "slots.";
 constexpr std::string_view slots_option = "tasks.slots";
 
-bool is_integer(const std::string& text) {
-  int64_t number = 0;
-  auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  return error == std::errc{} && end == text.data() + text.size();
-}
+bool is_integer(const std::string& text) { return strings::parse_number<int64_t>(text).has_value(); }
 
 // Settings travel as text; numbers are shown as numbers.
 void append_setting(std::string& out, const std::string& value) {

@@ -1,6 +1,5 @@
+#include "http/api/described_bodies.hpp"
 #include "http/api/health.hpp"
-#include "http/json/json_text.hpp"
-#include "http/api/service.hpp"
 #include "http/api/totals.hpp"
 
 #include <boost/json.hpp>
@@ -90,22 +89,6 @@ void append_scheduler_stats(std::string& out, const stats_reply& stats) {
   json.number("average_execution_time", sums.average_execution_time).close();
 }
 
-void append_node_status(std::string& out, const node_status& status) {
-  object_writer json{out};
-  json.text("name", status.node)
-    .text("instance", status.instance)
-    .text("version", status.version)
-    .boolean("ready", status.ready)
-    .boolean("dispatching", status.dispatching)
-    .boolean("stopping", status.stopping)
-    .text_or_null("problem", status.problem)
-    .text("disk", name_of(status.disk))
-    .integer("disk_free_bytes", status.disk_free_bytes)
-    .text("data_dir", status.data_dir)
-    .integer("restarts", status.restarts)
-    .close();
-}
-
 response status(service& s, const request&) {
   auto status = s.ask<node_status>(status_request{});
   if (!status)
@@ -132,7 +115,7 @@ response status(service& s, const request&) {
     .raw("generation_interval", settings->values["generation_interval"])
     .text("health_status", health)
     .text("access", name_of(s.options.mode ? s.options.mode() : access_mode::open));
-  append_node_status(json.member("node"), *status);
+  append_fields(json.member("node"), fields::node_status_fields(), *status);
   json.close();
   return out;
 }

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "http/api/definition_validator.hpp"
-#include "http/api/service.hpp"
+#include "http/api/described_bodies.hpp"
 #include "messages/guarded_name.hpp"
 
 /// What the routes of schedules, monitors, rules, gates and silences share: `?dry_run=true`, warnings, entity tags and
@@ -42,6 +42,15 @@ response handle_definition(service& s, const request& x, handler put);
 template <handler Put>
 response definition_handler(service& s, const request& x) {
   return handle_definition(s, x, Put);
+}
+
+/// What `append(out, *record)` appends, with the definition's `ETag`; or the error.
+template <class Record, class Append>
+response definition_response(const caf::expected<Record>& record, Append append) {
+  auto out = reply_response(record, append);
+  if (record)
+    out.header("ETag", entity_tag_of(*record));
+  return out;
 }
 
 } // namespace overwatch::http

@@ -1,6 +1,7 @@
 #include "http/api/door_limits.hpp"
 
 #include "config/text/percent.hpp"
+#include "config/text/strings.hpp"
 
 #include <algorithm>
 #include <set>
@@ -26,9 +27,8 @@ std::optional<problem> refuse_spec_or_scope(const caller& who, const task_spec& 
 // Depends on the limits alone, so a key that replaces another one keeps its names.
 std::string name_prefix(const access_limits& limits) {
   constexpr size_t max_scope_bytes = 64;
-  std::string scope;
-  for (const auto& type : std::set<std::string>{limits.task_types.begin(), limits.task_types.end()})
-    scope += (scope.empty() ? "" : "+") + percent_encode(type);
+  auto scope =
+    strings::join(std::set<std::string>{limits.task_types.begin(), limits.task_types.end()}, "+", percent_encode);
   if (!limits.subsystem.empty())
     scope += '@' + percent_encode(limits.subsystem);
   return "limited:" + (scope.size() > max_scope_bytes ? hash_of_secret(scope) : scope) + ':';
@@ -72,10 +72,7 @@ std::optional<problem> refuse_type(const caller& who, std::string_view task_type
   const auto& types = who.key->limits.task_types;
   if (std::find(types.begin(), types.end(), task_type) != types.end())
     return std::nullopt;
-  std::string names;
-  for (const auto& name : types)
-    names += (names.empty() ? "" : ", ") + name;
-  return beyond_limits(who, "tasks of type " + names + ", not " + std::string{task_type});
+  return beyond_limits(who, "tasks of type " + strings::join(types, ", ") + ", not " + std::string{task_type});
 }
 
 std::optional<problem> refuse_subsystem(const caller& who, std::string_view subsystem) {

@@ -1,6 +1,5 @@
+#include "http/api/described_bodies.hpp"
 #include "http/auth/door.hpp"
-#include "http/json/json_text.hpp"
-#include "http/api/service.hpp"
 
 /// Signing in and out, who one is, and who did what.
 namespace overwatch::http {
@@ -50,13 +49,8 @@ response access_log(service& s, const request& x) {
   int64_t limit = 100;
   if (!x.parameters.read_integer("limit", 1, 10'000, limit, errors))
     return error_response(errors);
-  response out;
-  object_writer json{out.body};
-  auto& entries = json.member("entries");
-  append_array(entries, s.entrance.history().newest(static_cast<size_t>(limit)),
-               [&](const std::string& line) { entries += line; });
-  json.close();
-  return out;
+  return list_response("entries", s.entrance.history().newest(static_cast<size_t>(limit)),
+                       [](std::string& out, const std::string& line) { out += line; });
 }
 
 } // namespace

@@ -1,10 +1,10 @@
 #include "http/api/edges.hpp"
 
 #include "config/settings/cluster_nodes.hpp"
+#include "http/api/described_bodies.hpp"
 #include "http/api/shared_parameters.hpp"
 #include "http/auth/access_secret.hpp"
 #include "http/auth/sessions.hpp"
-#include "http/json/json_text.hpp"
 
 /// Edge nodes: list, get, change, remove; and join tokens.
 namespace overwatch::http {
@@ -23,42 +23,20 @@ size_t edge_status_index(const edge_record& x, timestamp time) {
 }
 
 void append_edge(std::string& out, const edge_record& x, timestamp time) {
-  object_writer{out}
-    .text("name", x.node)
-    .text("status", edge_status_names[edge_status_index(x, time)])
-    .time("since", x.since)
-    .text_or_null("server", x.server)
-    .text_or_null("version", x.version)
-    .map("labels", x.terms.labels)
-    .integer("offline", x.terms.offline.count())
-    .boolean("any_work", x.terms.any_work)
-    .integer("running", x.running)
-    .time("joined_at", x.joined_at)
-    .number("clock_offset_ms", static_cast<double>(x.clock_offset.count()))
-    .integer("dropped", x.dropped)
-    .time("cloned_at", x.cloned_at)
-    .boolean("disk_full", x.disk_full)
-    .close();
+  object_writer json{out};
+  add_fields(json, fields::edge_fields(), x).text("status", edge_status_names[edge_status_index(x, time)]).close();
 }
 
 response edge_response(const caf::expected<edge_record>& edge) {
-  if (!edge)
-    return error_response(edge.error());
-  response out;
-  append_edge(out.body, *edge, now());
-  return out;
+  return reply_response(edge, [](std::string& out, const edge_record& x) { append_edge(out, x, now()); });
 }
 
 response list_edges(service& s, const request&) {
   const auto reply = s.ask<edges_reply>(edges_request{});
   if (!reply)
     return error_response(reply.error());
-  response out;
-  object_writer json{out.body};
-  auto& list = json.member("edges");
-  append_array(list, reply->nodes, [&list, time = now()](const edge_record& x) { append_edge(list, x, time); });
-  json.close();
-  return out;
+  return list_response("edges", reply->nodes,
+                       [time = now()](std::string& out, const edge_record& x) { append_edge(out, x, time); });
 }
 
 response get_edge(service& s, const request& x) {
@@ -177,22 +155,7 @@ response create_join_token(service& s, const request& x) {
 response join_tokens_response(const caf::expected<join_tokens_reply>& reply) {
   if (!reply)
     return error_response(reply.error());
-  response out;
-  object_writer json{out.body};
-  auto& list = json.member("tokens");
-  append_array(list, reply->tokens, [&list](const join_token_record& x) {
-    object_writer{list}
-      .text("id", x.id)
-      .boolean("fleet", x.fleet)
-      .text_or_null("node", x.node)
-      .map("labels", x.terms.labels)
-      .raw("uses", x.fleet ? std::string{} : std::to_string(x.uses))
-      .integer("used", x.used)
-      .time("expires_at", x.expires_at)
-      .close();
-  });
-  json.close();
-  return out;
+  return list_response("tokens", reply->tokens, with_fields(fields::join_token_fields()));
 }
 
 response list_join_tokens(service& s, const request&) {

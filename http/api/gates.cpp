@@ -1,8 +1,6 @@
 #include "http/api/definitions.hpp"
+#include "http/api/described_bodies.hpp"
 #include "http/api/shared_parameters.hpp"
-#include "http/api/service.hpp"
-#include "http/json/described_json.hpp"
-#include "messages/fields/tables.hpp"
 
 /// Gates: list, get, declare, switch and forget.
 namespace overwatch::http {
@@ -19,24 +17,15 @@ void append_gate(std::string& out, const gate_record& gate, bool whole) {
 }
 
 response gate_response(const caf::expected<gate_record>& gate) {
-  if (!gate)
-    return error_response(gate.error());
-  response out;
-  append_gate(out.body, *gate, true);
-  out.header("ETag", entity_tag_of(*gate));
-  return out;
+  return definition_response(gate, [](std::string& out, const gate_record& x) { append_gate(out, x, true); });
 }
 
 response list_gates(service& s, const request&) {
   auto reply = s.ask<gates_reply>(gates_request{});
   if (!reply)
     return error_response(reply.error());
-  response out;
-  object_writer json{out.body};
-  auto& list = json.member("gates");
-  append_array(list, reply->gates, [&](const gate_record& x) { append_gate(list, x, false); });
-  json.close();
-  return out;
+  return list_response("gates", reply->gates,
+                       [](std::string& out, const gate_record& x) { append_gate(out, x, false); });
 }
 
 response get_gate(service& s, const request& x) {
@@ -53,10 +42,8 @@ response get_gate(service& s, const request& x) {
 
 response put_gate(service& s, const request& x) {
   set_gate_request change;
-  const auto read = [&](const input& in) {
-    read_fields(in, {{fields::gate_fields(), change.definition}, {fields::gate_switch_fields(), change}}, now());
-  };
-  if (auto error = x.body.empty() ? std::nullopt : read_body(x, read))
+  if (auto error =
+        read_optional_body(x, {{fields::gate_fields(), change.definition}, {fields::gate_switch_fields(), change}}))
     return std::move(*error);
   change.name = x.values.front();
   change.by = author(x.who, std::move(change.by));

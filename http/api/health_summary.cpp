@@ -1,8 +1,6 @@
 #include "http/json/json_text.hpp"
 #include "http/api/service.hpp"
 
-#include <algorithm>
-
 /// What is wrong in one answer, in the shape that readers of the health monitor know (`get_health_summary`).
 namespace overwatch::http {
 
@@ -82,9 +80,7 @@ response health_summary(service& s, const request&) {
     .integer("recent_metrics_count", counts.recent)
     .map("metrics_by_status", counts.by_status)
     .integer("active_alerts_count", alerts->size());
-  auto& list = json.member("active_alerts");
-  append_array(list, *alerts, [&](const alert_record& x) { append_summary_alert(list, x); });
-  json.close();
+  json.array("active_alerts", *alerts, append_summary_alert).close();
   return out;
 }
 

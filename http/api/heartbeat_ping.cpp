@@ -155,11 +155,7 @@ void append_ping(std::string& out, const ping_record& x) {
     json.integer("exit_code", *x.exit_code);
   else
     json.null("exit_code");
-  if (x.duration_s)
-    json.number("duration", *x.duration_s);
-  else
-    json.null("duration");
-  json.text_or_null("message", x.message).close();
+  json.number_or_null("duration", x.duration_s).text_or_null("message", x.message).close();
 }
 
 } // namespace

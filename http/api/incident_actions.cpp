@@ -1,9 +1,8 @@
 #include "messages/incident_actions.hpp"
 
+#include "http/api/described_bodies.hpp"
 #include "http/api/door_limits.hpp"
-#include "http/api/service.hpp"
 #include "http/api/shared_parameters.hpp"
-#include "http/json/json_text.hpp"
 
 #include <algorithm>
 
@@ -12,13 +11,10 @@ namespace overwatch::http {
 
 namespace {
 
-response run_task_now(service& s, const request& x) {
-  const auto id = id_of(x);
-  if (!id)
-    return no_such_task(x);
-  if (auto refused = refuse_task(s, x.who, *id))
+response run_task_now(service& s, const request& x, const task_id& id) {
+  if (auto refused = refuse_task(s, x.who, id))
     return std::move(*refused);
-  return task_response(s.ask<task_record>(run_now_request{*id}));
+  return task_response(s.ask<task_record>(run_now_request{id}));
 }
 
 void append_tenant(std::string& out, const std::string& fairness_key, const std::optional<timestamp>& since) {
@@ -30,12 +26,8 @@ response list_tenant_pauses(service& s, const request& x) {
   const auto reply = s.ask<paused_tenants_reply>(paused_tenants_request{std::string{x.parameters.text("prefix")}});
   if (!reply)
     return error_response(reply.error());
-  response out;
-  object_writer json{out.body};
-  auto& list = json.member("tenants");
-  append_array(list, reply->tenants, [&](const paused_tenant& y) { append_tenant(list, y.fairness_key, y.since); });
-  json.close();
-  return out;
+  return list_response("tenants", reply->tenants,
+                       [](std::string& out, const paused_tenant& y) { append_tenant(out, y.fairness_key, y.since); });
 }
 
 response switch_tenant(service& s, const std::string& key, bool paused) {
@@ -57,7 +49,7 @@ response remove_tenant_pause(service& s, const request& x) { return switch_tenan
 // A tenant has tasks of any type and subsystem, so only unlimited keys pause it.
 std::vector<route> incident_routes() {
   std::vector<route> rows{
-    route{"POST", "/api/overwatch/tasks/{id}/run-now", needs::task_operator, run_task_now}
+    route{"POST", "/api/overwatch/tasks/{id}/run-now", needs::task_operator, with_id<run_task_now>}
       .named("runTaskNow", "End the delay or backoff of a task")
       .tagged("tasks")
       .details("Dependencies, gates, limits and pauses still apply. A task that waits for neither its start time nor a "

@@ -1,3 +1,4 @@
+#include "config/text/affixes.hpp"
 #include "http/api/shared_parameters.hpp"
 #include "http/json/base64.hpp"
 #include "http/json/json_text.hpp"
@@ -30,8 +31,6 @@ response key_response(const key_record& key) {
   append_key(out.body, key, true);
   return out.header("ETag", tag_of(key.version));
 }
-
-bool begins_with(std::string_view text, std::string_view start) { return text.substr(0, start.size()) == start; }
 
 // The version that `?version=` or If-Match expects. False and reported when it is none, or they differ.
 bool read_expected(const request& x, std::optional<uint64_t>& out, error_list& errors) {
@@ -69,7 +68,7 @@ response change_response(service& s, const std::string& key, const caf::expected
 
 response get_key(service& s, const request& x) {
   error_list errors;
-  bool raw = begins_with(x.accept, bytes_type);
+  bool raw = strings::starts_with(x.accept, bytes_type);
   if (!x.parameters.read_boolean("raw", raw, errors))
     return error_response(errors);
   get_key_request get{x.values.front()};
@@ -111,7 +110,7 @@ constexpr std::array<field_rule<value_body>, 2> value_rules{{
 
 // The value that a PUT sends: its body, or a field of it when that is JSON.
 std::optional<response> read_sent_value(const request& x, std::string& out) {
-  if (!begins_with(x.content_type, "application/json")) {
+  if (!strings::starts_with(x.content_type, "application/json")) {
     out = x.body;
     return std::nullopt;
   }
@@ -168,12 +167,10 @@ response remove_key(service& s, const request& x) {
 response list_keys(service& s, const request& x) {
   error_list errors;
   list_keys_request list;
-  int64_t limit = list.limit;
-  x.parameters.read_integer("limit", 1, 1000, limit, errors);
+  x.parameters.read_integer("limit", 1, 1000, list.limit, errors);
   x.parameters.read_boolean("values", list.values, errors);
   if (!errors.empty())
     return error_response(errors);
-  list.limit = static_cast<uint32_t>(limit);
   if (const auto* prefix = x.parameters.find("prefix"))
     list.prefix = *prefix;
   if (const auto* after = x.parameters.find("after"))

@@ -1,3 +1,4 @@
+#include "http/api/described_bodies.hpp"
 #include "http/api/door_limits.hpp"
 #include "http/api/service.hpp"
 #include "http/api/shared_parameters.hpp"
@@ -21,11 +22,9 @@ void append_limit_record(std::string& out, const limit_record& x) {
 response list_limits(service& s, const request& x) {
   error_list errors;
   limits_request list;
-  int64_t limit = list.limit;
-  x.parameters.read_integer("limit", 1, max_listed_limits, limit, errors);
+  x.parameters.read_integer("limit", 1, max_listed_limits, list.limit, errors);
   if (!errors.empty())
     return error_response(errors);
-  list.limit = static_cast<uint32_t>(limit);
   list.prefix = x.parameters.text("prefix");
   list.after = x.parameters.text("after");
   const auto page = s.ask<limit_page>(std::move(list));
@@ -33,9 +32,8 @@ response list_limits(service& s, const request& x) {
     return error_response(page.error());
   response out;
   object_writer json{out.body};
-  auto& limits = json.member("limits");
   const auto& found = page->limits;
-  append_array(limits, found, [&](const limit_record& one) { append_limit_record(limits, one); });
+  json.array("limits", found, append_limit_record);
   json.text_or_null("next", page->more && !found.empty() ? limit_name(found.back().kind, found.back().key) : "");
   json.close();
   return out;
@@ -98,10 +96,7 @@ std::vector<std::string> limit_names_of(const task_spec& spec) {
 }
 
 // A worker may hold only a limit of a task that a worker of its own access key runs.
-response hold_limit_of_task(service& s, const request& x) {
-  const auto id = id_of(x);
-  if (!id)
-    return no_such_task(x);
+response hold_limit_of_task(service& s, const request& x, const task_id& id) {
   limit_hold body;
   auto check = [](const limit_hold& read, error_list& errors) {
     if (!read.duration)
@@ -109,7 +104,7 @@ response hold_limit_of_task(service& s, const request& x) {
   };
   if (auto error = read_body(x, limit_hold_rules, body, check))
     return std::move(*error);
-  const auto task = s.ask<task_record>(get_request{*id});
+  const auto task = s.ask<task_record>(get_request{id});
   if (!task)
     return error_response(task.error());
   if (auto refused = refuse_spec(x.who, task->spec))
@@ -117,7 +112,7 @@ response hold_limit_of_task(service& s, const request& x) {
   if (task->state.status != task_status::running)
     return error_response(make_error(ec::conflict, "only a running task can hold one of its limits", "/id"));
   if (!may_act_for(x.who, task->state.worker))
-    return error_response(not_own_attempt(*id));
+    return error_response(not_own_attempt(id));
   const auto names = limit_names_of(task->spec);
   const auto name = body.name.empty() ? names.begin() : std::find(names.begin(), names.end(), body.name);
   if (name == names.end())
@@ -156,7 +151,7 @@ std::vector<route> limit_routes() {
       .named("resetLimit", "Remove a limit's override, pause and hold")
       .returns(200, "SharedLimit", "The limit.")
       .with_slashes(),
-    route{"POST", "/api/overwatch/tasks/{id}/hold-limit", needs::worker, hold_limit_of_task}
+    route{"POST", "/api/overwatch/tasks/{id}/hold-limit", needs::worker, with_id<hold_limit_of_task>}
       .named("holdLimitOfTask", "Hold a limit of a running task")
       .details("No task with that limit starts for the given time. A handler that got a 429 calls this, and then "
                "releases its attempt. Except for an operator key without limits, the key must have registered the "

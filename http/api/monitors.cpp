@@ -1,17 +1,15 @@
 #include "config/text/address.hpp"
 #include "config/text/monitor_options.hpp"
 #include "http/api/definitions.hpp"
+#include "http/api/described_bodies.hpp"
 #include "http/api/heartbeat_ping.hpp"
 #include "http/api/shared_parameters.hpp"
-#include "http/json/described_json.hpp"
 #include "http/json/monitor_json.hpp"
 #include "http/json/monitor_limits.hpp"
 #include "http/api/monitor_privileges.hpp"
 #include "http/api/monitor_uptime.hpp"
 #include "http/api/routing.hpp"
-#include "http/api/service.hpp"
 #include "http/json/task_template.hpp"
-#include "messages/fields/tables.hpp"
 #include "messages/heartbeat.hpp"
 
 #include <algorithm>
@@ -266,12 +264,9 @@ response refused_definition(const caf::error& error) {
 
 response monitor_response(service& s, const caf::expected<monitor_record>& monitor, const caller& who,
                           uptime_reader* uptime = nullptr, const std::string& heartbeat = {}) {
-  if (!monitor)
-    return error_response(monitor.error());
-  response out;
-  append_monitor(out.body, *monitor, who, uptime, heartbeat, receivers_json(s, *monitor));
-  out.header("ETag", entity_tag_of(*monitor));
-  return out;
+  return definition_response(monitor, [&](std::string& out, const monitor_record& x) {
+    append_monitor(out, x, who, uptime, heartbeat, receivers_json(s, x));
+  });
 }
 
 response resources_response(const resources_state_reply& reply) {
@@ -292,14 +287,10 @@ response list_monitors(service& s, const request& x) {
   auto reply = s.ask<monitors_reply>(monitors_request{});
   if (!reply)
     return error_response(reply.error());
-  response out;
-  object_writer json{out.body};
-  auto& list = json.member("monitors");
   uptime_reader uptime{s};
-  append_array(list, reply->monitors,
-               [&](const monitor_record& one) { append_monitor(list, one, x.who, with_uptime ? &uptime : nullptr); });
-  json.close();
-  return out;
+  return list_response("monitors", reply->monitors, [&](std::string& out, const monitor_record& one) {
+    append_monitor(out, one, x.who, with_uptime ? &uptime : nullptr);
+  });
 }
 
 response get_monitor(service& s, const request& x) {

@@ -1,7 +1,6 @@
 #include "http/api/definitions.hpp"
+#include "http/api/described_bodies.hpp"
 #include "http/api/shared_parameters.hpp"
-#include "http/json/json_text.hpp"
-#include "http/api/service.hpp"
 
 #include <algorithm>
 
@@ -12,57 +11,31 @@ namespace {
 
 constexpr int64_t max_slots = 10'000;
 
-void append_pool(std::string& out, const pool_status& x) {
-  object_writer json{out};
-  json.text("task_type", x.task_type)
-    .text("node", x.node)
-    .text("description", x.description)
-    .integer("slots", x.slots)
-    .integer("busy", x.busy)
-    .integer("waiting", x.waiting)
-    .integer("abandoned", x.abandoned)
-    .boolean("blocking", x.blocking)
-    .integer("started", x.started)
-    .text_or_null("worker", x.worker)
-    .text_or_null("address", x.address)
-    .close();
-}
-
 response pools(service& s, const request&) {
   auto reply = s.ask<pools_reply>(pools_request{});
   if (!reply)
     return error_response(reply.error());
   response out;
   object_writer json{out.body};
-  auto& list = json.member("pools");
-  append_array(list, reply->pools, [&](const pool_status& x) { append_pool(list, x); });
+  json.array("pools", reply->pools, with_fields(fields::pool_fields()));
   auto& without = reply->types_without_handler;
   without.erase(std::remove(without.begin(), without.end(), "custom"), without.end()); // nobody expects one
   json.texts("types_without_handler", without).integer("max_concurrent_tasks", reply->max_concurrent_tasks).close();
   return out;
 }
 
-struct pool_change {
-  std::optional<int64_t> slots;
-};
-
-constexpr std::array<field_rule<pool_change>, 1> pool_rules{{
-  {"slots",
-   [](const input& in, pool_change& x) {
-     int64_t number = 0;
-     if (read_integer(in, 1, max_slots, number))
-       x.slots = number;
-   }},
+constexpr std::array<field_rule<int64_t>, 1> pool_rules{{
+  {"slots", [](const input& in, int64_t& slots) { read_integer(in, 1, max_slots, slots); }},
 }};
 
 response put_pool(service& s, const request& x) {
   const auto& type = x.values.front();
-  pool_change body;
-  auto check = [](const pool_change& read, error_list& errors) {
-    if (!read.slots)
+  int64_t slots = 0;
+  auto check = [](int64_t read, error_list& errors) {
+    if (read == 0)
       refuse_missing(place{}, errors, "slots");
   };
-  if (auto error = read_body(x, pool_rules, body, check))
+  if (auto error = read_body(x, pool_rules, slots, check))
     return std::move(*error);
   auto reply = s.ask<pools_reply>(pools_request{});
   if (!reply)
@@ -73,7 +46,7 @@ response put_pool(service& s, const request& x) {
                           "no pool serves the task type \"" + type +
                             "\"; GET /api/overwatch/pools "
                             "lists the pools");
-  auto settings = change_settings(s, x, settings_request{{{"slots." + type, std::to_string(*body.slots)}}});
+  auto settings = change_settings(s, x, settings_request{{{"slots." + type, std::to_string(slots)}}});
   if (!settings)
     return error_response(settings.error());
   response out;
@@ -90,27 +63,13 @@ response workers(service& s, const request&) {
   auto reply = s.ask<workers_reply>(workers_request{});
   if (!reply)
     return error_response(reply.error());
-  response out;
-  object_writer json{out.body};
-  auto& list = json.member("workers");
-  append_array(list, reply->workers, [&](const worker_status& x) {
-    object_writer worker{list};
-    worker.text("id", x.id)
-      .text("task_type", x.task_type)
-      .text("node", x.node)
-      .boolean("busy", x.busy)
-      .text_or_null("task", x.task ? to_string(*x.task) : std::string{})
-      .time("since", x.since)
-      .integer("completed", x.completed)
-      .integer("failed", x.failed)
-      .integer("slots", x.slots)
-      .boolean("attached", !x.name.empty());
+  return list_response("workers", reply->workers, [](std::string& out, const worker_status& x) {
+    object_writer worker{out};
+    add_fields(worker, fields::worker_fields(), x);
     if (!x.name.empty())
       worker.text("name", x.name).text("address", x.address).integer("running", x.running);
     worker.close();
   });
-  json.close();
-  return out;
 }
 
 } // namespace

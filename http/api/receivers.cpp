@@ -1,8 +1,7 @@
+#include "http/api/described_bodies.hpp"
 #include "http/api/preconditions.hpp"
 #include "http/api/routing.hpp"
-#include "http/api/service.hpp"
 #include "http/api/shared_parameters.hpp"
-#include "http/json/json_text.hpp"
 #include "http/json/receiver_json.hpp"
 #include "messages/delivery.hpp"
 #include "messages/guarded_name.hpp"
@@ -199,13 +198,7 @@ response test_receiver_everywhere(service& s, const request& x, const test_recei
   response out;
   object_writer json{out.body};
   json.text("receiver", test.name).boolean("taken", verdict.taken).text("answer", verdict.answer);
-  auto& list = json.member("servers");
-  append_array(list, reply->servers, [&list](const receiver_test& one) {
-    object_writer result{list};
-    result.text("node", one.node).boolean("tested", one.tested).boolean("taken", one.taken);
-    result.text("answer", one.answer).close();
-  });
-  json.close();
+  json.array("servers", reply->servers, with_fields(fields::receiver_test_fields())).close();
   return out;
 }
 

@@ -1,6 +1,4 @@
-#include "http/json/json_text.hpp"
-#include "http/api/service.hpp"
-#include "http/json/task_json.hpp"
+#include "http/api/described_bodies.hpp"
 
 #include <numeric>
 
@@ -21,27 +19,9 @@ response resources(service& s, const request&) {
     return std::accumulate(all.begin(), all.end(), uint32_t{0},
                            [&](uint32_t sum, const pool_status& x) { return x.node == node ? sum + x.busy : sum; });
   };
-  response out;
-  object_writer json{out.body};
-  auto& list = json.member("nodes");
-  append_array(list, reply->nodes, [&](const node_resources& x) {
-    object_writer node{list};
-    node.text("node", x.node)
-      .number("cpus", x.cpus)
-      .integer("memory_mb", x.memory_mb)
-      .number("cpu_held", x.cpu_held)
-      .integer("memory_mb_held", x.memory_mb_held)
-      .number("io_held", x.io_held)
-      .text_or_null("reserved_for", x.reserved_for ? text_of(*x.reserved_for) : std::string{})
-      .map("labels", x.labels)
-      .integer("running", running_on(x.node))
-      .boolean("present", x.present)
-      .boolean("draining", x.draining)
-      .time("drain_until", x.drain_until)
-      .close();
-  });
-  json.close();
-  return out;
+  for (auto& x : reply->nodes)
+    x.running = running_on(x.node);
+  return list_response("nodes", reply->nodes, with_fields(fields::node_resources_fields()));
 }
 
 } // namespace

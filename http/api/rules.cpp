@@ -1,11 +1,8 @@
 #include "http/api/definitions.hpp"
+#include "http/api/described_bodies.hpp"
 #include "http/api/shared_parameters.hpp"
-#include "http/json/described_json.hpp"
-#include "http/json/json_text.hpp"
-#include "http/api/service.hpp"
 #include "http/json/task_json.hpp"
 #include "http/json/task_reader.hpp"
-#include "messages/fields/tables.hpp"
 
 #include <algorithm>
 
@@ -22,9 +19,7 @@ void read_fixed_task(const input& in, rule_definition& x) {
 constexpr std::array<field_rule<rule_definition>, 1> own_rule_members{{{"task", read_fixed_task}}};
 
 std::optional<response> read_rule(const request& x, rule_definition& out) {
-  return read_body(x, [&](const input& in) {
-    read_fields(in, {{fields::rule_fields(), out}}, now(), {own_rule_members, out});
-  });
+  return read_body_fields(x, {{fields::rule_fields(), out}}, {own_rule_members, out});
 }
 
 // The definition that a body means for the rule `name`: a whole one when it says what to make, else the stored one
@@ -61,25 +56,17 @@ void append_rule(std::string& out, const rule_record& x, const caf::expected<rul
 }
 
 response rule_response(service& s, const caf::expected<rule_record>& rule) {
-  if (!rule)
-    return error_response(rule.error());
-  response out;
-  append_rule(out.body, *rule, backlogs_of(s, {*rule}));
-  out.header("ETag", entity_tag_of(*rule));
-  return out;
+  return definition_response(rule,
+                             [&](std::string& out, const rule_record& x) { append_rule(out, x, backlogs_of(s, {x})); });
 }
 
 response list_rules(service& s, const request&) {
   auto reply = s.ask<rules_reply>(rules_request{});
   if (!reply)
     return error_response(reply.error());
-  response out;
-  object_writer json{out.body};
-  auto& list = json.member("rules");
   const auto backlogs = backlogs_of(s, reply->rules);
-  append_array(list, reply->rules, [&](const rule_record& x) { append_rule(list, x, backlogs); });
-  json.close();
-  return out;
+  return list_response("rules", reply->rules,
+                       [&](std::string& out, const rule_record& x) { append_rule(out, x, backlogs); });
 }
 
 response get_rule(service& s, const request& x) {

@@ -1,16 +1,11 @@
 #include "config/text/run_note.hpp"
 #include "http/api/definitions.hpp"
+#include "http/api/described_bodies.hpp"
 #include "http/api/door_limits.hpp"
 #include "http/api/shared_parameters.hpp"
-#include "http/json/described_json.hpp"
-#include "http/json/json_text.hpp"
 #include "http/api/routing.hpp"
-#include "http/api/service.hpp"
 #include "http/json/task_json.hpp"
 #include "http/json/task_template.hpp"
-#include "http/json/time_text.hpp"
-#include "messages/edge.hpp"
-#include "messages/fields/tables.hpp"
 
 #include <algorithm>
 
@@ -37,16 +32,9 @@ void append_slot(std::string& out, const schedule_slot& x) {
     .integer("count", x.count)
     .text_or_null("note", run.status.empty() ? x.note : std::string{})
     .text_or_null("status", run.status)
-    .text_or_null("error", run.error);
-  if (run.seconds)
-    json.number("duration", *run.seconds);
-  else
-    json.null("duration");
-  json.close();
-}
-
-void append_times(std::string& out, const std::vector<timestamp>& times) {
-  append_array(out, times, [&](timestamp time) { append_quoted(out, to_text(time)); });
+    .text_or_null("error", run.error)
+    .number_or_null("duration", run.seconds)
+    .close();
 }
 
 // `receivers` may be empty.
@@ -65,8 +53,7 @@ void append_schedule(std::string& out, const schedule_record& x, size_t history_
   if (history_entries > 0) {
     const auto count = static_cast<std::ptrdiff_t>(std::min(history_entries, x.history.size()));
     const std::vector<schedule_slot> newest(x.history.begin(), x.history.begin() + count);
-    auto& history = json.member("history");
-    append_array(history, newest, [&](const schedule_slot& slot) { append_slot(history, slot); });
+    json.array("history", newest, append_slot);
   }
   if (!receivers.empty())
     json.raw("receivers", receivers);
@@ -74,12 +61,9 @@ void append_schedule(std::string& out, const schedule_record& x, size_t history_
 }
 
 response schedule_response(service& s, const caf::expected<schedule_record>& schedule) {
-  if (!schedule)
-    return error_response(schedule.error());
-  response out;
-  append_schedule(out.body, *schedule, max_schedule_history, receivers_json(s, *schedule));
-  out.header("ETag", entity_tag_of(*schedule));
-  return out;
+  return definition_response(schedule, [&](std::string& out, const schedule_record& x) {
+    append_schedule(out, x, max_schedule_history, receivers_json(s, x));
+  });
 }
 
 response list_schedules(service& s, const request& x) {
@@ -90,13 +74,9 @@ response list_schedules(service& s, const request& x) {
   auto reply = s.ask<schedules_reply>(schedules_request{});
   if (!reply)
     return error_response(reply.error());
-  response out;
-  object_writer json{out.body};
-  auto& list = json.member("schedules");
-  append_array(list, reply->schedules,
-               [&](const schedule_record& one) { append_schedule(list, one, static_cast<size_t>(history)); });
-  json.close();
-  return out;
+  return list_response("schedules", reply->schedules, [&](std::string& out, const schedule_record& one) {
+    append_schedule(out, one, static_cast<size_t>(history));
+  });
 }
 
 response get_schedule(service& s, const request& x) {
@@ -105,16 +85,8 @@ response get_schedule(service& s, const request& x) {
 
 response put_schedule(service& s, const request& x) {
   schedule_definition definition;
-  const auto read = [&](const input& in) {
-    read_fields(in, {{fields::schedule_fields(), definition}}, now(), {own_schedule_members, definition});
-  };
-  if (auto error = read_body(x, read))
+  if (auto error = read_body_fields(x, {{fields::schedule_fields(), definition}}, {own_schedule_members, definition}))
     return std::move(*error);
-  // Only REST refuses this. For C++ programs, it has always meant a run on that one node.
-  if (const auto& spec = *definition.task.spec; spec.further.get(on_each_node) && !spec.placement.node.empty())
-    return error_response(make_error(
-      ec::invalid, "the task is placed on one node; select nodes with task.placement.labels, or omit each_node",
-      "/each_node"));
   if (auto refused = limit_task(x.who, definition.task))
     return error_response(*refused);
   return schedule_response(s, put_definition(s, x, put_schedule_request{x.values.front(), std::move(definition)}));
@@ -135,18 +107,14 @@ response run_schedule(service& s, const request& x) { return control(s, x, sched
 response next_slots(service& s, const request& x) {
   error_list errors;
   next_slots_request next;
-  int64_t count = next.count;
-  if (!x.parameters.read_integer("count", 1, 100, count, errors))
+  if (!x.parameters.read_integer("count", 1, 100, next.count, errors))
     return error_response(errors);
   next.name = x.values.front();
-  next.count = static_cast<uint32_t>(count);
   auto reply = s.ask<next_slots_reply>(std::move(next));
   if (!reply)
     return error_response(reply.error());
   response out;
-  object_writer json{out.body};
-  append_times(json.text("name", x.values.front()).member("slots"), reply->slots);
-  json.close();
+  object_writer{out.body}.text("name", x.values.front()).array("slots", reply->slots, append_quoted_time).close();
   return out;
 }
 
@@ -156,12 +124,8 @@ response list_node_histories(service& s, const request& x) {
     return error_response(reply.error());
   response out;
   object_writer json{out.body};
-  auto& list = json.text("name", x.values.front()).member("nodes");
-  append_array(list, reply->nodes, [&](const node_history& one) {
-    object_writer node{list};
-    append_array(node.text("node", one.node).member("history"), one.history,
-                 [&](const schedule_slot& slot) { append_slot(list, slot); });
-    node.close();
+  json.text("name", x.values.front()).array("nodes", reply->nodes, [](std::string& list, const node_history& one) {
+    object_writer{list}.text("node", one.node).array("history", one.history, append_slot).close();
   });
   json.close();
   return out;

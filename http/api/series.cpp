@@ -1,5 +1,4 @@
-#include "http/json/json_text.hpp"
-#include "http/api/service.hpp"
+#include "http/api/described_bodies.hpp"
 
 #include <algorithm>
 
@@ -64,19 +63,6 @@ response history_unavailable(const std::string& reason) {
   return error_response(make_error(ec::unavailable, "the metric history is not available: " + reason));
 }
 
-void append_point(std::string& out, const series_point& x) {
-  object_writer json{out};
-  json.time("time", x.time)
-    .integer("count", x.count)
-    .number("min", x.min)
-    .number("mean", x.mean)
-    .number("max", x.max)
-    .number("p50", x.p50)
-    .number("p95", x.p95)
-    .number("p99", x.p99)
-    .close();
-}
-
 } // namespace
 
 response metric_series(service& s, const request& x) {
@@ -114,9 +100,7 @@ response metric_series(service& s, const request& x) {
     .time("full_at", reply->full_at)
     .boolean("partial", !unreachable.empty())
     .texts("unreachable_nodes", unreachable);
-  auto& list = json.member("points");
-  append_array(list, reply->points, [&](const series_point& point) { append_point(list, point); });
-  json.close();
+  json.array("points", reply->points, with_fields(fields::series_point_fields())).close();
   return out;
 }
 

@@ -1,8 +1,6 @@
 #include "http/api/definitions.hpp"
+#include "http/api/described_bodies.hpp"
 #include "http/api/shared_parameters.hpp"
-#include "http/api/service.hpp"
-#include "http/json/described_json.hpp"
-#include "messages/fields/tables.hpp"
 
 /// Silences: list, get, put, delete.
 namespace overwatch::http {
@@ -16,24 +14,14 @@ void append_silence(std::string& out, const silence_record& x) {
 }
 
 response silence_response(const caf::expected<silence_record>& silence) {
-  if (!silence)
-    return error_response(silence.error());
-  response out;
-  append_silence(out.body, *silence);
-  out.header("ETag", entity_tag_of(*silence));
-  return out;
+  return definition_response(silence, append_silence);
 }
 
 response list_silences(service& s, const request&) {
   auto reply = s.ask<silences_reply>(silences_request{});
   if (!reply)
     return error_response(reply.error());
-  response out;
-  object_writer json{out.body};
-  auto& list = json.member("silences");
-  append_array(list, reply->silences, [&](const silence_record& x) { append_silence(list, x); });
-  json.close();
-  return out;
+  return list_response("silences", reply->silences, append_silence);
 }
 
 response get_silence(service& s, const request& x) {

@@ -1,8 +1,7 @@
+#include "http/api/described_bodies.hpp"
 #include "http/api/shared_parameters.hpp"
 #include "http/api/totals.hpp"
 
-#include "http/json/json_text.hpp"
-#include "http/api/service.hpp"
 #include "http/json/task_json.hpp"
 #include "messages/metric.hpp"
 
@@ -36,17 +35,6 @@ void append_p95_by_type(std::string& out, const metrics_reply& metrics) {
         if (auto type = sample.labels.find("task_type"); type != sample.labels.end() && sample.histogram.total() > 0)
           by_type[type->second] = histogram_quantile(sample.histogram, 0.95);
   out += boost::json::serialize(by_type);
-}
-
-void append_task_counts(std::string& out, const std::vector<task_count>& counts) {
-  append_array(out, counts, [&](const task_count& x) {
-    object_writer json{out};
-    json.text("task_type", x.task_type)
-      .text("status", name_of(x.status))
-      .text("priority", name_of(x.importance))
-      .integer("count", x.count)
-      .close();
-  });
 }
 
 response stats(service& s, const request& x) {
@@ -86,7 +74,7 @@ response stats(service& s, const request& x) {
     .integer("applied", stats->applied);
   auto& tasks = json.member("recent_tasks");
   append_array(tasks, recent->tasks, [&](const task_record& task) { append_task(tasks, task, false); });
-  append_task_counts(json.member("counts"), stats->counts);
+  json.array("counts", stats->counts, with_fields(fields::task_count_fields()));
   if (percentiles) {
     auto metrics = s.ask<metrics_reply>(metrics_request{});
     if (!metrics)

@@ -1,17 +1,14 @@
 #include "http/api/attempt_owners.hpp"
+#include "http/api/described_bodies.hpp"
 #include "http/api/door_limits.hpp"
 #include "http/api/shared_parameters.hpp"
-#include "http/json/json_text.hpp"
-#include "http/api/service.hpp"
 #include "http/api/task_wait.hpp"
 #include "http/json/task_json.hpp"
 #include "http/json/task_reader.hpp"
-#include "http/json/time_text.hpp"
 #include "http/api/worker_reports.hpp"
 #include "messages/published_values.hpp"
 #include "messages/steps.hpp"
 
-#include <algorithm>
 #include <utility>
 
 /// Durable steps and signals.
@@ -25,53 +22,13 @@ access_limits limits_of_caller(const caller& who) { return who.key ? who.key->li
 
 // -- responses -------------------------------------------------------------------
 
-void append_step(std::string& out, const step_record& x) {
-  object_writer json{out};
-  json.integer("number", x.number)
-    .text("kind", name_of(x.kind))
-    .text("name", x.name)
-    .text("status", name_of(x.status))
-    .integer("attempt", x.attempt)
-    .time("started_at", x.started_at)
-    .time("finished_at", x.finished_at);
-  if (x.until)
-    json.time("until", x.until);
-  if (!x.signal.empty())
-    json.text("signal", x.signal);
-  if (!x.child.is_nil())
-    json.text("child", to_string(x.child));
-  if (!x.error.empty())
-    json.text("error", x.error);
-  if (!x.undo.empty())
-    json.text("undo", x.undo);
-  if (x.deferred)
-    json.boolean("defer", true);
-  if (x.undone_at)
-    json.time("undone_at", x.undone_at);
-  if (x.kind == step_kind::signal || x.kind == step_kind::wait || x.kind == step_kind::value)
-    json.integer("position", x.position);
-  if (!x.message_id.empty())
-    json.text("message_id", x.message_id);
-  if (x.in_doubt)
-    json.boolean("in_doubt", true);
-  if (x.undo_skipped)
-    json.boolean("undo_skipped", true);
-  if (x.unreached)
-    json.boolean("unreached", true);
-  if (x.is_final)
-    json.boolean("final", *x.is_final);
-  if (!x.note.empty())
-    json.raw("note", checked_json(x.note));
-  json.raw("result", checked_json(x.result)).close();
-}
-
 void append_step_page(object_writer& json, const step_page& page, bool with_marks = true) {
   std::vector<const step_record*> shown;
   for (const auto& step : page.steps)
     if (with_marks || (step.kind != step_kind::mark && step.kind != step_kind::rollback))
       shown.push_back(&step);
-  auto& list = json.member("steps");
-  append_array(list, shown, [&](const step_record* step) { append_step(list, *step); });
+  json.array("steps", shown,
+             [](std::string& out, const step_record* x) { append_fields(out, fields::step_fields(), *x); });
   if (page.scope.is_nil()) // the reply to a write
     return;
   json.integer("total", page.total);
@@ -86,34 +43,10 @@ void append_step_page(object_writer& json, const step_page& page, bool with_mark
 
 // -- workers ---------------------------------------------------------------------
 
-void read_step_duration(const input& in, step_write& x) {
-  if (milliseconds duration{0}; !in.value.is_null() && read_duration(in, {}, step_limits::duration, duration))
-    x.duration = duration;
-}
-
-constexpr std::array<field_rule<step_write>, 18> step_rules{{
-  {"kind", [](const input& in, step_write& x) { read_name(in, step_kind_names, x.kind); }},
-  {"name", [](const input& in, step_write& x) { read_text(in, 1, step_limits::name_bytes, x.name); }},
-  {"result", [](const input& in, step_write& x) { append_json(x.result, in.value); }},
+constexpr std::array<field_rule<step_write>, 3> own_step_members{{
   {"error", [](const input& in, step_write& x) { read_diagnostic(in, x.error); }},
-  {"undo",
-   [](const input& in, step_write& x) {
-     if (!in.value.is_null())
-       read_text(in, 0, step_limits::name_bytes, x.undo);
-   }},
   {"execution_time", [](const input& in, step_write& x) { read_execution_time(in, x.execution); }},
-  {"duration", read_step_duration},
-  {"signal", [](const input& in, step_write& x) { read_text(in, 1, step_limits::name_bytes, x.signal); }},
   {"task", [](const input& in, step_write& x) { x.task = read_task(in, now()).value_or(submission{}); }},
-  {"wait", [](const input& in, step_write& x) { read_boolean(in, x.await); }},
-  {"op", [](const input& in, step_write& x) { read_name(in, step_operation_names, x.operation); }},
-  {"note", [](const input& in, step_write& x) { append_json(x.note, in.value); }},
-  {"final", [](const input& in, step_write& x) { read_boolean(in, x.is_final.emplace()); }},
-  {"in_doubt", [](const input& in, step_write& x) { read_boolean(in, x.in_doubt); }},
-  {"position", [](const input& in, step_write& x) { read_unsigned(in, 1, UINT32_MAX, x.position); }},
-  {"group", [](const input& in, step_write& x) { read_unsigned(in, 0, UINT32_MAX, x.group); }},
-  {"defer", [](const input& in, step_write& x) { read_boolean(in, x.deferred); }},
-  {"keep_locks", [](const input& in, step_write& x) { read_boolean(in, x.keep_locks); }},
 }};
 
 // One attempt's writes, or without any, its read.
@@ -129,10 +62,9 @@ void read_step_writes(const input& in, step_item& x) {
     return;
   }
   for (size_t i = 0; i < array->size() && in.errors.empty(); ++i) {
-    auto at = in.at.child(i);
     auto& step = x.request.steps.emplace_back();
-    if (read_object({(*array)[i], at, in.errors}, step_rules, step) && step.name.empty())
-      refuse_missing(at, in.errors, "name");
+    read_fields({(*array)[i], in.at.child(i), in.errors}, {{fields::step_write_fields(), step}}, {},
+                {own_step_members, step});
   }
 }
 
@@ -188,12 +120,7 @@ private:
   void count_down() {
     if (--missing_ > 0)
       return;
-    response out;
-    object_writer json{out.body};
-    auto& list = json.member("attempts");
-    append_array(list, items_, [&](const std::string& item) { list += item; });
-    json.close();
-    client_->answer(std::move(out));
+    client_->answer(list_response("attempts", items_, [](std::string& out, const std::string& item) { out += item; }));
   }
 
   client_ptr client_;
@@ -248,10 +175,7 @@ response exchange_steps(service& s, const request& x) {
 
 // -- clients ---------------------------------------------------------------------
 
-response list_steps(service& s, const request& x) {
-  auto id = id_of(x);
-  if (!id)
-    return no_such_task(x);
+response list_steps(service& s, const request& x, const task_id& id) {
   error_list errors;
   int64_t after = 0;
   x.parameters.read_integer("after", 0, UINT32_MAX, after, errors);
@@ -259,7 +183,7 @@ response list_steps(service& s, const request& x) {
   x.parameters.read_boolean("marks", with_marks, errors);
   if (!errors.empty())
     return error_response(errors);
-  auto page = s.ask<step_page>(steps_request{*id, static_cast<uint32_t>(after)});
+  auto page = s.ask<step_page>(steps_request{id, static_cast<uint32_t>(after)});
   if (!page)
     return error_response(page.error());
   response out;
@@ -269,13 +193,10 @@ response list_steps(service& s, const request& x) {
   return out;
 }
 
-response send_signal(service& s, const request& x) {
-  auto id = id_of(x);
-  if (!id)
-    return no_such_task(x);
-  if (auto refused = refuse_task(s, x.who, *id))
+response send_signal(service& s, const request& x, const task_id& id) {
+  if (auto refused = refuse_task(s, x.who, id))
     return std::move(*refused);
-  signal_request signal{*id, x.values.back()};
+  signal_request signal{id, x.values.back()};
   signal.message_id = x.parameters.text("message_id");
   if (!x.body.empty()) {
     json::value data;
@@ -288,7 +209,7 @@ response send_signal(service& s, const request& x) {
     return error_response(receipt.error());
   response out;
   object_writer{out.body}
-    .text("id", to_string(*id))
+    .text("id", to_string(id))
     .text("name", x.values.back())
     .boolean("existing", receipt->existing)
     .text("status", name_of(receipt->status))
@@ -297,34 +218,17 @@ response send_signal(service& s, const request& x) {
 }
 
 response values_response(const caf::expected<values_reply>& reply) {
-  if (!reply)
-    return error_response(reply.error());
-  response out;
-  object_writer json{out.body};
-  auto& list = json.text("id", to_string(reply->id)).text("status", name_of(reply->status)).member("values");
-  append_array(list, reply->values, [&](const published_value& x) {
-    object_writer{list}
-      .text("name", x.name)
-      .raw("value", checked_json(x.value))
-      .integer("version", x.version)
-      .time("published_at", x.published_at)
-      .close();
-  });
-  json.close();
-  return out;
+  return fields_response(fields::published_values_fields(), reply);
 }
 
-response read_values(service& s, const request& x) {
-  auto id = id_of(x);
-  if (!id)
-    return no_such_task(x);
+response read_values(service& s, const request& x, const task_id& id) {
   error_list errors;
   int64_t after = 0;
   x.parameters.read_integer("after", 0, UINT32_MAX, after, errors);
   const auto wait = read_task_wait(x.parameters, errors);
   if (!errors.empty())
     return error_response(errors);
-  values_request message{*id, x.values.size() > 1 ? x.values.back() : "", static_cast<uint32_t>(after), wait};
+  values_request message{id, x.values.size() > 1 ? x.values.back() : "", static_cast<uint32_t>(after), wait};
   if (wait.count() == 0)
     return values_response(s.ask<values_reply>(std::move(message)));
   return wait_for<values_reply>(s, std::move(message), wait, values_response);
@@ -334,7 +238,7 @@ response read_values(service& s, const request& x) {
 
 std::vector<route> step_routes() {
   std::vector<route> rows{
-    route{"GET", "/api/overwatch/tasks/{id}/steps", needs::viewer, list_steps}
+    route{"GET", "/api/overwatch/tasks/{id}/steps", needs::viewer, with_id<list_steps>}
       .named("listSteps", "List a task's durable steps, signals and children")
       .details("In the order of their first write, in pages of up to 1,000 steps or 4 MiB. A rollback task shows the "
                "steps of the task that it rolls back.")
@@ -346,13 +250,13 @@ std::vector<route> step_routes() {
                .by_default("false"))
       .returns(200, "StepPage", "One page.")
       .fails_with({404}),
-    route{"GET", "/api/overwatch/tasks/{id}/values", needs::viewer, read_values}
+    route{"GET", "/api/overwatch/tasks/{id}/values", needs::viewer, with_id<read_values>}
       .named("listPublishedValues", "List the values that a task has published")
       .details("For a task that failed or was cancelled, the response describes its newest retry.")
       .takes(task_id_parameter())
       .returns(200, "PublishedValues", "The current values.")
       .fails_with({404}),
-    route{"GET", "/api/overwatch/tasks/{id}/values/{name}", needs::viewer, read_values}
+    route{"GET", "/api/overwatch/tasks/{id}/values/{name}", needs::viewer, with_id<read_values>}
       .named("getPublishedValue", "Read or wait for a published value")
       .details(
         "Returns once the value has a version above `after`, the task has ended, or `wait` has passed. For a "
@@ -365,7 +269,7 @@ std::vector<route> step_routes() {
       .takes(in_query("after", "integer", "The newest `version` that the client knows.").at_least(0).by_default("0"))
       .returns(200, "PublishedValues", "`values` has the value, or is empty.")
       .fails_with({404}),
-    route{"POST", "/api/overwatch/tasks/{id}/signals/{name}", needs::task_operator, send_signal}
+    route{"POST", "/api/overwatch/tasks/{id}/signals/{name}", needs::task_operator, with_id<send_signal>}
       .named("sendSignal", "Send a signal to a task")
       .details("The signal is appended to the task's queue for its name, and wakes the task if it waits for it. A "
                "repeat is not stored again. A task that failed or was cancelled passes the signal to its newest retry. "

@@ -1,8 +1,7 @@
+#include "http/api/described_bodies.hpp"
 #include "http/api/door_limits.hpp"
 #include "http/api/shared_parameters.hpp"
-#include "http/json/json_text.hpp"
 #include "http/api/retries.hpp"
-#include "http/api/service.hpp"
 #include "http/json/task_json.hpp"
 #include "messages/machine_tasks.hpp"
 
@@ -13,35 +12,20 @@ namespace overwatch::http {
 
 namespace {
 
-struct cancel_body {
-  std::string reason;
-};
-
-constexpr std::array<field_rule<cancel_body>, 1> cancel_rules{{
-  {"reason", [](const input& in, cancel_body& x) { read_text(in, 0, task_limits::message_bytes, x.reason); }},
-}};
-
-response cancel_task(service& s, const request& x) {
-  auto id = id_of(x);
-  if (!id)
-    return no_such_task(x);
-  cancel_body body;
-  if (!x.body.empty())
-    if (auto error = read_body(x, cancel_rules, body))
-      return std::move(*error);
-  if (auto refused = refuse_task(s, x.who, *id))
+response cancel_task(service& s, const request& x, const task_id& id) {
+  cancel_request body;
+  if (auto error = read_optional_body(x, {{fields::cancel_fields(), body}}))
+    return std::move(*error);
+  if (auto refused = refuse_task(s, x.who, id))
     return std::move(*refused);
-  return task_response(s.ask<task_record>(cancel_request{*id, signed_reason(x.who, std::move(body.reason))}));
+  return task_response(s.ask<task_record>(cancel_request{id, signed_reason(x.who, std::move(body.reason))}));
 }
 
-response retry_task(service& s, const request& x) {
-  auto id = id_of(x);
-  if (!id)
-    return no_such_task(x);
-  retry_task_request retry{*id};
+response retry_task(service& s, const request& x, const task_id& id) {
+  retry_task_request retry{id};
   if (auto error = read_retry_body(x, retry.options))
     return std::move(*error);
-  if (auto refused = refuse_task(s, x.who, *id))
+  if (auto refused = refuse_task(s, x.who, id))
     return std::move(*refused);
   auto receipt = s.ask<submit_receipt>(std::move(retry));
   if (!receipt)
@@ -54,26 +38,12 @@ response retry_task(service& s, const request& x) {
   if (!task && describe(task.error()).code == ec::not_found)
     return error_response(409, "conflict",
                           "task " + to_string(receipt->id) + ", which has been deleted, already ran in place of task " +
-                            to_string(*id) + "; use force to run it again");
+                            to_string(id) + "; use force to run it again");
   return task_response(task).header("Overwatch-Existing", "true");
 }
 
-response task_why(service& s, const request& x) {
-  auto id = id_of(x);
-  if (!id)
-    return no_such_task(x);
-  auto why = s.ask<why_reply>(why_request{*id});
-  if (!why)
-    return error_response(why.error());
-  response out;
-  object_writer json{out.body};
-  json.text("id", to_string(why->id))
-    .text("status", name_of(why->status))
-    .text("kind", name_of(why->kind))
-    .text("sentence", why->sentence)
-    .map("data", why->data)
-    .close();
-  return out;
+response task_why(service& s, const request& /*unused*/, const task_id& id) {
+  return fields_response(fields::why_fields(), s.ask<why_reply>(why_request{id}));
 }
 
 // The server or edge node that `?node=` names, or else this node.
@@ -167,7 +137,7 @@ response generate(service& s, const request&) {
 
 std::vector<route> task_action_routes() {
   std::vector<route> rows{
-    route{"POST", "/api/overwatch/tasks/{id}/cancel", needs::task_operator, cancel_task}
+    route{"POST", "/api/overwatch/tasks/{id}/cancel", needs::task_operator, with_id<cancel_task>}
       .named("cancelTask", "Cancel an unfinished task")
       .tagged("tasks")
       .takes(task_id_parameter())
@@ -177,7 +147,7 @@ std::vector<route> task_action_routes() {
                "The task is `cancelled`, or still `running` with `cancel_requested` while its handler stops. It then "
                "ends as `cancelled`, regardless of the handler's outcome.")
       .fails_with({404, 409, 507}),
-    route{"POST", "/api/overwatch/tasks/{id}/retry", needs::task_operator, retry_task}
+    route{"POST", "/api/overwatch/tasks/{id}/retry", needs::task_operator, with_id<retry_task>}
       .named("retryTask", "Resubmit a finished task")
       .tagged("tasks")
       .details(
@@ -190,7 +160,7 @@ std::vector<route> task_action_routes() {
       .allows_body("Retry")
       .returns(200, "WholeTask", "The retry. Its origin refers to the original.")
       .fails_with({404, 409, 507}),
-    route{"GET", "/api/overwatch/tasks/{id}/why", needs::viewer, task_why}
+    route{"GET", "/api/overwatch/tasks/{id}/why", needs::viewer, with_id<task_why>}
       .named("explainTask", "Explain why a task is waiting")
       .tagged("tasks")
       .takes(task_id_parameter())

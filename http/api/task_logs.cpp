@@ -1,10 +1,7 @@
+#include "http/api/described_bodies.hpp"
 #include "http/api/shared_parameters.hpp"
-#include "http/json/json_text.hpp"
-#include "http/api/service.hpp"
-#include "http/json/task_json.hpp"
 #include "messages/task_output.hpp"
 
-#include <iterator>
 #include <memory>
 #include <utility>
 
@@ -25,10 +22,7 @@ caf::expected<output_page> read_log_page(service& s, output_request wanted) {
   }
 }
 
-response task_log(service& s, const request& x) {
-  auto id = id_of(x);
-  if (!id)
-    return no_such_task(x);
+response task_log(service& s, const request& x, const task_id& id) {
   error_list errors;
   int64_t after = 0;
   int64_t limit = 100;
@@ -42,14 +36,12 @@ response task_log(service& s, const request& x) {
   if (!errors.empty())
     return error_response(errors);
   auto page = read_log_page(
-    s, {*id, static_cast<uint64_t>(after), static_cast<uint32_t>(limit), oldest || !search.empty(), search});
+    s, {id, static_cast<uint64_t>(after), static_cast<uint32_t>(limit), oldest || !search.empty(), search});
   if (!page)
     return error_response(page.error());
   response out;
   object_writer json{out.body};
-  json.text("id", to_string(*id));
-  auto& body = json.member("entries");
-  append_array(body, page->entries, [&](const log_entry& entry) { append_log_entry(body, entry); });
+  json.text("id", to_string(id)).array("entries", page->entries, with_fields(fields::log_entry_fields()));
   json.integer("next", page->next).boolean("more", page->more);
   json.boolean("complete", page->missing_attempts.empty()).close();
   return out;
@@ -114,15 +106,12 @@ private:
   std::optional<uint32_t> attempt_; // of the last line
 };
 
-response download_task_log(service& s, const request& x) {
-  auto id = id_of(x);
-  if (!id)
-    return no_such_task(x);
+response download_task_log(service& s, const request& /*unused*/, const task_id& id) {
   auto permit = s.long_ones.enter();
   if (!permit)
     return too_many_long_requests();
   response out;
-  auto download = std::make_shared<log_download>(s, *id, std::move(*permit));
+  auto download = std::make_shared<log_download>(s, id, std::move(*permit));
   out.later = [download](const client_ptr& client) { download->read(client); };
   out.interrupt = [download](waiting_client& client, const problem& why) { download->fail(client, why); };
   return out;
@@ -132,7 +121,7 @@ response download_task_log(service& s, const request& x) {
 
 std::vector<route> task_log_routes() {
   std::vector<route> rows{
-    route{"GET", "/api/overwatch/tasks/{id}/logs", needs::viewer, task_log}
+    route{"GET", "/api/overwatch/tasks/{id}/logs", needs::viewer, with_id<task_log>}
       .named("getTaskLog", "Get a task's log")
       .takes(task_id_parameter())
       .takes(in_query("after", R"({"type": "integer", "format": "int64"})", "Only lines after this sequence number.")
@@ -154,7 +143,7 @@ std::vector<route> task_log_routes() {
         "time": "2026-11-22T06:06:38.245026Z", "level": "info", "attempt": 1, "message": "checking file systems",
         "data": null}], "next": 1, "more": false, "complete": true})")
       .fails_with({404}),
-    route{"GET", "/api/overwatch/tasks/{id}/logs/download", needs::viewer, download_task_log}
+    route{"GET", "/api/overwatch/tasks/{id}/logs/download", needs::viewer, with_id<download_task_log>}
       .named("downloadTaskLog", "Download the whole log of a task as text")
       .takes(task_id_parameter())
       .returns(200,

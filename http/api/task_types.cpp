@@ -1,7 +1,6 @@
+#include "http/api/described_bodies.hpp"
 #include "http/api/door_limits.hpp"
 #include "http/api/shared_parameters.hpp"
-#include "http/json/json_text.hpp"
-#include "http/api/service.hpp"
 
 #include <map>
 
@@ -37,17 +36,12 @@ response list_task_types(service& s, const request& /*unused*/) {
     types[pool.task_type].slots += pool.slots;
     types[pool.task_type].busy += pool.busy;
   }
-  response out;
-  object_writer json{out.body};
-  auto& list = json.member("task_types");
-  append_array(list, types, [&](const auto& type) {
-    write_task_type(list, type.first, *settings)
+  return list_response("task_types", types, [&](std::string& out, const auto& type) {
+    write_task_type(out, type.first, *settings)
       .integer("slots", type.second.slots)
       .integer("busy", type.second.busy)
       .close();
   });
-  json.close();
-  return out;
 }
 
 response change_task_type(service& s, const request& x, const std::string& setting, const std::string& value) {

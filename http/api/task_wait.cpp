@@ -5,7 +5,6 @@
 #include "http/json/json_text.hpp"
 #include "http/json/task_reader.hpp"
 
-#include <algorithm>
 #include <chrono>
 #include <set>
 

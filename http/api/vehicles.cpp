@@ -1,10 +1,9 @@
 #include "config/text/json_member.hpp"
+#include "http/api/described_bodies.hpp"
 #include "http/api/door_limits.hpp"
 #include "http/api/edges.hpp"
 #include "http/api/shared_parameters.hpp"
-#include "http/json/json_text.hpp"
 #include "http/json/monitor_json.hpp"
-#include "http/api/service.hpp"
 #include "http/json/task_json.hpp"
 #include "messages/cluster.hpp"
 #include "messages/vehicle.hpp"
@@ -223,18 +222,13 @@ response list_vehicles(service& s, const request&) {
     return error_response(error);
   if (auto error = add_monitored_codes(s, *found))
     return error_response(error);
-  response out;
-  object_writer json{out.body};
-  auto& list = json.member("vehicles");
-  append_array(list, *found, [&](const auto& entry) {
-    object_writer one{list};
+  return list_response("vehicles", *found, [&](std::string& out, const auto& entry) {
+    object_writer one{out};
     add_place(one, s, entry.first, entry.second);
     add_last_look(one, entry.second.kept);
     add_members(one, object_in(entry.second.kept, "report"), short_report);
     one.close();
   });
-  json.close();
-  return out;
 }
 
 response get_vehicle(service& s, const request& x) {

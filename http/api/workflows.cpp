@@ -1,12 +1,11 @@
+#include "http/api/described_bodies.hpp"
 #include "http/api/door_limits.hpp"
 #include "http/api/shared_parameters.hpp"
-#include "http/json/json_text.hpp"
 #include "http/api/retries.hpp"
-#include "http/api/service.hpp"
 #include "http/json/task_json.hpp"
 #include "http/json/task_reader.hpp"
-#include "http/api/workflow_graph.hpp"
 #include "messages/compensation.hpp"
+#include "messages/fields/workflow_graph.hpp"
 #include "messages/front_bytes.hpp"
 #include "messages/held_tasks.hpp"
 
@@ -24,12 +23,9 @@ struct workflow_body {
   submit_workflow_request request;
   timestamp now;
   std::map<size_t, submission> compensating; // by the position of its step
-  bool declines_compensation = false;
-  bool has_name = false;
-  bool has_tasks = false;
 };
 
-void add_fault(const input& in, graph_fault fault) {
+void add_fault(const input& in, fields::graph_fault fault) {
   auto task = in.at.child(fault.task);
   auto field = task.child(fault.field);
   in.errors.add(fault.parent ? field.child(*fault.parent) : field, "value_error", std::move(fault.message));
@@ -54,7 +50,6 @@ std::optional<workflow_task> read_workflow_step(const input& in, workflow_body& 
 }
 
 void read_tasks(const input& in, workflow_body& x) {
-  x.has_tasks = true;
   const auto* array = in.value.if_array();
   if (array == nullptr || array->empty() || array->size() > limits::workflow_tasks) {
     in.refuse("an array of 1 to " + std::to_string(limits::workflow_tasks) + " tasks");
@@ -66,55 +61,19 @@ void read_tasks(const input& in, workflow_body& x) {
       x.request.tasks.push_back(std::move(*task));
   if (in.errors.count() != before)
     return;
-  for (auto& fault : check_graph(x.request.tasks))
+  for (auto& fault : fields::check_graph(x.request.tasks).faults)
     add_fault(in, std::move(fault));
 }
 
-constexpr std::array<field_rule<workflow_body>, 4> workflow_rules{{
-  {"name",
-   [](const input& in, workflow_body& x) {
-     x.has_name = true;
-     read_text(in, 1, limits::name_bytes, x.request.name);
-   }},
-  {"id",
-   [](const input& in, workflow_body& x) {
-     if (!in.value.is_null())
-       read_id(in, x.request.id);
-   }},
-  {"compensate",
-   [](const input& in, workflow_body& x) {
-     read_boolean(in, x.request.compensate);
-     x.declines_compensation = !x.request.compensate;
-   }},
-  {"tasks", read_tasks},
-}};
+constexpr std::array<field_rule<workflow_body>, 1> own_workflow_members{{{"tasks", read_tasks}}};
 
-void append_member(std::string& out, const workflow_member& x, bool held) {
+void append_workflow(std::string& out, const workflow_record& x, const std::set<task_id>& held) {
   object_writer json{out};
-  json.text("name", x.name)
-    .text("id", to_string(x.id))
-    .text("status", name_of(x.status))
-    .boolean("held", held)
-    .text("rollback", name_of(x.rollback))
-    .texts("depends_on", x.depends_on)
-    .close();
-}
-
-void append_workflow(std::string& out, const workflow_record& x, bool whole, const std::set<task_id>& held = {}) {
-  object_writer json{out};
-  json.text("id", to_string(x.id))
-    .text("name", x.name)
-    .text("status", name_of(x.status))
-    .text("compensation", name_of(x.compensation))
-    .time("created_at", x.created_at)
-    .time("finished_at", x.finished_at)
-    .text_or_null("failed_task", x.failed_task)
-    .text_or_null("cancel_reason", x.cancel_reason);
-  if (whole) {
-    auto& tasks = json.member("tasks");
-    append_array(tasks, x.tasks,
-                 [&](const workflow_member& task) { append_member(tasks, task, held.count(task.id) > 0); });
-  }
+  add_fields(json, fields::workflow_state_fields(), x);
+  json.array("tasks", x.tasks, [&held](std::string& list, const workflow_member& task) {
+    object_writer member{list};
+    add_fields(member, fields::workflow_member_fields(), task).boolean("held", held.count(task.id) > 0).close();
+  });
   json.close();
 }
 
@@ -144,7 +103,7 @@ response workflow_response(const caf::expected<workflow_record>& workflow, const
   if (!workflow)
     return error_response(workflow.error());
   response out;
-  append_workflow(out.body, *workflow, true, held);
+  append_workflow(out.body, *workflow, held);
   return out;
 }
 
@@ -155,16 +114,13 @@ response no_such_workflow(const request& x) {
 response create_workflow(service& s, const request& x) {
   workflow_body body;
   body.now = now();
-  auto check = [](const workflow_body& read, error_list& errors) {
-    if (!read.has_name)
-      refuse_missing(place{}, errors, "name");
-    if (!read.has_tasks)
-      refuse_missing(place{}, errors, "tasks");
-    if (read.declines_compensation && !read.compensating.empty())
-      errors.add(place{}.child("compensate"), "value_error",
-                 "expected true or no value, because a task has a compensating task; got false");
+  const auto read = [&](const input& in) {
+    if (read_fields(in, {{fields::new_workflow_fields(), body.request}}, body.now, {own_workflow_members, body}) &&
+        member_of(&in.value, "compensate") != nullptr && !body.request.compensate && !body.compensating.empty())
+      in.errors.add(in.at.child("compensate"), "value_error",
+                    "expected true or no value, because a task has a compensating task; got false");
   };
-  if (auto error = read_body(x, workflow_rules, body, check))
+  if (auto error = read_body(x, read))
     return std::move(*error);
   for (auto& member : body.request.tasks) {
     if (auto refused = limit_task(x.who, member.task))
@@ -189,15 +145,8 @@ response create_workflow(service& s, const request& x) {
 response list_workflows(service& s, const request& x) {
   error_list errors;
   list_workflows_request list;
-  int64_t limit = list.limit;
-  x.parameters.read_integer("limit", 1, 1000, limit, errors);
-  list.limit = static_cast<uint32_t>(limit);
-  if (const auto* cursor = x.parameters.find("cursor")) {
-    list.before = parse_task_id(*cursor);
-    if (!list.before)
-      errors.add(place{place::document::query}.child("cursor"), "value_error",
-                 "expected the `next` value of the previous page");
-  }
+  x.parameters.read_integer("limit", 1, 1000, list.limit, errors);
+  list.before = x.parameters.read_cursor(errors);
   if (!errors.empty())
     return error_response(errors);
   if (auto refusal = read_consistency(x, list.level))
@@ -207,17 +156,13 @@ response list_workflows(service& s, const request& x) {
     return error_response(page.error());
   response out;
   object_writer json{out.body};
-  auto& workflows = json.member("workflows");
-  append_array(workflows, page->workflows, [&](const workflow_record& w) { append_workflow(workflows, w, false); });
+  json.array("workflows", page->workflows, with_fields(fields::workflow_state_fields()));
   json.text_or_null("next", page->next ? to_string(*page->next) : std::string{}).close();
   return out;
 }
 
-response get_workflow(service& s, const request& x) {
-  auto id = id_of(x);
-  if (!id)
-    return no_such_workflow(x);
-  get_workflow_request get{*id};
+response get_workflow(service& s, const request& x, const task_id& id) {
+  get_workflow_request get{id};
   if (auto refusal = read_consistency(x, get.level))
     return std::move(*refusal);
   const auto workflow = s.ask<workflow_record>(get);
@@ -225,28 +170,16 @@ response get_workflow(service& s, const request& x) {
   return held ? workflow_response(workflow, *held) : error_response(held.error());
 }
 
-constexpr std::array<field_rule<cancel_workflow_request>, 1> cancel_workflow_rules{{
-  {"reason", [](const input& in, cancel_workflow_request& x) { read_text(in, 0, limits::message_bytes, x.reason); }},
-}};
-
-response cancel_workflow(service& s, const request& x) {
-  auto id = id_of(x);
-  if (!id)
-    return no_such_workflow(x);
-  cancel_workflow_request cancel;
-  cancel.id = *id;
-  if (!x.body.empty())
-    if (auto error = read_body(x, cancel_workflow_rules, cancel))
-      return std::move(*error);
-  cancel.reason = signed_reason(x.who, std::move(cancel.reason));
-  return workflow_response(s.ask<workflow_record>(std::move(cancel)));
+response cancel_workflow(service& s, const request& x, const task_id& id) {
+  cancel_request body;
+  if (auto error = read_optional_body(x, {{fields::cancel_fields(), body}}))
+    return std::move(*error);
+  return workflow_response(
+    s.ask<workflow_record>(cancel_workflow_request{id, signed_reason(x.who, std::move(body.reason))}));
 }
 
-response retry_workflow(service& s, const request& x) {
-  auto id = id_of(x);
-  if (!id)
-    return no_such_workflow(x);
-  retry_workflow_request retry{*id};
+response retry_workflow(service& s, const request& x, const task_id& id) {
+  retry_workflow_request retry{id};
   if (auto error = read_retry_body(x, retry.options))
     return std::move(*error);
   auto workflow = s.ask<workflow_record>(std::move(retry));
@@ -273,19 +206,20 @@ std::vector<route> workflow_routes() {
       .takes(in_query("limit", "integer", "Maximum number of workflows per page.").between(1, 1000).by_default("50"))
       .takes(cursor_parameter())
       .returns(200, "Workflows", "One page of results."),
-    route{"GET", "/api/overwatch/workflows/{id}", needs::viewer, get_workflow}
+    route{"GET", "/api/overwatch/workflows/{id}", needs::viewer, with_id<get_workflow, no_such_workflow>}
       .named("getWorkflow", "Get a workflow")
       .takes({workflow_id_parameter(), consistency_parameter()})
       .returns(200, "Workflow", "The workflow with its tasks.")
       .fails_with({404}),
-    route{"POST", "/api/overwatch/workflows/{id}/cancel", needs::operator_, cancel_workflow}
+    route{"POST", "/api/overwatch/workflows/{id}/cancel", needs::operator_, with_id<cancel_workflow, no_such_workflow>}
       .named("cancelWorkflow", "Cancel every unfinished task of a workflow")
       .takes(workflow_id_parameter())
       .allows_body("Cancel")
       .example("reason", R"({"reason": "no longer needed"})")
       .returns(200, "Workflow", "The workflow.")
       .fails_with({404, 409, 507}),
-    route{"POST", "/api/overwatch/workflows/{id}/retry", needs::task_operator, retry_workflow}
+    route{"POST", "/api/overwatch/workflows/{id}/retry", needs::task_operator,
+          with_id<retry_workflow, no_such_workflow>}
       .named("retryWorkflow", "Rerun the failed, cancelled and undone tasks of a workflow, and the tasks after them")
       .details("The workflow keeps its id; each task that is rerun gets a new one. Returns 409 if there is nothing to "
                "rerun, if compensation is in progress or has failed, or if a task that is needed has been deleted.")

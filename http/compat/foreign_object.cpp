@@ -2,7 +2,6 @@
 
 #include "http/json/time_text.hpp"
 
-#include <algorithm>
 #include <cmath>
 
 namespace overwatch::http {

@@ -1,5 +1,6 @@
 #include "http/compat/orchestrator.hpp"
 
+#include "http/api/described_bodies.hpp"
 #include "http/api/door_limits.hpp"
 #include "http/api/shared_parameters.hpp"
 #include "http/json/json_text.hpp"
@@ -52,38 +53,20 @@ struct orchestrated_task {
   double deadline_seconds = default_deadline_seconds;
 };
 
-void read_names(const input& in, std::vector<std::string>& out) {
-  read_texts(in, limits::list_entries, limits::label_bytes, out);
-}
-
 // Null or empty: nobody's.
 void read_owner(const input& in, std::string& out) {
   if (!in.value.is_null())
     read_text(in, 0, limits::label_bytes, out);
 }
 
-void read_orchestrated_payload(const input& in, orchestrated_task& x) {
-  if (!in.value.is_object()) {
-    in.refuse("an object");
-    return;
-  }
-  x.payload.clear();
-  append_json(x.payload, in.value);
-  if (x.payload.size() > limits::payload_bytes)
-    in.errors.add(in.at, "value_error",
-                  "expected at most " + std::to_string(limits::payload_bytes) + " bytes of JSON, got " +
-                    std::to_string(x.payload.size()));
+// A field that the native API has too.
+void read_native(const input& in, std::string_view name, orchestrated_task& x) {
+  read_field(in, *fields::task_spec_fields().find(name), &x.spec);
 }
 
-constexpr std::array<field_rule<snapshot_scope>, 2> scope_rules{{
-  {"keys", [](const input& in, snapshot_scope& x) { read_names(in, x.keys); }},
-  {"files",
-   [](const input& in, snapshot_scope& x) { read_texts(in, limits::list_entries, limits::path_bytes, x.files); }},
-}};
-
 constexpr std::array<field_rule<orchestrated_task>, 10> submit_rules{{
-  {"task_type", [](const input& in, orchestrated_task& x) { read_text(in, 1, limits::type_bytes, x.spec.task_type); }},
-  {"name", [](const input& in, orchestrated_task& x) { read_text(in, 1, limits::name_bytes, x.spec.name); }},
+  {"task_type", [](const input& in, orchestrated_task& x) { read_native(in, "task_type", x); }},
+  {"name", [](const input& in, orchestrated_task& x) { read_native(in, "name", x); }},
   {"priority",
    [](const input& in, orchestrated_task& x) {
      size_t position = 0;
@@ -98,13 +81,9 @@ constexpr std::array<field_rule<orchestrated_task>, 10> submit_rules{{
   {"user_id", [](const input& in, orchestrated_task& x) { read_owner(in, x.user_id); }},
   {"session_id", [](const input& in, orchestrated_task& x) { read_owner(in, x.session_id); }},
   {"context", [](const input& in, orchestrated_task& x) { read_context(in, x.spec.context); }},
-  {"payload", read_orchestrated_payload},
-  {"required_gates", [](const input& in, orchestrated_task& x) { read_names(in, x.spec.required_gates); }},
-  {"snapshot",
-   [](const input& in, orchestrated_task& x) {
-     if (!in.value.is_null())
-       read_object(in, scope_rules, x.spec.snapshot);
-   }},
+  {"payload", [](const input& in, orchestrated_task& x) { read_payload_object(in, x.payload); }},
+  {"required_gates", [](const input& in, orchestrated_task& x) { read_native(in, "required_gates", x); }},
+  {"snapshot", [](const input& in, orchestrated_task& x) { read_native(in, "snapshot", x); }},
 }};
 
 // What follows from the fields, once all are read.
@@ -137,15 +116,12 @@ void append_request(object_writer& json, const task_spec& spec, const task_id& i
 response submit(service& s, const request& x) {
   orchestrated_task read;
   read.spec.task_type.clear();
-  json::value value;
-  if (auto error = parse_bounded_json(x.body, {}, value))
-    return error_response(to_problem(*error));
-  error_list errors;
-  place root;
-  if (read_object({value, root, errors}, submit_rules, read) && value.as_object().if_contains("task_type") == nullptr)
-    refuse_missing(root, errors, "task_type");
-  if (!errors.empty())
-    return error_response(errors);
+  const auto read_all = [&](const input& in) {
+    if (read_object(in, submit_rules, read) && member_of(&in.value, "task_type") == nullptr)
+      refuse_missing(in.at, in.errors, "task_type");
+  };
+  if (auto error = read_body(x, read_all))
+    return std::move(*error);
   auto task = complete(std::move(read), now());
   if (auto refused = limit_task(x.who, task))
     return error_response(*refused);
@@ -187,10 +163,7 @@ response show_task(service& s, const request& x) {
   json.text("rollback", name_of(state.rollback))
     .time("started_at", state.started_at)
     .time("finished_at", state.finished_at);
-  if (auto seconds = execution_seconds(state))
-    json.number("execution_time", *seconds);
-  else
-    json.null("execution_time");
+  json.number_or_null("execution_time", execution_seconds(state));
   if (task->result.empty() || is_json(task->result))
     json.raw("result", task->result);
   else

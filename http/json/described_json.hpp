@@ -76,7 +76,7 @@ void append_field(std::string& out, const fields::row& row, const void* value);
 
 void add_any_fields(object_writer& json, const fields::any_table& table, const void* value);
 
-/// Adds all fields except those with `with_own_json`.
+/// Adds all fields except those with `with_own_json`, and those with `if_set` that have their default.
 template <class T>
 object_writer& add_fields(object_writer& json, const fields::table<T>& table, const T& value) {
   add_any_fields(json, table, &value);
@@ -93,6 +93,23 @@ void append_fields(std::string& out, const fields::table<T>& table, const T& val
 template <class T>
 void append_fields(std::string& out, const fields::table<T>& table, const std::vector<T>& values) {
   append_array(out, values, [&](const T& x) { append_fields(out, table, x); });
+}
+
+/// For `object_writer::array`: appends each entry as an object with the fields of `table`.
+template <class T>
+auto with_fields(const fields::table<T>& table) {
+  return [&table](std::string& out, const T& x) { append_fields(out, table, x); };
+}
+
+/// Appends null, one object, or an array of several.
+template <class T>
+void append_one_or_many(std::string& out, const fields::table<T>& table, const std::vector<T>& all) {
+  if (all.empty())
+    out += "null";
+  else if (all.size() == 1)
+    append_fields(out, table, all.front());
+  else
+    append_fields(out, table, all);
 }
 
 } // namespace overwatch::http

@@ -13,10 +13,12 @@ using fields::value_type;
 namespace trait = fields::trait;
 
 bool read_described_text(const input& in, const fields::row& row, std::string& out) {
-  if (!read_text(in, row.min_bytes(), row.max_bytes(), out))
+  if (row.spelling == fields::notation::json)
+    append_json(out, in.value); // the gateway checks its size
+  else if (!read_text(in, row.min_bytes(), row.max_bytes(), out))
     return false;
   for (const auto known : row.choices)
-    if (strings::lower(out) == known)
+    if (strings::equals_ignoring_case(out, known))
       out = known;
   return true;
 }
@@ -32,7 +34,6 @@ bool read_described_integer(const input& in, const fields::row& row, int64_t& ou
 // Nothing if the value is refused. The text of the result is in `buffer`.
 std::optional<fields::scalar> read_scalar(const input& in, const fields::row& row, value_type type, timestamp now,
                                           std::string& buffer) {
-  const auto in_milliseconds = [](double bound) { return milliseconds{static_cast<int64_t>(bound)}; };
   fields::scalar x;
   if (type == value_type::text && read_described_text(in, row, buffer))
     return fields::to_scalar(buffer);
@@ -45,10 +46,12 @@ std::optional<fields::scalar> read_scalar(const input& in, const fields::row& ro
   if (size_t index = 0; type == value_type::choice && find_name(in, row.choices.data(), row.choices.size(), index))
     return fields::to_scalar(index);
   if (milliseconds duration{0};
-      type == value_type::duration && read_duration(in, in_milliseconds(row.min), in_milliseconds(row.max), duration))
+      type == value_type::duration && read_duration(in, row.min_duration(), row.max_duration(), duration))
     return fields::to_scalar(duration);
   if (timestamp time; type == value_type::time && read_time(in, now, time))
     return fields::to_scalar(time);
+  if (type == value_type::id && read_id(in, x.id))
+    return x;
   return std::nullopt;
 }
 
@@ -57,7 +60,8 @@ bool has_allowed_entries(const input& in, const fields::row& row) {
   if (array != nullptr && array->size() >= row.min_entries && array->size() <= row.max_entries)
     return true;
   const auto least = row.min_entries > 0 ? std::to_string(row.min_entries) + " to " : "at most ";
-  const auto entries = row.parts != nullptr ? std::string{row.parts->name} + 's' : "strings";
+  const auto* scalars = row.access->entries->type == value_type::id ? "task ids" : "strings";
+  const auto entries = row.parts != nullptr ? std::string{row.parts->name} + 's' : scalars;
   in.refuse("an array of " + least + std::to_string(row.max_entries) + ' ' + entries,
             {row.choices.begin(), row.choices.end()});
   return false;
@@ -90,7 +94,9 @@ bool read_known_member(const input& in, std::string_view name, std::initializer_
     }
   for (const auto& target : targets)
     if (const auto* row = target.table.find(name)) {
-      if (target.open_optional == nullptr || !in.value.is_null() || !row->is(trait::takes_null))
+      const auto keeps_target_empty =
+        target.open_optional != nullptr && in.value.is_null() && row->is(trait::takes_null);
+      if (!keeps_target_empty && !row->is(trait::read_last))
         read_field(in, *row, target.open(), now);
       return true;
     }
@@ -174,6 +180,10 @@ bool read_members(const input& in, std::initializer_list<described_target> targe
     if (!read_known_member({member.value(), at, in.errors}, name, targets, now, own) && !in.errors.count_if_full())
       refuse_unknown(at, in.errors, name, known_members(targets, own));
   }
+  for (const auto& target : targets)
+    for (const auto& row : target.table.rows)
+      if (const auto* value = row.is(trait::read_last) ? member_of(&in.value, row.name) : nullptr)
+        read_field({*value, in.at.child(row.name), in.errors}, row, target.open(), now);
   return in.errors.count() == before;
 }
 

@@ -1,7 +1,7 @@
 #include "http/json/described_json.hpp"
 
+#include "config/text/digits.hpp"
 #include "http/json/gate_windows.hpp"
-#include "http/json/time_text.hpp"
 
 namespace overwatch::http {
 
@@ -19,12 +19,18 @@ void append_scalar(std::string& out, const fields::row& row, fields::value_type 
     append_weekdays(out, x.integer);
   else if (row.spelling == fields::notation::time_of_day)
     append_quoted(out, time_of_day_text(x.integer));
+  else if (row.spelling == fields::notation::file_mode)
+    append_quoted(out, strings::octal(static_cast<uint32_t>(x.integer) & 07777U));
+  else if (row.spelling == fields::notation::json && (x.text.empty() || is_json(x.text)))
+    out += x.text.empty() ? "null" : x.text;
   else if (type == fields::value_type::text)
     append_quoted(out, x.text);
   else if (type == fields::value_type::choice)
     append_quoted(out, name_of_choice(row, x.integer));
   else if (type == fields::value_type::boolean)
     out += x.integer != 0 ? "true" : "false";
+  else if (type == fields::value_type::integer && row.is_signed())
+    append_number(out, x.integer);
   else if (type == fields::value_type::integer)
     append_number(out, static_cast<uint64_t>(x.integer));
   else if (type == fields::value_type::number)
@@ -32,7 +38,7 @@ void append_scalar(std::string& out, const fields::row& row, fields::value_type 
   else if (type == fields::value_type::duration)
     append_seconds(out, milliseconds{x.integer});
   else if (type == fields::value_type::time)
-    append_quoted(out, to_text(fields::from_scalar<timestamp>(x)));
+    append_quoted_time(out, fields::from_scalar<timestamp>(x));
   else
     append_quoted(out, to_string(x.id));
 }
@@ -67,8 +73,9 @@ void append_field(std::string& out, const fields::row& row, const void* value) {
 void add_any_fields(object_writer& json, const fields::any_table& table, const void* value) {
   for (const auto& row : table.rows) {
     const auto* field = table.applies(row, value) ? row.member.in(value) : row.usual;
-    const auto is_other_alternative = row.is(fields::trait::alternative) && !row.access->get(field).is_set;
-    if (!row.is(fields::trait::own_json) && !is_other_alternative)
+    const auto is_omitted = (row.is(fields::trait::alternative) && !row.access->get(field).is_set) ||
+                            (row.is(fields::trait::optional_member) && row.is_absent(field));
+    if (!row.is(fields::trait::own_json) && !is_omitted)
       append_field(json.member(row.name), row, field);
   }
 }

@@ -43,13 +43,6 @@ std::string shown_json(const json::value& value) {
   return value.is_object() || value.is_array() || is_long_number ? std::string{} : show(value);
 }
 
-std::string list_of(const std::string_view* names, size_t count) {
-  std::string out;
-  for (size_t i = 0; i < count; ++i)
-    out.append(i == 0 ? "" : ", ").append(names[i]);
-  return out;
-}
-
 void append_pointer_part(std::string& out, std::string_view key) {
   out += '/';
   for (char c : key) {
@@ -225,10 +218,15 @@ bool read_time(const input& in, timestamp now, timestamp& out) {
   return true;
 }
 
-void read_optional_time(const input& in, timestamp now, std::optional<timestamp>& out) {
-  timestamp time;
-  if (!in.value.is_null() && read_time(in, now, time))
-    out = time;
+bool read_id(const input& in, task_id& out) {
+  auto text = if_text(in.value);
+  auto id = text ? parse_task_id(*text) : std::nullopt;
+  if (!id || id->is_nil() || *id == task_id{~0ULL, ~0ULL}) {
+    in.refuse("a UUID that is not all 0 or all f (omit the id to generate one)");
+    return false;
+  }
+  out = *id;
+  return true;
 }
 
 bool read_duration(const input& in, milliseconds min, milliseconds max, milliseconds& out) {
@@ -250,11 +248,12 @@ bool read_duration(const input& in, milliseconds min, milliseconds max, millisec
 bool find_name(const input& in, const std::string_view* names, size_t count, size_t& position) {
   auto text = if_text(in.value);
   for (size_t i = 0; text && i < count; ++i)
-    if (text->size() == names[i].size() && strings::lower(*text) == strings::lower(names[i])) {
+    if (strings::equals_ignoring_case(*text, names[i])) {
       position = i;
       return true;
     }
-  in.refuse("one of " + list_of(names, count), {names, names + count});
+  const std::vector<std::string> allowed(names, names + count);
+  in.refuse("one of " + strings::join(allowed, ", "), allowed);
   return false;
 }
 

@@ -1,6 +1,7 @@
 #pragma once
 
-#include "http/json/json_members.hpp"
+#include "config/text/json_member.hpp"
+#include "messages/task_id.hpp"
 #include "messages/time.hpp"
 #include "config/text/bounded_json.hpp"
 
@@ -106,8 +107,8 @@ bool read_texts(const input& in, size_t max_entries, size_t max_bytes, std::vect
 bool read_text_map(const input& in, size_t max_entries, size_t max_bytes, std::map<std::string, std::string>& out);
 bool read_time(const input& in, timestamp now, timestamp& out);
 
-/// Null: no time.
-void read_optional_time(const input& in, timestamp now, std::optional<timestamp>& out);
+/// The id of a task or workflow: any UUID.
+bool read_id(const input& in, task_id& out);
 
 /// A number of seconds or a text like `5m`.
 bool read_duration(const input& in, milliseconds min, milliseconds max, milliseconds& out);

@@ -33,6 +33,11 @@ void append_seconds(std::string& out, milliseconds value) {
     append_number(out, static_cast<double>(value.count()) / 1000);
 }
 
+void append_quoted_time(std::string& out, timestamp value) {
+  append_time(out += '"', value);
+  out += '"';
+}
+
 void append_text_map(std::string& out, const std::map<std::string, std::string>& values) { append_map(out, values); }
 
 std::string& object_writer::member(std::string_view key) {
@@ -75,10 +80,7 @@ object_writer& object_writer::seconds(std::string_view key, milliseconds value) 
 }
 
 object_writer& object_writer::time(std::string_view key, timestamp value) {
-  auto& out = member(key);
-  out += '"';
-  append_time(out, value);
-  out += '"';
+  append_quoted_time(member(key), value);
   return *this;
 }
 
@@ -87,9 +89,7 @@ object_writer& object_writer::time(std::string_view key, const std::optional<tim
 }
 
 object_writer& object_writer::texts(std::string_view key, const std::vector<std::string>& values) {
-  auto& out = member(key);
-  append_array(out, values, [&](const std::string& x) { append_quoted(out, x); });
-  return *this;
+  return array(key, values, append_quoted);
 }
 
 object_writer& object_writer::map(std::string_view key, const std::map<std::string, std::string>& values) {
@@ -100,6 +100,10 @@ object_writer& object_writer::map(std::string_view key, const std::map<std::stri
 object_writer& object_writer::map(std::string_view key, const std::map<std::string, uint64_t>& values) {
   append_map(member(key), values);
   return *this;
+}
+
+object_writer& object_writer::number_or_null(std::string_view key, std::optional<double> value) {
+  return value ? number(key, *value) : null(key);
 }
 
 object_writer& object_writer::number(std::string_view key, double value) {

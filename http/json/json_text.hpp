@@ -15,7 +15,22 @@
 namespace overwatch::http {
 
 void append_seconds(std::string& out, milliseconds value);
+void append_quoted_time(std::string& out, timestamp value);
 void append_text_map(std::string& out, const std::map<std::string, std::string>& values);
+
+/// `[` f(x0) `,` f(x1) ... `]`, where f appends one element.
+template <class Range, class Function>
+void append_array(std::string& out, const Range& range, Function f) {
+  out += '[';
+  bool first = true;
+  for (const auto& x : range) {
+    if (!first)
+      out += ',';
+    first = false;
+    f(x);
+  }
+  out += ']';
+}
 
 /// Writes one object member by member. The closing brace comes with `close`.
 class object_writer {
@@ -38,9 +53,17 @@ public:
   object_writer& map(std::string_view key, const std::map<std::string, uint64_t>& values);
 
   object_writer& number(std::string_view key, double value);
+  object_writer& number_or_null(std::string_view key, std::optional<double> value);
   template <class Integer>
   object_writer& integer(std::string_view key, Integer value) {
     append_number(member(key), static_cast<uint64_t>(value));
+    return *this;
+  }
+
+  /// `append(out, entry)` appends one entry.
+  template <class Range, class Append>
+  object_writer& array(std::string_view key, const Range& entries, Append append) {
+    append_array(member(key), entries, [&](const auto& entry) { append(out_, entry); });
     return *this;
   }
 
@@ -50,19 +73,5 @@ private:
   std::string& out_;
   bool first_ = true;
 };
-
-/// `[` f(x0) `,` f(x1) ... `]`, where f appends one element.
-template <class Range, class Function>
-void append_array(std::string& out, const Range& range, Function f) {
-  out += '[';
-  bool first = true;
-  for (const auto& x : range) {
-    if (!first)
-      out += ',';
-    first = false;
-    f(x);
-  }
-  out += ']';
-}
 
 } // namespace overwatch::http

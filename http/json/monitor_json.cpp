@@ -34,9 +34,7 @@ int weight_of(health_status x) {
 void append_resource(std::string& out, const resource_state& x) {
   object_writer json{out};
   add_fields(json, fields::monitored_resource_fields(), x);
-  auto& readings = json.member("readings");
-  append_array(readings, x.readings, [&](const metric_reading& reading) { append_reading(readings, reading); });
-  json.close();
+  json.array("readings", x.readings, append_reading).close();
 }
 
 constexpr const char* hidden_option_value = "***";

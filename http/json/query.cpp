@@ -1,10 +1,10 @@
 #include "http/json/query.hpp"
 
+#include "config/text/digits.hpp"
 #include "config/text/percent.hpp"
 #include "http/json/json_text.hpp"
 
 #include <algorithm>
-#include <charconv>
 
 namespace overwatch::http {
 
@@ -29,10 +29,8 @@ bool matches(std::string_view allowed, std::string_view name) {
 
 // A number stays a number, so that the readers of bodies serve for parameters too.
 json::value typed(const std::string& text) {
-  int64_t number = 0;
-  auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (error == std::errc{} && end == text.data() + text.size())
-    return json::value(number);
+  if (const auto number = strings::parse_number<int64_t>(text))
+    return json::value(*number);
   return json::value(text);
 }
 
@@ -130,6 +128,21 @@ bool query::read_integer(std::string_view name, int64_t min, int64_t max, int64_
   const auto* text = find(name);
   place root{place::document::query};
   return text == nullptr || http::read_integer({typed(*text), root.child(name), errors}, min, max, out);
+}
+
+bool query::read_integer(std::string_view name, int64_t min, int64_t max, uint32_t& out, error_list& errors) const {
+  const auto* text = find(name);
+  return text == nullptr ||
+         read_unsigned({typed(*text), place{place::document::query}.child(name), errors}, min, max, out);
+}
+
+std::optional<task_id> query::read_cursor(error_list& errors) const {
+  const auto* text = find("cursor");
+  const auto id = text == nullptr ? std::nullopt : parse_task_id(*text);
+  if (text != nullptr && !id)
+    errors.add(place{place::document::query}.child("cursor"), "value_error",
+               "expected the `next` value of the previous page");
+  return id;
 }
 
 bool query::read_time(std::string_view name, std::optional<timestamp>& out, error_list& errors) const {

@@ -47,8 +47,12 @@ public:
 
   /// Reads a number; false and reported when it is none.
   bool read_integer(std::string_view name, int64_t min, int64_t max, int64_t& out, error_list& errors) const;
+  bool read_integer(std::string_view name, int64_t min, int64_t max, uint32_t& out, error_list& errors) const;
   bool read_time(std::string_view name, std::optional<timestamp>& out, error_list& errors) const;
   bool read_boolean(std::string_view name, bool& out, error_list& errors) const;
+
+  /// The parameter `cursor` of a list that is ordered by id.
+  std::optional<task_id> read_cursor(error_list& errors) const;
 
   /// Reads a list of names.
   template <class Enum, size_t N>

@@ -5,7 +5,6 @@
 #include "http/json/vehicle_task.hpp"
 #include "messages/fields/tables.hpp"
 #include "messages/flow_control.hpp"
-#include "messages/held_tasks.hpp"
 #include "messages/settlement.hpp"
 #include "messages/task_fields.hpp"
 
@@ -16,20 +15,15 @@ namespace {
 namespace limits = task_limits;
 
 constexpr size_t parse_memory_bytes = 8192; // on the stack, which has 100 KB here
-constexpr milliseconds shortest{1};
 
 struct draft {
   task_spec spec;
   std::string payload;
-  timestamp now;
   bool in_workflow = false;         // `depends_on` has names
   std::vector<std::string> parents; // these names
   bool has_payload = false;
   bool is_template = false;
-  uint8_t relative = 0; // see `relative_times`
 };
-
-void read_label(const input& in, std::string& out) { read_text(in, 0, limits::label_bytes, out); }
 
 void read_payload(const input& in, draft& x) {
   if (x.has_payload) {
@@ -37,26 +31,7 @@ void read_payload(const input& in, draft& x) {
     return;
   }
   x.has_payload = true;
-  if (!in.value.is_object()) {
-    in.refuse("an object");
-    return;
-  }
-  append_json(x.payload, in.value);
-  if (x.payload.size() > limits::payload_bytes)
-    in.errors.add(in.at, "value_error",
-                  "expected at most " + std::to_string(limits::payload_bytes) + " bytes of JSON, got " +
-                    std::to_string(x.payload.size()));
-}
-
-void read_dependencies(const input& in, std::vector<task_id>& out) {
-  const auto* array = in.value.if_array();
-  if (array == nullptr || array->size() > limits::workflow_tasks) {
-    in.refuse("an array of at most " + std::to_string(limits::workflow_tasks) + " task ids");
-    return;
-  }
-  out.resize(array->size());
-  for (size_t i = 0; i < array->size(); ++i)
-    read_id({(*array)[i], in.at.child(i), in.errors}, out[i]);
+  read_payload_object(in, x.payload);
 }
 
 void read_reserved(const input& in, std::string_view name, draft& x) {
@@ -67,24 +42,18 @@ void read_reserved(const input& in, std::string_view name, draft& x) {
 constexpr std::array<std::string_view, 2> client_origins{"api", "task"};
 constexpr std::array<origin_kind, 2> client_origin_kinds{origin_kind::api, origin_kind::task};
 
-constexpr std::array<field_rule<task_origin>, 2> origin_rules{{
+constexpr std::array<field_rule<task_origin>, 1> own_origin_members{{
   {"kind",
    [](const input& in, task_origin& x) {
      size_t position = 0;
      if (find_name(in, client_origins.data(), client_origins.size(), position))
        x.kind = client_origin_kinds[position];
    }},
-  {"id",
-   [](const input& in, task_origin& x) {
-     if (!in.value.is_null())
-       read_label(in, x.id);
-   }},
 }};
 
 void read_origin(const input& in, task_origin& out) {
-  auto before = in.errors.count();
-  if (read_object(in, origin_rules, out) && in.errors.count() == before && out.kind == origin_kind::task &&
-      !parse_task_id(out.id))
+  if (read_fields(in, {{fields::origin_fields(), out}}, {}, {own_origin_members, out}) &&
+      out.kind == origin_kind::task && !parse_task_id(out.id))
     in.errors.add(in.at.child("id"), "value_error", "expected the id of the task that submits this one");
 }
 
@@ -111,55 +80,21 @@ void read_limits(const input& in, const fields::table<Limit>& table, Limit& firs
     spec.further.set(others, {all.begin() + 1, all.end()});
 }
 
-// The default is not stored, so nodes of earlier releases accept a task that names it.
-void read_conflict_policy(const input& in, draft& x) {
-  auto rule = x.spec.further.get(on_conflict).value_or(conflict_rule{});
-  if (!in.value.is_null() && read_name(in, conflict_policy_names, rule.policy) && rule.policy != conflict_policy::keep)
-    x.spec.further.set(on_conflict, rule);
-}
-
-void read_max_delay(const input& in, draft& x) {
-  auto rule = x.spec.further.get(on_conflict).value_or(conflict_rule{});
-  if (!in.value.is_null() && read_duration(in, milliseconds{0}, limits::max_timeout, rule.max_delay.emplace()))
-    x.spec.further.set(on_conflict, rule);
-}
-
-constexpr std::array<field_rule<submitted_signal>, 3> submitted_signal_rules{{
-  {"name", [](const input& in, submitted_signal& x) { read_text(in, 1, step_limits::name_bytes, x.name); }},
-  {"data", [](const input& in, submitted_signal& x) { append_json(x.data, in.value); }},
-  {"message_id",
-   [](const input& in, submitted_signal& x) {
-     if (!in.value.is_null())
-       read_text(in, 0, step_limits::name_bytes, x.message_id);
-   }},
-}};
-
 void read_submitted_signal(const input& in, draft& x) {
-  submitted_signal signal;
-  if (in.value.is_null() || !read_object(in, submitted_signal_rules, signal))
-    return;
-  if (!in.value.get_object().contains("name"))
-    refuse_missing(in.at, in.errors, "name");
-  x.spec.further.set(submit_signal, signal);
+  if (submitted_signal signal; !in.value.is_null() && read_fields(in, {{fields::signal_fields(), signal}}, {}))
+    x.spec.further.set(submit_signal, signal);
 }
 
 void read_parents(const input& in, draft& x) {
   if (x.in_workflow)
     read_texts(in, limits::workflow_tasks, limits::type_bytes, x.parents);
   else
-    read_dependencies(in, x.spec.depends_on);
+    read_field(in, *fields::task_spec_fields().find("depends_on"), &x.spec);
 }
 
 // A time like `+5m`.
-bool is_relative(const json::value& time) {
-  auto text = if_text(time);
-  return text && !text->empty() && text->front() == '+';
-}
-
-void read_time(const input& in, draft& x, std::optional<timestamp>& out, uint8_t bit) {
-  read_optional_time(in, x.now, out);
-  if (is_relative(in.value))
-    x.relative |= bit;
+bool is_relative(const input& task, std::string_view time) {
+  return member_text(&task.value, time).substr(0, 1) == "+";
 }
 
 // W3C `baggage` and `tracestate` are lists, whose members may be dropped. Tracing must not fail a submit.
@@ -183,33 +118,16 @@ void shorten_trace_lists(json::object& context) {
   }
 }
 
-void read_unique_for(const input& in, draft& x) {
-  milliseconds duration{0};
-  if (!in.value.is_null() && read_duration(in, shortest, limits::max_timeout, duration))
-    x.spec.unique_for = duration;
-}
-
-void read_own_id(const input& in, draft& x) {
-  if (!in.value.is_null())
-    read_id(in, x.spec.id);
-}
-
-// The members whose row is not enough to read them, and the aliases.
-constexpr std::array<field_rule<draft>, 18> own_task_members{{
+// The aliases, and the members for which JSON has further forms than their row describes.
+constexpr std::array<field_rule<draft>, 12> own_task_members{{
   {"payload", read_payload},
   {"metadata", read_payload},
   {"priority", [](const input& in, draft& x) { read_priority(in, x.spec.importance); }},
   {"context", [](const input& in, draft& x) { read_context(in, x.spec.context); }},
-  {"scheduled_at", [](const input& in, draft& x) { read_time(in, x, x.spec.scheduled_at, 1); }},
-  {"deadline", [](const input& in, draft& x) { read_time(in, x, x.spec.deadline, 2); }},
-  {"id", read_own_id},
   {"depends_on", read_parents},
   {"cpu_requirement", [](const input& in, draft& x) { read_reserved(in, "cpu", x); }},
   {"memory_requirement", [](const input& in, draft& x) { read_reserved(in, "memory_mb", x); }},
   {"io_requirement", [](const input& in, draft& x) { read_reserved(in, "io", x); }},
-  {"unique_for", read_unique_for},
-  {"on_conflict", read_conflict_policy},
-  {"max_delay", read_max_delay},
   {"signal", read_submitted_signal},
   {"origin", [](const input& in, draft& x) { read_origin(in, x.spec.origin); }},
   {"concurrency",
@@ -234,10 +152,10 @@ void refuse_repeated_resources(const input& in) {
 
 // What the draft became; nothing when something is wrong with it.
 std::optional<submission> finish(const input& in, draft& x, timestamp now) {
-  x.now = now;
   x.spec.created_at = now;
   auto before = in.errors.count();
-  read_fields(in, {{fields::task_spec_fields(), x.spec}}, now, {own_task_members, x});
+  read_fields(in, {{fields::task_spec_fields(), x.spec}, {fields::task_request_fields(), x.spec}}, now,
+              {own_task_members, x});
   if (!in.value.is_object())
     return std::nullopt;
   refuse_repeated_resources(in);
@@ -245,14 +163,10 @@ std::optional<submission> finish(const input& in, draft& x, timestamp now) {
     return std::nullopt;
   if (!x.has_payload)
     x.payload = "{}";
-  // For an entity, `fail` differs from making no choice, so it is stored although it is the default.
-  if (const auto* policy =
-        x.spec.further.get(submit_signal) ? in.value.get_object().if_contains("on_exhausted") : nullptr;
-      policy != nullptr && if_text(*policy) == name_of(exhaustion_policy::fail))
-    x.spec.further.set(on_exhausted, exhaustion_policy::fail);
   place_vehicle_task(x.payload, x.spec);
-  if (x.relative != 0 && !x.is_template)
-    x.spec.further.set(relative_times, x.relative);
+  const auto relative = (is_relative(in, "scheduled_at") ? 1 : 0) | (is_relative(in, "deadline") ? 2 : 0);
+  if (relative != 0 && !x.is_template)
+    x.spec.further.set(relative_times, static_cast<uint8_t>(relative));
   return submission{std::make_shared<task_spec>(std::move(x.spec)),
                     std::make_shared<std::string>(std::move(x.payload))};
 }
@@ -282,14 +196,16 @@ void read_context(const input& in, std::map<std::string, std::string>& out) {
       in.errors.add(in.at.child(name), "value_error", std::string{further_fields::refusal});
 }
 
-void read_id(const input& in, task_id& out) {
-  auto text = if_text(in.value);
-  auto id = text ? parse_task_id(*text) : std::nullopt;
-  if (!id || id->is_nil() || *id == task_id{~0ULL, ~0ULL}) {
-    in.refuse("a UUID that is not all 0 or all f (omit the id to generate one)");
+void read_payload_object(const input& in, std::string& out) {
+  if (!in.value.is_object()) {
+    in.refuse("an object");
     return;
   }
-  out = *id;
+  out = json_of(in.value);
+  if (out.size() > limits::payload_bytes)
+    in.errors.add(in.at, "value_error",
+                  "expected at most " + std::to_string(limits::payload_bytes) + " bytes of JSON, got " +
+                    std::to_string(out.size()));
 }
 
 void read_ids(const input& in, size_t most, std::vector<task_id>& out) {
@@ -328,7 +244,7 @@ std::optional<submission> read_template(const input& in, timestamp now) {
   draft x;
   x.is_template = true;
   auto out = finish(in, x, now);
-  if (out && out->spec->deadline && !is_relative(in.value.get_object().at("deadline")))
+  if (out && out->spec->deadline && !is_relative(in, "deadline"))
     in.errors.add(in.at.child("deadline"), "value_error",
                   "a task template cannot have an absolute deadline; send a relative time such as \"+1h\"");
   return in.errors.count() == before ? out : std::nullopt;

@@ -27,10 +27,10 @@ std::optional<workflow_task> read_workflow_task(const input& in, timestamp now);
 /// Texts by name, of which Overwatch itself takes some.
 void read_context(const input& in, std::map<std::string, std::string>& out);
 
-/// The id of a task or workflow: any UUID.
-void read_id(const input& in, task_id& out);
+/// A JSON object within `task_limits::payload_bytes`, as text.
+void read_payload_object(const input& in, std::string& out);
 
-/// An array of 1 to `most` of them.
+/// An array of 1 to `most` ids.
 void read_ids(const input& in, size_t most, std::vector<task_id>& out);
 
 /// A name, or its number from 0, the most urgent.

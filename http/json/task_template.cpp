@@ -1,9 +1,10 @@
 #include "http/json/task_template.hpp"
 
-#include "http/json/json_text.hpp"
+#include "http/json/described_json.hpp"
 #include "http/json/task_json.hpp"
 #include "http/json/task_reader.hpp"
 #include "messages/edge.hpp"
+#include "messages/fields/tables.hpp"
 #include "messages/task_fields.hpp"
 
 namespace overwatch::http {
@@ -13,11 +14,6 @@ namespace {
 // Up to 0.5.0, the deadline of a schedule's template lost the time that it took to store the schedule.
 constexpr auto max_deadline_loss = std::chrono::seconds{1};
 
-json::object members_of_spec(const task_spec& spec) {
-  json::value value;
-  return parse_json(spec_json(spec), {}, value) ? json::object{} : std::move(value.get_object());
-}
-
 std::optional<milliseconds> time_to_deadline(const task_spec& spec) {
   if (!spec.deadline)
     return std::nullopt;
@@ -25,18 +21,19 @@ std::optional<milliseconds> time_to_deadline(const task_spec& spec) {
 }
 
 std::string derived_template(const submission& task, std::optional<milliseconds> deadline) {
-  static const auto defaults = members_of_spec(task_spec{});
-  auto own = members_of_spec(*task.spec);
-  if (deadline)
-    own["deadline"] = '+' + std::to_string(deadline->count()) + "ms";
+  const auto& spec = *task.spec;
   std::string out;
   object_writer json{out};
-  for (const auto& field : task_fields()) {
-    const auto* value = own.if_contains(field.name);
-    const auto* usual = defaults.if_contains(field.name);
-    if (field.is(taken_by::templates) && value != nullptr && (usual == nullptr || *value != *usual))
-      append_json(json.member(field.name), *value);
-  }
+  for (const auto& field : task_fields())
+    if (const auto* row = field.is(taken_by::templates) ? fields::task_spec_fields().find(field.name) : nullptr)
+      if (const auto* value = row->member.in(&spec); !row->is_absent(value))
+        append_field(json.member(row->name), *row, value);
+  if (deadline)
+    json.text("deadline", '+' + std::to_string(deadline->count()) + "ms");
+  if (const auto limits = concurrency_limits_of(spec); !limits.empty())
+    append_one_or_many(json.member("concurrency"), fields::concurrency_fields(), limits);
+  if (const auto limits = rate_limits_of(spec); !limits.empty())
+    append_one_or_many(json.member("rate"), fields::rate_fields(), limits);
   if (task.payload && !task.payload->empty())
     json.raw("payload", checked_json(*task.payload));
   json.close();

@@ -6,7 +6,7 @@
 #include <string>
 
 /// The task template of a schedule or a repair. The task alone says what runs. The JSON that is stored beside it only
-/// preserves a client's spelling, such as `"10m"` for 600 seconds.
+/// preserves a client's spelling, such as `"10m"` for 600 seconds. `messages/fields/README.md` explains why it stays.
 namespace overwatch::http {
 
 /// Reads the template and its spelling. The mark `on_each_node` of `task` stays, because it is no member of a template.

@@ -350,44 +350,32 @@ response serve_relay(service& s, const request& x) { return serve_mcp(s, x, fals
 } // namespace
 
 std::vector<route> mcp_routes() {
+  const auto with_messages = [](route x) -> route {
+    return x.needs_body("McpMessage")
+      .example("tools", R"({"jsonrpc": "2.0", "id": 1, "method": "tools/list"})")
+      .example("call", R"({"jsonrpc": "2.0", "id": 2, "method": "tools/call", "params": {"name": "submit_task",
+        "arguments": {"name": "look", "task_type": "system_health"}}})")
+      .returns(200, "McpMessage",
+               "The response. A waiting tool called with a progress token returns a stream, with progress "
+               "notifications first.")
+      .as("text/event-stream", "McpResponseStream")
+      .returns(202, "The message was a notification, which has no response.")
+      .returns(400, "McpError",
+               "Invalid HTTP or JSON, an empty or oversized batch, an unsupported protocol version, or headers that "
+               "contradict the message.")
+      .returns(404, "McpMessage", "Unknown method (protocol version 2026-07-28 and later).")
+      .never_returns({504})
+      .unaudited();
+  };
   std::vector<route> rows{
-    route{"POST", "/mcp", needs::any_role, serve_agent}
-      .named("mcp", "Call MCP (Model Context Protocol) tools")
-      .details("Stateless Streamable HTTP, without sessions. From protocol version 2026-07-28, the "
-               "MCP-Protocol-Version, Mcp-Method and Mcp-Name headers must match the message.")
-      .needs_body("McpMessage")
-      .example("tools", R"({"jsonrpc": "2.0", "id": 1, "method": "tools/list"})")
-      .example("call", R"({"jsonrpc": "2.0", "id": 2, "method": "tools/call", "params": {"name": "submit_task",
-        "arguments": {"name": "look", "task_type": "system_health"}}})")
-      .returns(200, "McpMessage",
-               "The response. A waiting tool called with a progress token returns a stream, with progress "
-               "notifications first.")
-      .as("text/event-stream", "McpResponseStream")
-      .returns(202, "The message was a notification, which has no response.")
-      .returns(400, "McpError",
-               "Invalid HTTP or JSON, an empty or oversized batch, an unsupported protocol version, or headers that "
-               "contradict the message.")
-      .returns(404, "McpMessage", "Unknown method (protocol version 2026-07-28 and later).")
-      .never_returns({504})
-      .unaudited(),
-    route{"POST", "/api/overwatch/mcp", needs::any_role, serve_relay}
-      .named("mcpBelowRoot", "Call MCP tools under the API prefix")
-      .details("Like /mcp, but without the protocol's headers. For programs that relay an agent's messages.")
-      .needs_body("McpMessage")
-      .example("tools", R"({"jsonrpc": "2.0", "id": 1, "method": "tools/list"})")
-      .example("call", R"({"jsonrpc": "2.0", "id": 2, "method": "tools/call", "params": {"name": "submit_task",
-        "arguments": {"name": "look", "task_type": "system_health"}}})")
-      .returns(200, "McpMessage",
-               "The response. A waiting tool called with a progress token returns a stream, with progress "
-               "notifications first.")
-      .as("text/event-stream", "McpResponseStream")
-      .returns(202, "The message was a notification, which has no response.")
-      .returns(400, "McpError",
-               "Invalid HTTP or JSON, an empty or oversized batch, an unsupported protocol version, or headers that "
-               "contradict the message.")
-      .returns(404, "McpMessage", "Unknown method (protocol version 2026-07-28 and later).")
-      .never_returns({504})
-      .unaudited(),
+    with_messages(route{"POST", "/mcp", needs::any_role, serve_agent}
+                    .named("mcp", "Call MCP (Model Context Protocol) tools")
+                    .details("Stateless Streamable HTTP, without sessions. From protocol version 2026-07-28, the "
+                             "MCP-Protocol-Version, Mcp-Method and Mcp-Name headers must match the message.")),
+    with_messages(
+      route{"POST", "/api/overwatch/mcp", needs::any_role, serve_relay}
+        .named("mcpBelowRoot", "Call MCP tools under the API prefix")
+        .details("Like /mcp, but without the protocol's headers. For programs that relay an agent's messages.")),
   };
   return tagged("dialects", std::move(rows));
 }

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "http/json/json_members.hpp"
+#include "http/json/json_reader.hpp"
 #include "http/json/json_text.hpp"
 #include "http/api/router.hpp"
 

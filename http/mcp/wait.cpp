@@ -64,8 +64,7 @@ void append_text_content(std::string& out, std::string_view text) {
 std::string text_result(const std::vector<std::string>& texts, bool failed) {
   std::string out;
   object_writer json{out};
-  auto& content = json.member("content");
-  append_array(content, texts, [&](const std::string& text) { append_text_content(content, text); });
+  json.array("content", texts, append_text_content);
   json.boolean("isError", failed).close();
   return out;
 }

@@ -1,7 +1,7 @@
 #include "http/openapi/document.hpp"
 
 #include "config/text/strings.hpp"
-#include "http/json/json_members.hpp"
+#include "http/json/json_reader.hpp"
 
 #include <algorithm>
 #include <array>

@@ -1,10 +1,10 @@
 #include "http/openapi/document.hpp"
 
+#include "config/text/duration_text.hpp"
 #include "http/json/described_json.hpp"
 #include "messages/fields/tables.hpp"
 
 #include <algorithm>
-#include <stdexcept>
 
 namespace overwatch::http {
 
@@ -29,13 +29,6 @@ std::vector<std::string_view> names_in_keyword(const json::object& schema, std::
   return names;
 }
 
-const fields::any_table& table_named(std::string_view name) {
-  for (const auto* table : fields::all_tables())
-    if (table->name == name)
-      return *table;
-  throw std::logic_error{"http/openapi names the unknown table " + std::string{name}};
-}
-
 void add_once(json::array& list, const json::value& x) {
   if (std::find(list.begin(), list.end(), x) == list.end())
     list.push_back(x);
@@ -53,21 +46,15 @@ void add_range(json::object& schema, const fields::row& row, double unit = 1) {
     schema["maximum"] = whole_or_fraction(row.max / unit);
 }
 
-std::string duration_in_words(double bound) {
-  const auto count = static_cast<int64_t>(bound);
-  if (constexpr int64_t day = 86'400'000; count >= day)
-    return std::to_string(count / day) + (count == day ? " day" : " days");
-  return count % 1'000 == 0 ? std::to_string(count / 1'000) + " s" : std::to_string(count) + " ms";
-}
-
 // JSON Schema counts characters, and cannot bound a duration that is a string.
 std::string units_in_words(const fields::row& row, direction way) {
   const auto type = row.access->type;
   if (type == value_type::duration)
     return way == direction::response
              ? " In seconds."
-             : " From " + duration_in_words(row.min) + " to " + duration_in_words(row.max) + '.';
-  if (way == direction::request && type == value_type::text && !row.is(trait::own_json))
+             : " From " + duration_in_words(row.min_duration()) + " to " + duration_in_words(row.max_duration()) + '.';
+  if (way == direction::request && type == value_type::text && !row.is(trait::own_json) &&
+      row.spelling != fields::notation::json)
     return " Up to " + std::to_string(row.max_bytes()) + " bytes.";
   return {};
 }
@@ -133,7 +120,7 @@ private:
       out = completed(written_.at(name)).as_object();
     for (const auto way : {direction::request, direction::response})
       for (const auto name : names_in_keyword(schema, keyword_of(way)))
-        add_table(out, table_named(name), way, member_text(&schema, "x-kind"));
+        add_table(out, fields::table_named(name), way, member_text(&schema, "x-kind"));
     for (const auto name : names_in_keyword(schema, "x-omits"))
       object_at(out, "properties").erase(name);
     return out;
@@ -151,7 +138,7 @@ private:
         is_fixed ? json::object{{"type", "string"}, {"const", kind}} : property_of(row, way);
       if (row.is(trait::alternative))
         array_at(schema, "oneOf").push_back(requirement_of(row.name));
-      else if (way == direction::response || row.is(trait::required))
+      else if (way == direction::response ? !row.is(trait::optional_member) : row.is(trait::required))
         add_once(array_at(schema, "required"), json::value(row.name));
     }
     if (way == direction::request)
@@ -182,7 +169,7 @@ private:
   }
 
   static bool has_default(const fields::row& row) {
-    if (row.access->type >= value_type::time ||
+    if (row.access->type >= value_type::time || row.spelling == fields::notation::json ||
         row.is(trait::required | trait::takes_null | trait::alternative | trait::own_json | trait::no_default))
       return false;
     const auto usual = row.access->get(row.usual);
@@ -230,6 +217,10 @@ private:
       return schema_reference(is_request ? "WeekdaysInput" : "Weekdays");
     if (row.spelling == fields::notation::time_of_day)
       return schema_reference("TimeOfDay");
+    if (row.spelling == fields::notation::file_mode)
+      return json::object{{"type", "string"}, {"pattern", "^[0-7]{4}$"}};
+    if (row.spelling == fields::notation::json)
+      return {};
     if (type == value_type::choice)
       return choice_schema(row);
     if (type == value_type::id)
@@ -245,7 +236,7 @@ private:
       out = schema_reference("DurationInput");
     if (is_request)
       add_range(out, row, type == value_type::duration ? 1'000 : 1);
-    else if (type != value_type::number)
+    else if (type != value_type::number && !row.is_signed())
       out["minimum"] = 0;
     return out;
   }

@@ -28,10 +28,13 @@ inline constexpr unsigned own_json = 16;
 inline constexpr unsigned any_bytes = 32;
 inline constexpr unsigned store_key = 64;
 inline constexpr unsigned no_default = 128;
+inline constexpr unsigned optional_member = 256;
+inline constexpr unsigned read_last = 512;
+inline constexpr unsigned empty_names = 1024;
 } // namespace trait
 
-/// How JSON spells an integer.
-enum class notation : uint8_t { plain, weekdays, time_of_day };
+/// How JSON spells an integer. `json` is for a string that holds a JSON value, or is empty for null.
+enum class notation : uint8_t { plain, weekdays, time_of_day, file_mode, json };
 
 /// One field. In a list or a map, the bounds, choices and parts are those of each entry.
 struct row {
@@ -87,27 +90,46 @@ struct row {
   row& any_bytes() { return with(trait::any_bytes); }     ///< it need not be UTF-8
   row& store_key() { return with(trait::store_key); }     ///< it is part of a key in the store, which ends at a NUL
   row& without_default() { return with(trait::no_default); } ///< its route decides what an omitted value means
+  row& if_set() { return with(trait::optional_member); }     ///< a response omits it while it has the default
+  row& read_last() { return with(trait::read_last); }        ///< setting it depends on the other fields
+  row& empty_names() { return with(trait::empty_names); }    ///< a C++ program may put the empty name into this map
   row& with(unsigned more);
 
   bool is(unsigned x) const { return (traits & x) != 0; }
+  bool is_signed() const { return min < 0 && min > std::numeric_limits<double>::lowest(); } ///< of an integer
   size_t min_bytes() const;
   size_t max_bytes() const;
+  milliseconds min_duration() const { return milliseconds{static_cast<int64_t>(min)}; }
+  milliseconds max_duration() const { return milliseconds{static_cast<int64_t>(max)}; }
 
   /// Both take the field's value, not its owner. An object is absent if its first field is required and absent.
   bool has_equal(const void* x, const void* y) const;
   bool is_absent(const void* x) const;
 };
 
-/// The row of a data member.
-template <auto Member>
+/// The row of a data member, or of a member of that member.
+template <auto... Members>
 row field(std::string_view name, std::string_view text) {
-  return {name, text, &access_to<member_type_of<Member>>, access_to_member(member_tag<Member>{})};
+  using path = member_path<Members...>;
+  return {name, text, &access_to<typename path::type>, {&typeid(typename path::owner), path::in, path::in_mutable}};
 }
 
 /// The row of a scalar that is no data member: `Get(const Owner&)` returns it, and `Set(Owner&, value)` changes it.
 template <auto Get, auto Set = nullptr>
 row view(std::string_view name, std::string_view text) {
   return {name, text, &access_by_functions<Get, Set>, access_to_owner(Get)};
+}
+
+/// The row `by` of a request.
+template <auto Member>
+row author_field() {
+  return field<Member>("by", "Who makes the change.").bytes(0, task_limits::label_bytes);
+}
+
+/// The row `reason` of a request.
+template <auto Member>
+row reason_field() {
+  return field<Member>("reason", "The reason.").bytes(0, task_limits::message_bytes);
 }
 
 /// What is wrong with a field, given the others.

@@ -83,9 +83,8 @@ const table<gate_definition>& gate_fields() {
       .entries(1, max_windows)
       .only_for(gate_kind::window)
       .required(),
-    field<&gate_definition::time_zone>("time_zone", "The IANA time zone of `windows`.")
-      .bytes(1, task_limits::label_bytes)
-      .only_for(gate_kind::window),
+    field<&gate_definition::time_zone>("time_zone", "The IANA time zone of `windows`. Other kinds ignore it.")
+      .bytes(1, task_limits::label_bytes),
   };
   static const table<gate_definition> all{"gate", rows};
   return all;
@@ -131,7 +130,7 @@ const table<time_window>& window_fields() {
 const table<set_gate_request>& gate_switch_fields() {
   static const auto rows = {
     field<&set_gate_request::open>("open", "Opens or closes a manual gate. Omitted: unchanged."),
-    field<&set_gate_request::by>("by", "Who makes the change.").bytes(0, task_limits::label_bytes),
+    author_field<&set_gate_request::by>(),
     field<&set_gate_request::reason>("reason", "The reason.").bytes(0, gate_reason_bytes),
   };
   static const table<set_gate_request> all{"gate_switch", rows, check_gate_switch};

@@ -175,4 +175,19 @@ const table<metric_reading>& reading_fields() {
   return all;
 }
 
+const table<series_point>& series_point_fields() {
+  static const auto rows = {
+    field<&series_point::time>("time", "The start of the point's interval."),
+    field<&series_point::count>("count", "Number of readings."),
+    field<&series_point::min>("min", "The minimum."),
+    field<&series_point::mean>("mean", "The mean."),
+    field<&series_point::max>("max", "The maximum."),
+    field<&series_point::p50>("p50", "The median."),
+    field<&series_point::p95>("p95", "The 95th percentile."),
+    field<&series_point::p99>("p99", "The 99th percentile."),
+  };
+  static const table<series_point> all{"series_point", rows};
+  return all;
+}
+
 } // namespace overwatch::fields

@@ -52,7 +52,7 @@ const table<schedule_definition>& schedule_fields() {
     field<&schedule::paused>("paused", "A paused schedule creates no tasks."),
     field<&schedule::task>("task", "The task that each run creates.").required().with_own_json(),
     view<is_for_each_node, set_for_each_node>(
-      "each_node", "Each run creates one task on every server and edge node that has `task.placement.labels`."),
+      "each_node", "Each run creates one task on every server and edge node that matches `task.placement`."),
   };
   static const table<schedule> all{"schedule", rows, check_run_times};
   return all;

@@ -97,4 +97,30 @@ const table<snapshot_scope>& snapshot_fields() {
   return all;
 }
 
+const table<task_origin>& origin_fields() {
+  static const auto rows = {
+    field<&task_origin::kind>("kind", "The kind of source.").one_of(origin_kind_names),
+    field<&task_origin::id>("id", "Id of the rule, schedule, alert or task.")
+      .bytes(0, task_limits::label_bytes)
+      .or_null(),
+  };
+  static const table<task_origin> all{"origin", rows};
+  return all;
+}
+
+const table<submitted_signal>& signal_fields() {
+  static const auto rows = {
+    field<&submitted_signal::name>("name", "The signal's name.").bytes(1, step_limits::name_bytes).required(),
+    field<&submitted_signal::data>("data", "Any JSON up to 1 MiB.")
+      .spelled_as(notation::json)
+      .bytes(0, task_limits::result_bytes),
+    field<&submitted_signal::message_id>("message_id",
+                                         "A repeat within 24 hours has no effect. Default: the `id` of the submit.")
+      .bytes(0, step_limits::name_bytes)
+      .takes_null(),
+  };
+  static const table<submitted_signal> all{"signal", rows};
+  return all;
+}
+
 } // namespace overwatch::fields

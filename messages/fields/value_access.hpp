@@ -17,7 +17,7 @@ enum class value_type : uint8_t { boolean, integer, number, text, choice, durati
 
 using text_map = std::map<std::string, std::string>;
 
-/// A value without parts. Of a task template, it has only `is_set`.
+/// A value without parts. Of a task template, it has only `is_set`. A measured time is a `number` of seconds.
 struct scalar {
   bool is_set = true;  ///< false: an empty optional
   int64_t integer = 0; ///< also a boolean, the index of a choice, milliseconds, or microseconds since 1970
@@ -57,9 +57,14 @@ template <class T>
 inline constexpr bool is_vector<std::vector<T>> = true;
 
 template <class T>
+inline constexpr bool is_measured_time = std::is_same_v<T, std::chrono::microseconds>;
+
+template <class T>
 constexpr value_type type_of() {
   if constexpr (is_optional<T>)
     return type_of<typename T::value_type>();
+  else if constexpr (is_measured_time<T>)
+    return value_type::number;
   else if constexpr (std::is_arithmetic_v<T>)
     return std::is_same_v<T, bool> ? value_type::boolean
            : std::is_integral_v<T> ? value_type::integer
@@ -81,6 +86,8 @@ scalar to_scalar(const T& x) {
   constexpr auto type = type_of<T>();
   if constexpr (is_optional<T>)
     return x ? to_scalar(*x) : scalar{false};
+  else if constexpr (is_measured_time<T>)
+    return {true, 0, std::chrono::duration<double>{x}.count()};
   else if constexpr (type == value_type::number)
     return {true, 0, x};
   else if constexpr (type == value_type::text)
@@ -101,7 +108,9 @@ template <class T>
 T from_scalar([[maybe_unused]] const scalar& x) {
   constexpr auto type = type_of<T>();
   if constexpr (is_optional<T>)
-    return from_scalar<typename T::value_type>(x);
+    return x.is_set ? T{from_scalar<typename T::value_type>(x)} : std::nullopt;
+  else if constexpr (is_measured_time<T>)
+    return std::chrono::round<T>(std::chrono::duration<double>{x.number});
   else if constexpr (type == value_type::number)
     return x.number;
   else if constexpr (type == value_type::text)
@@ -140,24 +149,18 @@ constexpr value_access make_access() {
 
 // -- data members ------------------------------------------------------------------
 
-template <auto Member>
-struct member_tag;
+template <class Owner, class T>
+Owner owner_of(T Owner::*);
 
-template <class Owner, class T, T Owner::*Member>
-struct member_tag<Member> {
-  using owner = Owner;
-  using type = T;
+/// A data member, or a member of that member.
+template <auto Member, auto... Inner>
+struct member_path {
+  using owner = decltype(owner_of(Member));
+  using type = std::decay_t<decltype(((std::declval<owner&>().*Member).*....*Inner))>;
+
+  static const void* in(const void* x) { return &((static_cast<const owner*>(x)->*Member).*....*Inner); }
+  static void* in_mutable(void* x) { return &((static_cast<owner*>(x)->*Member).*....*Inner); }
 };
-
-template <auto Member>
-using member_type_of = typename member_tag<Member>::type;
-
-template <auto Member>
-member_access access_to_member(member_tag<Member>) {
-  using owner = typename member_tag<Member>::owner;
-  return {&typeid(owner), [](const void* x) -> const void* { return &(static_cast<const owner*>(x)->*Member); },
-          [](void* x) -> void* { return &(static_cast<owner*>(x)->*Member); }};
-}
 
 // -- views, whose value is the owner itself ------------------------------------------
 
@@ -171,8 +174,10 @@ constexpr value_access make_view_access(T (*)(const Owner&)) {
   static_assert(!std::is_same_v<T, std::string>, "a scalar does not own its text: return a string_view");
   value_access out{type_of<T>()};
   out.get = [](const void* x) { return to_scalar(Get(*static_cast<const Owner*>(x))); };
-  if constexpr (!std::is_null_pointer_v<decltype(Set)>)
+  if constexpr (!std::is_null_pointer_v<decltype(Set)>) {
     out.set = [](void* x, const scalar& value) { Set(*static_cast<Owner*>(x), from_scalar<T>(value)); };
+    out.assign = [](void* x, const void* from) { Set(*static_cast<Owner*>(x), Get(*static_cast<const Owner*>(from))); };
+  }
   return out;
 }
 

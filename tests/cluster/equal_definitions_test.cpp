@@ -4,10 +4,14 @@
 
 #include "tests/cluster/node_fixture.hpp"
 
+#include "config/text/json_member.hpp"
 #include "messages/client/client.hpp"
 #include "messages/codec.hpp"
 #include "messages/edge.hpp"
+#include "messages/flow_control.hpp"
 #include "messages/heartbeat.hpp"
+#include "messages/held_tasks.hpp"
+#include "messages/settlement.hpp"
 #include "tests/support/exhaustive.hpp"
 
 #include <functional>
@@ -103,8 +107,12 @@ std::vector<both_forms<Request>> template_values(Find find, const std::pair<std:
        x.cache = {"k", 5s};
      }},
     {R"("cache": {"key": "k"})", [](auto& x) { x.cache.key = "k"; }},
-    // Not a node: beside `each_node`, REST has always refused one, and C++ has always accepted it.
     {R"("placement": {"labels": {"zone": "a"}})", [](auto& x) { x.placement.labels["zone"] = "a"; }},
+    {R"("placement": {"node": "a"})", [](auto& x) { x.placement.node = "a"; }},
+    {R"("tags": [""])", [](auto& x) { x.tags = {""}; }},
+    {R"("subsystem": "")", [](auto& x) { x.subsystem = ""; }},
+    {R"("context": {"a": ")" + not_utf8 + "\"}", [](auto& x) { x.context["a"] = not_utf8; }},
+    {R"("on_conflict": "replace")", [](auto& x) { x.further.set(on_conflict, {conflict_policy::replace}); }},
   };
   std::vector<both_forms<Request>> out;
   for (const auto& option : options) {
@@ -270,6 +278,10 @@ TEST_F(EqualDefinitionsTest, Gates) {
       {R"({"metric": "queue_depth", "above": 1, "margin": -1})",
        condition({"queue_depth", comparison::above, 1, -1})}}},
     {"windows", window_values<request>([](request & x) -> auto& { return x.definition->windows; })},
+    {"time_zone",
+     {{},
+      {R"("Europe/Berlin")", [](request& x) { x.definition->time_zone = "Europe/Berlin"; }},
+      {R"("Moon")", [](request& x) { x.definition->time_zone = "Moon"; }}}},
     {"description", text_values<request>(
                       4'096, [](request & x) -> auto& { return x.definition->description; })},
     {"reason", text_values<request>(
@@ -316,6 +328,8 @@ TEST_F(EqualDefinitionsTest, Schedules) {
     {"ends_at", {{}, {R"("2100-01-01T00:00:00Z")", [](request& x) { x.definition.ends_at = year_2100; }}}},
   };
   compare_all(schedules);
+  std::swap(schedules.fields[3].second[0], schedules.fields[3].second[1]);
+  compare_all(schedules); // from one for each node
 }
 
 TEST_F(EqualDefinitionsTest, Rules) {
@@ -449,6 +463,80 @@ TEST_F(EqualDefinitionsTest, Limits) {
   };
   std::swap(rates.fields[1].second[0], rates.fields[1].second[1]);
   compare_all(rates);
+}
+
+TEST_F(EqualDefinitionsTest, SubmittedTasks) {
+  const auto signal = [](const submitted_signal& value) {
+    return [value](task_spec& x) { x.further.set(submit_signal, value); };
+  };
+  const auto conflict = [](const conflict_rule& value) {
+    return [value](task_spec& x) { x.further.set(on_conflict, value); };
+  };
+  const std::vector<both_forms<task_spec>> options{
+    {R"("tags": ["", "a"])",
+     [](auto& x) {
+       x.tags = std::vector<std::string>{"", "a"};
+     }},
+    {R"("subsystem": "")", [](auto& x) { x.subsystem = ""; }},
+    {R"("id": "ffffffff-ffff-ffff-ffff-ffffffffffff")",
+     [](auto& x) {
+       x.id = task_id{~0ULL, ~0ULL};
+     }},
+    {R"("context": {"a": "b"})", [](auto& x) { x.context["a"] = "b"; }},
+    {R"("context": {"a": ")" + std::string(257, 'x') + "\"}", [](auto& x) { x.context["a"].assign(257, 'x'); }},
+    {R"("origin": {"id": "me"})", [](auto& x) { x.origin.id = "me"; }},
+    {R"("origin": {"id": ")" + std::string(257, 'x') + "\"}", [](auto& x) { x.origin.id.assign(257, 'x'); }},
+    {R"("deadline": "2100-01-01T01:00:00Z")", [](auto& x) { x.deadline = year_2100 + 1h; }},
+    {R"("unique_for": "30d")", [](auto& x) { x.unique_for = 30 * 24h; }},
+    {R"("unique_for": 0)", [](auto& x) { x.unique_for = 0ms; }},
+    {R"("on_conflict": "keep", "max_delay": null)"},
+    {R"("max_delay": 5, "on_conflict": "replace")", conflict({conflict_policy::replace, 5s})},
+    {R"("on_conflict": "cancel", "max_delay": "31d")", conflict({conflict_policy::cancel, 31 * 24h})},
+    {R"("max_delay": 5)", conflict({conflict_policy::keep, 5s})},
+    {R"("on_exhausted": "fail")"},
+    {R"("on_exhausted": "FAIL", "signal": {"name": "s", "data": [1]})",
+     [&](auto& x) {
+       signal({"s", "[1]"})(x);
+       x.further.set(on_exhausted, exhaustion_policy::fail);
+     }},
+    {R"("signal": {"data": 1})", signal({"", "1"})},
+  };
+  int keys = 0;
+  const auto stored_bytes = [this](const task_id& id) {
+    auto spec = program_->request(get_request{id}).spec;
+    std::tie(spec.id, spec.created_at, spec.unique_key) = std::tuple{task_id{}, timestamp{}, ""};
+    return encode(spec);
+  };
+  for (const auto& option : options) {
+    SCOPED_TRACE(option.json);
+    const auto reply =
+      call("POST", "/tasks",
+           R"({"name": "n", "task_type": "noop", "scheduled_at": "2100-01-01T00:00:00Z", "unique_key": ")" +
+             std::to_string(++keys) + "\", " + option.json + '}');
+    auto spec = std::make_shared<task_spec>();
+    std::tie(spec->name, spec->task_type, spec->scheduled_at) = std::tuple{"n", "noop", year_2100};
+    spec->unique_key = std::to_string(++keys);
+    option.set(*spec);
+    const auto receipt =
+      program_->request(submit_request{{{spec, std::make_shared<std::string>("{}")}}}).receipts.at(0);
+    ASSERT_EQ(reply.status, receipt.error ? 422 : 200) << receipt.error.message << '\n' << reply.body;
+    if (receipt.error) {
+      EXPECT_EQ(text_in(boost::json::parse(reply.body).at_pointer("/error/errors/0"), "field"), receipt.error.field);
+    } else {
+      const auto id = parse_task_id(text_in(boost::json::parse(reply.body), "id"));
+      EXPECT_TRUE(stored_bytes(id.value()) == stored_bytes(receipt.id)) << "the stored values differ";
+    }
+  }
+}
+
+// JSON is UTF-8, so REST cannot send such a task. It can read one.
+TEST_F(EqualDefinitionsTest, AProgramGetsBackTheBytesOfATaskInAnotherEncoding) {
+  auto spec = std::make_shared<task_spec>();
+  std::tie(spec->name, spec->task_type, spec->tags.emplace_back()) = std::tuple{not_utf8, "noop", not_utf8};
+  const auto id = program_->request(submit_request{{{spec, std::make_shared<std::string>("{}")}}}).receipts.at(0).id;
+  EXPECT_EQ(program_->request(get_request{id}).spec.name, not_utf8);
+  EXPECT_EQ(client_->object("/tasks/" + to_string(id)).at("name"), "K\uFFFDhlraum");
+  EXPECT_EQ(call("POST", "/tasks", R"({"name": ")" + not_utf8 + "\"}").status, 400);
 }
 
 TEST_F(EqualDefinitionsTest, RestShowsATemplateAsItWasSentUntilAProgramChangesIt) {

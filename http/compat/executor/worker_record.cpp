@@ -55,8 +55,7 @@ std::optional<worker_record> parse_worker(const key_record& x) {
   out.metadata = object_member(object, "metadata");
   out.owner = text_in(object, "owner");
   out.said = parse_name<worker_state>(worker_state_names, text_in(object, "said")).value_or(worker_state::idle);
-  const auto* beats = object.if_contains("beats");
-  out.beats = beats != nullptr && beats->is_bool() && beats->get_bool();
+  out.beats = is_true_in(object, "beats");
   out.registered_at = time_member(object, "registered_at");
   out.last_heartbeat = time_member(object, "last_heartbeat");
   out.session = text_in(object, "session");

@@ -193,8 +193,7 @@ response show_workers(service& s, const request& x) {
                  workers->end());
   response out;
   object_writer json{out.body};
-  auto& all = json.member("workers");
-  append_array(all, *workers, [&](const shown_worker& worker) { append_worker(all, worker); });
+  json.array("workers", *workers, append_worker);
   json.integer("total", workers->size()).close();
   return out;
 }

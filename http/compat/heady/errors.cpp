@@ -21,13 +21,8 @@ bool is_own_path(std::string_view path) {
 // Of an error in the shape of all others here; nothing when it has another one.
 std::optional<std::string> message_of(const std::string& body) {
   json::value value;
-  if (parse_json(body, {}, value) || !value.is_object())
-    return std::nullopt;
-  const auto* error = value.as_object().if_contains("error");
-  const auto* object = error == nullptr ? nullptr : error->if_object();
-  if (object == nullptr || !object->contains("code"))
-    return std::nullopt;
-  const auto* message = object->if_contains("message");
+  const auto* error = parse_json(body, {}, value) ? nullptr : member_of(&value, "error");
+  const auto* message = member_of(error, "code") == nullptr ? nullptr : member_of(error, "message");
   auto text = message == nullptr ? std::nullopt : if_text(*message);
   return text ? std::optional{std::string{*text}} : std::nullopt;
 }

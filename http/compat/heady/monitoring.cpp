@@ -42,8 +42,7 @@ response show_history(service& s, const request& x) {
   auto samples = compat_of(s).heady_desk.machine.history(from, static_cast<size_t>(limit));
   response out;
   object_writer json{out.body};
-  auto& list = json.member("metrics");
-  append_array(list, samples, [&](const machine_sample& sample) { append_metrics(list, sample); });
+  json.array("metrics", samples, append_metrics);
   json.integer("count", samples.size()).close();
   return out;
 }
@@ -56,8 +55,7 @@ response list_services(service& s, const request&) {
     return error_response(services.error());
   response out;
   object_writer json{out.body};
-  auto& list = json.member("services");
-  append_array(list, *services, [&](const service_status& x) { append_service(list, x); });
+  json.array("services", *services, append_service);
   json.integer("count", services->size()).close();
   return out;
 }
@@ -119,8 +117,7 @@ response list_alerts_of_heady(service& s, const request& x) {
   std::reverse(page->alerts.begin(), page->alerts.end()); // oldest first
   response out;
   object_writer json{out.body};
-  auto& list = json.member("alerts");
-  append_array(list, page->alerts, [&](const alert_record& alert) { append_alert(list, alert); });
+  json.array("alerts", page->alerts, append_alert);
   json.integer("count", page->alerts.size()).close();
   return out;
 }

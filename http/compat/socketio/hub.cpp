@@ -1,12 +1,12 @@
 #include "http/compat/socketio/hub.hpp"
 
+#include "config/text/digits.hpp"
 #include "config/text/json.hpp"
 #include "config/text/json_member.hpp"
 #include "http/json/json_text.hpp"
 #include "http/compat/socketio/random_id.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <utility>
 
 namespace overwatch::http::socketio {
@@ -305,10 +305,8 @@ uint64_t hub::event_behind(std::string_view offset) const {
   auto size = history_id_.size();
   if (offset.size() <= size || offset.substr(0, size) != history_id_ || offset[size] != '-')
     return 0;
-  uint64_t number = 0;
-  auto digits = offset.substr(size + 1);
-  auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), number);
-  return error == std::errc{} && end == digits.data() + digits.size() ? number + 1 : 0;
+  const auto number = strings::parse_number<uint64_t>(offset.substr(size + 1));
+  return number ? *number + 1 : 0;
 }
 
 void hub::welcome(const namespace_socket_ptr& x, const packet& what, const packets& missed) {

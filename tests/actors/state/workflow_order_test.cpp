@@ -87,6 +87,7 @@ TEST(WorkflowOrderTest, AnyGraphIsOrderedOrHasTheCycleThatIsNamed) {
     }
     ++cyclic;
     auto message = describe(order.error()).message;
+    message.resize(message.find(';'));
     std::vector<std::string> way;
     for (auto at = message.find(": ") + 2; at < message.size();) {
       auto end = std::min(message.find(" -> ", at), message.size());

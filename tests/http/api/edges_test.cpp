@@ -120,9 +120,6 @@ TEST_F(EdgesTest, AScheduleRunsOnEachNode) {
   EXPECT_THAT(reply.body, testing::Not(HasSubstr("warnings"))) << "other nodes have other commands";
   EXPECT_EQ(json_of(call("GET", "/schedules/s")).at("each_node"), true);
   EXPECT_EQ(json_of(call("PUT", "/schedules/s", R"({"interval":5,"task":{"name":"n"}})")).at("each_node"), false);
-  EXPECT_EQ(error_field(call("PUT", "/schedules/s",
-                             R"({"interval":5,"each_node":true,"task":{"name":"n","placement":{"node":"a"}}})")),
-            "/each_node");
 }
 
 TEST_F(EdgesTest, AMonitorKeepsItsNodeLabelsUntilTheyAreRemoved) {

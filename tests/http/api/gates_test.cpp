@@ -87,7 +87,6 @@ TEST_F(GatesTest, WhatDoesNotFitTheKindIsNamed) {
     {R"({"kind":"window"})", "/windows"},
     {R"({"kind":"window","windows":[]})", "/windows"},
     {R"({"kind":"manual","condition":{"metric":"cpu_percent","above":1}})", "/condition"},
-    {R"({"kind":"manual","time_zone":"UTC"})", "/time_zone"},
     {R"({"kind":"approval","open":true})", "/open"},
     {R"({"description":"no kind"})", "/kind"},
     {R"({"kind":"switch"})", "/kind"},

@@ -1,14 +1,15 @@
-#include "http/api/workflow_graph.hpp"
+#include "messages/fields/workflow_graph.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <rapidcheck.h>
 
 using namespace overwatch;
-using http::check_graph;
 using testing::HasSubstr;
 
 namespace {
+
+auto faults_of(const std::vector<workflow_task>& tasks) { return fields::check_graph(tasks).faults; }
 
 using parents = std::vector<std::vector<std::string>>;
 
@@ -45,7 +46,7 @@ bool waits_for(const parents& graph, size_t from, size_t to) {
 } // namespace
 
 TEST(WorkflowGraphTest, OrderIsAccepted) {
-  EXPECT_TRUE(rc::check([] { RC_ASSERT(check_graph(graph_of(any_order())).empty()); }));
+  EXPECT_TRUE(rc::check([] { RC_ASSERT(faults_of(graph_of(any_order())).empty()); }));
 }
 
 TEST(WorkflowGraphTest, OneStepBackIsACycleWhenItClosesOne) {
@@ -55,7 +56,7 @@ TEST(WorkflowGraphTest, OneStepBackIsACycleWhenItClosesOne) {
     auto late = *rc::gen::inRange<size_t>(early, graph.size());
     auto is_cycle = early == late || waits_for(graph, late, early);
     graph[early].push_back(name_of_task(late));
-    auto faults = check_graph(graph_of(graph));
+    auto faults = faults_of(graph_of(graph));
     RC_ASSERT(faults.size() == (is_cycle ? 1u : 0u));
     if (is_cycle)
       RC_ASSERT(faults[0].message.find(name_of_task(early)) != std::string::npos);
@@ -63,7 +64,7 @@ TEST(WorkflowGraphTest, OneStepBackIsACycleWhenItClosesOne) {
 }
 
 TEST(WorkflowGraphTest, CycleIsNamedWithoutWhatLeadsToIt) {
-  auto faults = check_graph(graph_of({{"t1"}, {"t2"}, {"t3"}, {"t1"}, {}}));
+  auto faults = faults_of(graph_of({{"t1"}, {"t2"}, {"t3"}, {"t1"}, {}}));
   ASSERT_EQ(faults.size(), 1u);
   EXPECT_EQ(faults[0].task, 1u);
   EXPECT_EQ(faults[0].field, "depends_on");
@@ -73,7 +74,7 @@ TEST(WorkflowGraphTest, CycleIsNamedWithoutWhatLeadsToIt) {
 TEST(WorkflowGraphTest, NamesAreCheckedAllTogether) {
   std::vector<workflow_task> tasks{
     {"a", {}, {"b", "nobody", "b"}}, {"b", {}, {}}, {"b", {}, {}}, {"", {}, {}}, {std::string(65, 'x'), {}, {}}};
-  auto faults = check_graph(tasks);
+  auto faults = faults_of(tasks);
   ASSERT_EQ(faults.size(), 5u);
   EXPECT_EQ(faults[0].task, 2u);
   EXPECT_EQ(faults[1].task, 3u);
@@ -81,16 +82,16 @@ TEST(WorkflowGraphTest, NamesAreCheckedAllTogether) {
   EXPECT_EQ(faults[3].parent, 1u);
   EXPECT_THAT(faults[3].message, HasSubstr("\"nobody\""));
   EXPECT_EQ(faults[4].parent, 2u);
-  EXPECT_TRUE(check_graph({{std::string(64, 'x'), {}, {}}}).empty());
+  EXPECT_TRUE(faults_of({{std::string(64, 'x'), {}, {}}}).empty());
 }
 
 TEST(WorkflowGraphTest, LongChainsNeedNoDeepStack) {
   parents chain(task_limits::workflow_tasks);
   for (size_t i = 1; i < chain.size(); ++i)
     chain[i] = {name_of_task(i - 1)};
-  EXPECT_TRUE(check_graph(graph_of(chain)).empty());
+  EXPECT_TRUE(faults_of(graph_of(chain)).empty());
   chain[0] = {name_of_task(chain.size() - 1)};
-  auto faults = check_graph(graph_of(chain));
+  auto faults = faults_of(graph_of(chain));
   ASSERT_EQ(faults.size(), 1u);
   EXPECT_LT(faults[0].message.size(), 1000u);
 }

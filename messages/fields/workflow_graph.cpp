@@ -1,11 +1,12 @@
-#include "http/api/workflow_graph.hpp"
+#include "messages/fields/workflow_graph.hpp"
 
 #include <algorithm>
+#include <set>
 #include <string_view>
 #include <unordered_map>
 #include <utility>
 
-namespace overwatch::http {
+namespace overwatch::fields {
 
 namespace {
 
@@ -42,7 +43,7 @@ positions check_names(const std::vector<workflow_task>& tasks, std::vector<graph
   return out;
 }
 
-void check_parents(const std::vector<workflow_task>& tasks, const positions& by_name,
+void check_parents(const std::vector<workflow_task>& tasks, const positions& by_name, repeated_parents repeats,
                    std::vector<graph_fault>& faults) {
   std::vector<size_t> last_child(tasks.size(), tasks.size()); // that named each task
   for (size_t i = 0; i < tasks.size(); ++i) {
@@ -51,34 +52,32 @@ void check_parents(const std::vector<workflow_task>& tasks, const positions& by_
       const auto& name = parents[position];
       if (auto parent = by_name.find(name); parent == by_name.end())
         faults.push_back({i, "depends_on", position, "no task of the workflow has the name " + in_quotes(name)});
-      else if (std::exchange(last_child[parent->second], i) == i)
+      else if (std::exchange(last_child[parent->second], i) == i && repeats == repeated_parents::refuse)
         faults.push_back({i, "depends_on", position, in_quotes(name) + " is listed twice"});
     }
   }
 }
 
 // Takes away the tasks whose parents are all taken away; what is left lies on cycles or behind them.
-std::vector<bool> left_by_order(const std::vector<workflow_task>& tasks, const positions& by_name) {
+std::vector<size_t> parents_first(const std::vector<workflow_task>& tasks, const positions& by_name) {
   std::vector<size_t> missing(tasks.size());
   std::vector<std::vector<size_t>> children(tasks.size());
-  std::vector<size_t> ready;
+  std::set<size_t> ready;
   for (size_t i = 0; i < tasks.size(); ++i) {
     missing[i] = tasks[i].depends_on.size();
     for (const auto& parent : tasks[i].depends_on)
       children[by_name.at(parent)].push_back(i);
     if (missing[i] == 0)
-      ready.push_back(i);
+      ready.insert(i);
   }
-  std::vector<bool> left(tasks.size(), true);
+  std::vector<size_t> order;
   while (!ready.empty()) {
-    auto done = ready.back();
-    ready.pop_back();
-    left[done] = false;
+    const auto done = order.emplace_back(ready.extract(ready.begin()).value());
     for (auto child : children[done])
       if (--missing[child] == 0)
-        ready.push_back(child);
+        ready.insert(child);
   }
-  return left;
+  return order;
 }
 
 std::string path_text(const std::vector<workflow_task>& tasks, const std::vector<size_t>& cycle) {
@@ -90,8 +89,10 @@ std::string path_text(const std::vector<workflow_task>& tasks, const std::vector
   return out + tasks[cycle.front()].name;
 }
 
-void check_cycles(const std::vector<workflow_task>& tasks, const positions& by_name, std::vector<graph_fault>& faults) {
-  auto left = left_by_order(tasks, by_name);
+void check_cycles(const std::vector<workflow_task>& tasks, const positions& by_name, checked_graph& graph) {
+  std::vector<bool> left(tasks.size(), true);
+  for (const auto position : graph.order)
+    left[position] = false;
   auto start = static_cast<size_t>(std::find(left.begin(), left.end(), true) - left.begin());
   if (start == tasks.size())
     return;
@@ -107,22 +108,24 @@ void check_cycles(const std::vector<workflow_task>& tasks, const positions& by_n
     at = by_name.at(*std::find_if(parents.begin(), parents.end(), [&](const auto& x) { return left[by_name.at(x)]; }));
   }
   std::vector<size_t> cycle(way.begin() + static_cast<std::ptrdiff_t>(seen[at]), way.end());
-  faults.push_back({at,
-                    "depends_on",
-                    {},
-                    "dependency cycle (each task depends on the next): " + path_text(tasks, cycle) +
-                      "; remove one of these from depends_on"});
+  graph.faults.push_back({at,
+                          "depends_on",
+                          {},
+                          "dependency cycle (each task depends on the next): " + path_text(tasks, cycle) +
+                            "; remove one of these from depends_on"});
 }
 
 } // namespace
 
-std::vector<graph_fault> check_graph(const std::vector<workflow_task>& tasks) {
-  std::vector<graph_fault> faults;
-  auto by_name = check_names(tasks, faults);
-  check_parents(tasks, by_name, faults);
-  if (faults.empty())
-    check_cycles(tasks, by_name, faults);
-  return faults;
+checked_graph check_graph(const std::vector<workflow_task>& tasks, repeated_parents repeats) {
+  checked_graph graph;
+  auto by_name = check_names(tasks, graph.faults);
+  check_parents(tasks, by_name, repeats, graph.faults);
+  if (graph.faults.empty()) {
+    graph.order = parents_first(tasks, by_name);
+    check_cycles(tasks, by_name, graph);
+  }
+  return graph;
 }
 
-} // namespace overwatch::http
+} // namespace overwatch::fields
