@@ -19,7 +19,7 @@ bool is_option_word(const std::string& word) { return word.size() > 1 && word.fr
 
 /// The commands that are named before `end`, starting with `app`, and the position of the last one's name.
 std::pair<std::vector<const CLI::App*>, argument_position>
-named_commands(const CLI::App& app, const std::vector<std::string>& arguments, argument_position end) {
+commands_named_by(const CLI::App& app, const std::vector<std::string>& arguments, argument_position end) {
   std::vector<const CLI::App*> commands{&app};
   auto at = arguments.begin();
   while (!commands.back()->get_subcommands().empty()) {
@@ -77,7 +77,7 @@ std::optional<std::vector<std::string>> corrected_arguments(const CLI::App& app,
     std::replace(arguments.begin() + 1, arguments.end(), unknown.front(), std::string{"--help"});
     return arguments;
   }
-  const auto [commands, name] = named_commands(app, arguments, arguments.end());
+  const auto [commands, name] = commands_named_by(app, arguments, arguments.end());
   if (!lacks_all_positionals(*commands.back()))
     return std::nullopt;
   const auto first = arguments.begin() + (name - arguments.cbegin()) + 1;
@@ -99,7 +99,7 @@ std::string suggestion_for(const CLI::App& app, const std::vector<std::string>& 
   const auto at = std::find_first_of(arguments.begin() + 1, arguments.end(), unknown.begin(), unknown.end());
   if (at == arguments.end())
     return {};
-  const auto commands = named_commands(app, arguments, at).first;
+  const auto commands = commands_named_by(app, arguments, at).first;
   std::vector<std::string> names;
   if (is_option_word(*at)) {
     for (const auto* command : commands)
