@@ -505,6 +505,7 @@ TEST_F(EqualDefinitionsTest, SubmittedTasks) {
   const auto stored_bytes = [this](const task_id& id) {
     auto spec = program_->request(get_request{id}).spec;
     std::tie(spec.id, spec.created_at, spec.unique_key) = std::tuple{task_id{}, timestamp{}, ""};
+    spec.further.erase(succession_of_key.number); // it has the time of the submit
     return encode(spec);
   };
   for (const auto& option : options) {
