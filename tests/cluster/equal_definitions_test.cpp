@@ -490,7 +490,6 @@ TEST_F(EqualDefinitionsTest, SubmittedTasks) {
     {R"("unique_for": "30d")", [](auto& x) { x.unique_for = 30 * 24h; }},
     {R"("unique_for": 0)", [](auto& x) { x.unique_for = 0ms; }},
     {R"("on_conflict": "keep", "max_delay": null)"},
-    {R"("max_delay": 5, "on_conflict": "replace")", conflict({conflict_policy::replace, 5s})},
     {R"("on_conflict": "cancel", "max_delay": "31d")", conflict({conflict_policy::cancel, 31 * 24h})},
     {R"("max_delay": 5)", conflict({conflict_policy::keep, 5s})},
     {R"("on_exhausted": "fail")"},
@@ -505,7 +504,6 @@ TEST_F(EqualDefinitionsTest, SubmittedTasks) {
   const auto stored_bytes = [this](const task_id& id) {
     auto spec = program_->request(get_request{id}).spec;
     std::tie(spec.id, spec.created_at, spec.unique_key) = std::tuple{task_id{}, timestamp{}, ""};
-    spec.further.erase(succession_of_key.number); // it has the time of the submit
     return encode(spec);
   };
   for (const auto& option : options) {

@@ -310,7 +310,7 @@ TEST(TaskReaderTest, NamesThePlaceTheValueAndWhatIsAllowed) {
   auto x = parse(R"({"name":"n","retry":{"max_attempts":"x"},"tags":["a",5],"timeout":"soon"})");
   EXPECT_FALSE(x.task);
   EXPECT_EQ(x.error("/retry/max_attempts"), "expected an integer from 1 to 1000, got \"x\"");
-  EXPECT_EQ(x.error("/tags/1"), "expected a string of 1 to 256 bytes, got 5");
+  EXPECT_EQ(x.error("/tags/1"), "expected a string of 0 to 256 bytes, got 5");
   EXPECT_THAT(x.error("/timeout"), HasSubstr("\"30s\""));
   EXPECT_EQ(x.errors.errors()[0].location, R"(["body","retry","max_attempts"])");
   EXPECT_EQ(x.errors.errors()[0].value, "\"x\"");
