@@ -9,7 +9,6 @@
 #include <cctype>
 #include <string>
 #include <utility>
-#include <vector>
 
 namespace overwatch {
 

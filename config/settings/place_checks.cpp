@@ -8,8 +8,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <climits>
-#include <cstdlib>
 
 /// What a task would stumble over can be said before: a directory that is not there, or that no root allows. These are
 /// warnings, as a directory may come and go.

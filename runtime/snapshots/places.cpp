@@ -5,9 +5,6 @@
 
 #include <algorithm>
 #include <climits>
-#include <cstdlib>
-#include <memory>
-#include <optional>
 
 namespace overwatch::snapshots {
 

@@ -5,8 +5,6 @@
 #include "http/compat/import/id.hpp"
 #include "http/json/json_text.hpp"
 
-#include <utility>
-
 namespace overwatch::http::heady {
 
 namespace {

@@ -11,8 +11,6 @@
 
 #include <algorithm>
 #include <charconv>
-#include <cerrno>
-#include <memory>
 
 namespace overwatch::procfs {
 

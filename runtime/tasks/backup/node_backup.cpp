@@ -16,7 +16,6 @@
 
 #include <boost/json.hpp>
 
-#include <climits>
 #include <unistd.h>
 
 namespace overwatch {

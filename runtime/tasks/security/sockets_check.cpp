@@ -11,7 +11,6 @@
 #include <algorithm>
 #include <array>
 #include <map>
-#include <memory>
 
 namespace overwatch::security {
 

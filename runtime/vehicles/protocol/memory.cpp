@@ -6,7 +6,6 @@
 
 #include <limits>
 #include <optional>
-#include <string_view>
 
 namespace overwatch::vehicles {
 
