@@ -2,6 +2,7 @@
 
 import { fileURLToPath } from 'node:url';
 import { LocalNode } from '@overwatch/client/testing';
+import { countingAllocations } from './counts.mjs';
 import { freePort, median, parseOptions, runLoad, runRounds, startServer, withServer } from './measure.mjs';
 import { ROWS } from './rows.mjs';
 import { RETENTION_SECONDS } from './systems.mjs';
@@ -10,11 +11,20 @@ const text = { type: 'string' };
 const { values: options, positionals } = parseOptions({ load: text, previous: text });
 
 const SECONDS = options.quick ? 0.2 : 5;
-const FIGURES = { rate: 'tasks/s', latency: 'us to start', serverCpu: 'server CPU us', clientCpu: 'client CPU us' };
+const FIGURES = {
+  rate: { title: 'tasks/s' },
+  latency: { title: 'us to start' },
+  serverCpu: { title: 'server CPU us' },
+  clientCpu: { title: 'client CPU us' },
+  allocations: { title: 'allocations' },
+  wakeUps: { title: 'wake-ups', digits: 2 },
+  logEntries: { title: 'log entries', digits: 3 },
+};
 
 const startNode = (binary, retention) => (dataDir) => {
   const cleanup = ['--tasks-retention', retention, '--tasks-cleanup-interval', '1s'];
-  return LocalNode.start({ binary, dataDir, args: ['--tasks-task-types', 'bench', '--max-tasks', '1000', ...cleanup] });
+  const args = ['--tasks-task-types', 'bench', '--max-tasks', '1000', ...cleanup];
+  return countingAllocations(() => LocalNode.start({ binary, dataDir, args }));
 };
 
 async function startRedis(directory) {
@@ -68,7 +78,8 @@ function summary(name, rounds) {
   const ours = SYSTEMS[name] ? SYSTEMS[name].peerOf : 'typescript';
   const ratio = (figure) => withRange(rounds.map((round) => round[ours][figure] / round[name][figure]), 2);
   for (const figure of Object.keys(rounds[0][name])) {
-    line[FIGURES[figure]] = withRange(rounds.map((round) => round[name][figure]), 0);
+    const { title, digits = 0 } = FIGURES[figure];
+    line[title] = withRange(rounds.map((round) => round[name][figure]), digits);
   }
   if (!rounds[0][ours]?.rate) return line;
   return { ...line, 'our rate / this': ratio('rate'), 'our server CPU / this': ratio('serverCpu') };
@@ -77,7 +88,7 @@ function summary(name, rounds) {
 // A row that is compared with another row of ours measures that one again, within its own rounds.
 for (const row of selected('load', Object.keys(ROWS))) {
   const { systems, base } = ROWS[row];
-  const taking = systems.filter((name) => names.includes(name));
+  const taking = [...systems, 'previous'].filter((name) => names.includes(name));
   if (!taking.length) continue;
   if (base) taking.push(base);
   const measureOne = (name) => (name === base ? measure(SYSTEMS.typescript, base) : measure(SYSTEMS[name], row));

@@ -2,6 +2,7 @@
 // Prints its measurements as JSON.
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import { allocations, logEntries, wakeUps } from './counts.mjs';
 import { cpuMicroseconds, median } from './measure.mjs';
 import { documents, smallPayloads, sometimesFailing } from './payloads.mjs';
 import { ROWS } from './rows.mjs';
@@ -26,18 +27,20 @@ let onSuccess = () => {};
 
 const times = (count, action) => Array.from({ length: count }, action);
 
-function mark(tasks) {
+/** Reads everything but the log entries at once, so that the load need not wait for it. */
+async function mark(tasks) {
   const { user, system: kernel } = process.cpuUsage();
-  return { tasks, ms: performance.now(), server: cpuMicroseconds(serverPid), client: user + kernel };
+  const totals = { serverCpu: cpuMicroseconds(serverPid), clientCpu: user + kernel, wakeUps: wakeUps(serverPid) };
+  const ms = performance.now();
+  if (name === 'typescript') Object.assign(totals, { allocations: allocations(), logEntries: await logEntries(url) });
+  return { tasks, ms, totals };
 }
 
-function between(first, last) {
+async function between(...marks) {
+  const [first, last] = await Promise.all(marks);
   const tasks = last.tasks - first.tasks;
-  return {
-    rate: (tasks / (last.ms - first.ms)) * 1000,
-    serverCpu: (last.server - first.server) / tasks,
-    clientCpu: (last.client - first.client) / tasks,
-  };
+  const perTask = Object.entries(last.totals).map(([figure, total]) => [figure, (total - first.totals[figure]) / tasks]);
+  return { rate: (tasks / (last.ms - first.ms)) * 1000, ...Object.fromEntries(perTask) };
 }
 
 function handle(task, isFirstAttempt) {
@@ -66,7 +69,7 @@ async function submitSingly(goesOn) {
       await system.add(payload(), options);
     }
   };
-  await Promise.all(times(IN_FLIGHT, lane));
+  await Promise.all(times(row.callers ?? IN_FLIGHT, lane));
 }
 
 async function submitInBulk(goesOn) {
@@ -76,9 +79,13 @@ async function submitInBulk(goesOn) {
   }
 }
 
+/** The time runs from the first call, so at least one task is submitted. */
 function during(duration) {
-  const end = performance.now() + duration * 1000;
-  return () => performance.now() < end;
+  let end;
+  return () => {
+    end ??= performance.now() + duration * 1000;
+    return performance.now() < end;
+  };
 }
 
 function forTasks(count) {
@@ -110,7 +117,7 @@ async function drainQueue(warmUp, timed) {
   await warm;
   const first = mark(succeeded);
   await lastOutcome();
-  const measured = between(first, mark(submitted));
+  const measured = await between(first, mark(submitted));
   await stop();
   return measured;
 }
@@ -148,5 +155,6 @@ const WORK = {
   },
 };
 
+await mark(0); // the first call loads modules
 console.log(JSON.stringify(await WORK[row.work]()));
 process.exit(); // the peers' connections stay open

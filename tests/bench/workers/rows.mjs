@@ -3,9 +3,11 @@
 const NODE_JS = ['typescript', 'bullmq', 'bee-queue'];
 const WITH_RESULTS = ['typescript', 'bullmq'];
 
-// `kept` is the node when it deletes nothing, and `previous` another binary. Both use the TypeScript library.
+// `kept` is the node when it deletes nothing. It uses the TypeScript library.
 export const ROWS = {
-  '300b end-to-end': { work: 'endToEnd', systems: [...NODE_JS, 'kept', 'previous', 'python', 'celery'] },
+  '300b end-to-end': { work: 'endToEnd', systems: [...NODE_JS, 'kept', 'python', 'celery'] },
+  '300b callers-1': { work: 'endToEnd', callers: 1, systems: NODE_JS },
+  '300b callers-64': { work: 'endToEnd', callers: 64, systems: NODE_JS },
   '300b submit': { work: 'submit', systems: NODE_JS },
   '300b bulk-submit': { work: 'bulkSubmit', systems: NODE_JS },
   '300b drain-1': { work: 'drain', slots: 1, systems: NODE_JS },
@@ -15,11 +17,12 @@ export const ROWS = {
   '300b delayed': { work: 'endToEnd', options: { delayMs: 100 }, systems: WITH_RESULTS },
   '300b failing': { work: 'endToEnd', options: { attempts: 2 }, fails: true, systems: WITH_RESULTS },
   '300b limit': { work: 'endToEnd', options: { limited: true }, systems: WITH_RESULTS },
+  '300b limit-64': { work: 'endToEnd', callers: 64, options: { limited: true }, systems: WITH_RESULTS },
   '300b tenants': { work: 'endToEnd', tenants: 1000, systems: ['typescript'], base: '300b end-to-end' },
   '300b latency': { work: 'latency', systems: NODE_JS },
   '2kb end-to-end': { work: 'endToEnd', objects: 25, hasResult: true, systems: WITH_RESULTS },
   '2kb no-result': { work: 'endToEnd', objects: 25, systems: ['typescript', 'bee-queue'] },
-  '32kb end-to-end': { work: 'endToEnd', objects: 400, hasResult: true, systems: [...WITH_RESULTS, 'kept', 'previous'] },
+  '32kb end-to-end': { work: 'endToEnd', objects: 400, hasResult: true, systems: [...WITH_RESULTS, 'kept'] },
   '32kb no-result': { work: 'endToEnd', objects: 400, systems: ['typescript', 'bee-queue'] },
   '32kb submit': { work: 'submit', objects: 400, systems: NODE_JS },
   '32kb drain-1': { work: 'drain', slots: 1, objects: 400, hasResult: true, systems: WITH_RESULTS },

@@ -24,4 +24,5 @@ fi
 need_node 18.17.0
 
 prepare_project "$here" "$project"
+cc -O2 -shared -fPIC "$here/allocations.c" -o "$project/allocations.so"
 exec node "$project/compare.mjs" "$@"
