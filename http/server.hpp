@@ -26,7 +26,7 @@ struct http_options : http::api_options, http::compat_options {
     listen;                ///< all addresses, when there are several; instead of the two above
   std::string certificate; ///< PEM files, for HTTPS; empty: none. They are read again when they change
   std::string key;
-  uint32_t threads = 256;            ///< requests served at once; each costs a stack of 256 KB. More wait their turn
+  uint32_t threads = 256;            ///< requests served at once; each by a thread that starts on demand; more wait
   uint32_t max_long_requests = 4096; ///< event streams and waits at once; they cost no thread
   size_t max_body_bytes = 64u * 1024 * 1024;    ///< of a batch; other requests: at most 8 MiB of it
   size_t max_unsent_bytes = 256u * 1024 * 1024; ///< of responses that wait for slow readers; then the slowest is closed

@@ -49,7 +49,7 @@ std::vector<option> node_and_network() {
     {"http.key", "", [](settings& s) -> value_ref { return &s.http.key; }, any_text, "", "", false,
      "private key of http.certificate (PEM, without a passphrase)", ""},
     {"http.threads", "requests", [](settings& s) -> value_ref { return &s.http.threads; }, between(4, 4096), "", "",
-     false, "maximum concurrent requests; further requests wait", "one thread each, about 100 KiB"},
+     false, "maximum concurrent requests; further requests wait", "one thread each, started on demand"},
     {"http.max-long-requests", "connections", [](settings& s) -> value_ref { return &s.http.max_long_requests; },
      between(1, 100'000), "", "", false, "maximum concurrent event streams and long polls; further ones get 503",
      "one file descriptor each"},

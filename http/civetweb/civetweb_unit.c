@@ -6,6 +6,22 @@
 #error "this file uses the internals of CivetWeb 1.15 and 1.16; review it before allowing another version"
 #endif
 
+/* The tables of all workers are allocated by now. */
+void civetweb_defer_workers(const struct mg_context* context) { ((struct mg_context*)context)->cfg_worker_threads = 0; }
+
+/* At the end, the main thread joins those workers that have an id. */
+int civetweb_start_worker(struct mg_context* context, unsigned index) {
+  struct mg_connection* connection = &context->worker_connections[index];
+  int error;
+  (void)pthread_mutex_lock(&context->thread_mutex);
+  if (index == 0)
+    context->cfg_worker_threads = (unsigned)atoi(context->dd.config[NUM_THREADS]);
+  connection->phys_ctx = context;
+  error = mg_start_thread_with_id(worker_thread, connection, &context->worker_threadids[index]);
+  (void)pthread_mutex_unlock(&context->thread_mutex);
+  return error;
+}
+
 /* All entries of the queue are equal, so it may wrap around without losing one. */
 void civetweb_wake_worker(struct mg_context* context) {
   struct socket none;

@@ -11,6 +11,13 @@ struct mg_connection;
 struct mg_context;
 struct mg_request_info;
 
+/* Keeps `mg_start2` from starting the worker threads. To be called by the callback `init_context`. */
+void civetweb_defer_workers(const struct mg_context *context);
+
+/* Starts the worker thread `index`, which is below `num_threads`, after `mg_start2` and before `mg_stop`. The first call
+ * is for the index 0. Returns 0, or the error number of `pthread_create`. Not thread-safe. */
+int civetweb_start_worker(struct mg_context *context, unsigned index);
+
 /* Makes one worker thread, as soon as one is free, open a connection without a socket. The callback `init_connection`
  * must give it a request with `civetweb_set_request`. Thread-safe. */
 void civetweb_wake_worker(struct mg_context *context);

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include <array>
+#include <system_error>
 #include <utility>
 
 namespace overwatch::http {
@@ -20,10 +21,11 @@ civetweb_workers& workers_of(const mg_connection* raw) { return workers_of(mg_ge
 
 } // namespace
 
-caf::error civetweb_workers::start(uint32_t threads) {
+caf::error civetweb_workers::start(uint32_t max_threads) {
   static const auto initialized = mg_init_library(0);
   static_cast<void>(initialized);
   mg_callbacks callbacks{};
+  callbacks.init_context = civetweb_defer_workers;
   callbacks.init_thread = [](const mg_context* raw, int kind) -> void* {
     if (kind == 0)
       civetweb_wake_by(raw, workers_of(raw).wake_fd_);
@@ -47,7 +49,7 @@ caf::error civetweb_workers::start(uint32_t threads) {
       log(log_level::debug, std::string{"civetweb: "} + text);
     return 1;
   };
-  const auto thread_count = std::to_string(threads);
+  const auto thread_count = std::to_string(max_threads);
   const auto head_bytes = std::to_string(2 * max_head_bytes); // normalizing line ends can lengthen a head
   // It insists on a port, and gives it up at once: see `civetweb_wake_by`.
   std::array<const char*, 7> options{"listening_ports",  "127.0.0.1:0",      "num_threads", thread_count.c_str(),
@@ -59,16 +61,24 @@ caf::error civetweb_workers::start(uint32_t threads) {
   error.text_buffer_size = text.size();
   wake_fd_ = ::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
   context_ = mg_start2(&init, &error);
-  if (context_ != nullptr)
-    return {};
-  ::close(wake_fd_);
-  return make_error(ec::internal, std::string{"cannot serve HTTP: "} + text.data());
+  if (context_ == nullptr) {
+    ::close(wake_fd_);
+    return make_error(ec::internal, std::string{"cannot serve HTTP: "} + text.data());
+  }
+  if (const auto failed = civetweb_start_worker(context_, 0); failed != 0)
+    return make_error(ec::internal, "cannot start a thread for HTTP: " + std::generic_category().message(failed));
+  threads_ = 1;
+  max_threads_ = max_threads;
+  return {};
 }
 
 void civetweb_workers::serve(std::string head, std::function<void()> handler) {
   {
     std::lock_guard lock{mutex_};
     queue_.push_back({std::move(head), std::move(handler)});
+    // If the system refuses another thread, the request waits for one of those that run.
+    if (++unfinished_ > threads_ && threads_ < max_threads_ && civetweb_start_worker(context_, threads_) == 0)
+      ++threads_;
   }
   civetweb_wake_worker(context_);
 }
@@ -94,14 +104,17 @@ civetweb_workers::queued_request civetweb_workers::take() {
 }
 
 // An exception that reached CivetWeb would abort the process.
-void civetweb_workers::run(queued_request& x) const noexcept {
+void civetweb_workers::run(queued_request& x) noexcept {
+  const auto handler = std::exchange(x.handler, nullptr);
+  if (!handler)
+    return;
   try {
-    if (auto handler = std::exchange(x.handler, nullptr))
-      handler();
+    handler();
   } catch (const std::exception& e) {
     if (log_)
       log_(log_level::error, std::string{"http: a request failed: "} + e.what());
   }
+  --unfinished_;
 }
 
 } // namespace overwatch::http

@@ -4,6 +4,7 @@
 
 #include <caf/error.hpp>
 
+#include <atomic>
 #include <cstdint>
 #include <deque>
 #include <functional>
@@ -26,8 +27,8 @@ public:
   civetweb_workers& operator=(const civetweb_workers&) = delete;
   ~civetweb_workers() { stop(); }
 
-  /// Fails with `ec::internal` if the threads cannot be started.
-  caf::error start(uint32_t threads);
+  /// Starts one thread, or fails with `ec::internal`. Others start when all are busy, up to `max_threads`, and stay.
+  caf::error start(uint32_t max_threads);
 
   /// Queues a request for the next free thread, which calls `handler`. `head` is the text of a `parsed_head`. Each
   /// connection has at most one request here, which bounds the queue. Thread-safe between `start` and `stop`.
@@ -44,13 +45,16 @@ private:
 
   static queued_request& current(); // of the calling thread
   queued_request take();
-  void run(queued_request& x) const noexcept;
+  void run(queued_request& x) noexcept;
 
   const log_function log_;
   mg_context* context_ = nullptr;
   int wake_fd_ = -1; // CivetWeb closes it
   std::mutex mutex_;
   std::deque<queued_request> queue_;
+  uint32_t max_threads_ = 0;
+  uint32_t threads_ = 0;
+  std::atomic<size_t> unfinished_{0}; // requests that are queued or running
 };
 
 } // namespace overwatch::http

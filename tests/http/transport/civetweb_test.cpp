@@ -5,6 +5,7 @@
 
 #include <sys/socket.h>
 
+#include <algorithm>
 #include <chrono>
 #include <filesystem>
 #include <future>
@@ -37,7 +38,34 @@ size_t count_listening_sockets() {
   return count;
 }
 
+size_t count_threads() {
+  return static_cast<size_t>(std::distance(std::filesystem::directory_iterator{"/proc/self/task"}, {}));
+}
+
 } // namespace
+
+TEST(CivetwebTest, StartsThreadsOnDemandUpToItsLimit) {
+  constexpr size_t limit = 32;
+  std::vector<std::promise<void>> begun(2 * limit);
+  std::promise<void> release;
+  const auto released = release.get_future().share();
+  civetweb_workers workers{nullptr};
+  const auto before = count_threads();
+  ASSERT_FALSE(workers.start(limit));
+  const auto idle = count_threads();
+  EXPECT_LE(idle, before + 3) << "its main thread, one worker, and perhaps a sanitizer's thread";
+  for (size_t i = 0; i < begun.size(); ++i) {
+    workers.serve(smallest_head, [&begun, released, i] {
+      begun[i].set_value();
+      released.wait();
+    });
+    EXPECT_TRUE(i >= limit || is_set_in_time(begun[i])) << "request " << i << " waits although a thread may start";
+    EXPECT_EQ(count_threads(), idle + std::min(i, limit - 1));
+  }
+  release.set_value();
+  for (auto i = limit; i < begun.size(); ++i)
+    EXPECT_TRUE(is_set_in_time(begun[i]));
+}
 
 TEST(CivetwebTest, RunsEachRequestOnceWhenMoreAreQueuedThanItsRingHolds) {
   std::vector<int> expected(200); // the ring has 20 entries
