@@ -65,14 +65,18 @@ const problem* common_obstacle(const std::vector<entry>& entries) {
 }
 
 response batch_answer(const std::vector<entry>& entries, const std::vector<submit_receipt>& receipts) {
-  std::string list;
-  size_t accepted = 0;
+  constexpr size_t usual_entry_bytes = 96;
+  const auto accepted = static_cast<size_t>(
+    std::count_if(entries.begin(), entries.end(), [](const entry& x) { return x.refusal.code.empty(); }));
+  response out;
+  out.body.reserve((entries.size() + 1) * usual_entry_bytes);
+  object_writer all{out.body};
+  auto& list = all.integer("accepted", accepted).integer("refused", entries.size() - accepted).member("tasks");
   size_t index = 0;
   append_array(list, entries, [&](const entry& x) {
     const auto& receipt = receipts[index];
     object_writer json{list};
     if (x.refusal.code.empty()) {
-      ++accepted;
       json.text("id", to_string(receipt.id))
         .text("status", name_of(receipt.status))
         .boolean("existing", receipt.existing)
@@ -84,9 +88,7 @@ response batch_answer(const std::vector<entry>& entries, const std::vector<submi
     json.close();
     ++index;
   });
-  response out;
-  object_writer json{out.body};
-  json.integer("accepted", accepted).integer("refused", entries.size() - accepted).raw("tasks", list).close();
+  all.close();
   return out;
 }
 

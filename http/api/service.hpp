@@ -121,11 +121,14 @@ response hold_place(long_requests& places, std::function<void(const client_ptr&)
 template <class Reply, class Request>
 response wait_for(service& s, Request request, milliseconds limit,
                   std::function<response(const caf::expected<Reply>&)> answer_to, long_requests* places = nullptr) {
-  return hold_place(places ? *places : s.long_ones, [&s, request = std::make_shared<Request>(std::move(request)), limit,
-                                                     answer_to = std::move(answer_to)](const client_ptr& client) {
-    s.ask_for<Reply>(client, std::move(*request), limit,
-                     [client, answer_to](const caf::expected<Reply>& reply) { client->answer(answer_to(reply)); });
-  });
+  auto ask = [&s, request = std::move(request), limit,
+              answer_to = std::move(answer_to)](const client_ptr& client) mutable {
+    s.ask_for<Reply>(client, std::move(request), limit,
+                     [client, answer_to = std::move(answer_to)](const caf::expected<Reply>& reply) {
+                       client->answer(answer_to(reply));
+                     });
+  };
+  return hold_place(places ? *places : s.long_ones, std::move(ask));
 }
 
 /// The task that the path names; nothing when the segment is no UUID.

@@ -233,10 +233,9 @@ void read_attempt_token(const input& in, fencing_token& out) {
 }
 
 void read_claimed_id(const input& in, task_id& out) {
-  std::string text;
-  if (!read_text(in, 36, 36, text))
-    return;
-  if (auto id = parse_task_id(text))
+  constexpr size_t id_bytes = 36;
+  const auto text = if_text(in.value);
+  if (auto id = text && text->size() == id_bytes ? parse_task_id(*text) : std::nullopt)
     out = *id;
   else
     in.refuse("the id of a claimed task");
@@ -262,7 +261,7 @@ void read_outcomes(const input& in, attempt_list<worker_outcome>& out) {
 }
 
 std::optional<syntax_error> parse_worker_report(std::string_view text, json::value& out) {
-  auto error = parse_bounded_json(text, {}, out, opaque_members{"result", 3});
+  auto error = parse_bounded_json(text, out.storage(), out, opaque_members{"result", 3});
   if (!error)
     return std::nullopt;
   json::value twin;

@@ -32,6 +32,7 @@ struct attempt_list {
   /// Moves the items without an error out.
   std::vector<Item> take_valid() {
     std::vector<Item> valid;
+    valid.reserve(items.size());
     for (size_t i = 0; i < items.size(); ++i)
       if (!listed[i].error)
         valid.push_back(std::move(items[i]));
@@ -56,6 +57,8 @@ void read_attempt_list(const input& in, const attempt_list_format<Item>& format,
     in.refuse("an array of at most " + std::to_string(format.max_items) + " attempts");
     return;
   }
+  out.items.reserve(array->size());
+  out.listed.reserve(array->size());
   size_t refused = 0;
   for (size_t i = 0; i < array->size(); ++i) {
     auto at = in.at.child(i);
@@ -90,7 +93,7 @@ void read_outcomes(const input& in, attempt_list<worker_outcome>& out);
 
 /// Parses a request. What JSON encoders commonly emit although it is invalid or too deep (NaN, Infinity, lone
 /// surrogates, bytes that are not UTF-8) is replaced. A completed attempt whose `result` was affected becomes a final
-/// failure.
+/// failure. The tree uses the storage of `out`.
 std::optional<syntax_error> parse_worker_report(std::string_view text, json::value& out);
 
 std::string token_of(const fencing_token& fence);

@@ -8,6 +8,8 @@
 #include "http/api/worker_reports.hpp"
 #include "messages/settlement.hpp"
 
+#include <boost/json/monotonic_resource.hpp>
+
 #include <algorithm>
 #include <utility>
 
@@ -196,13 +198,17 @@ void append_stops(object_writer& json, const std::vector<attempt_stop>& stops) {
   });
 }
 
-void append_attempts(object_writer& json, const std::vector<claimed_attempt>& attempts) {
-  constexpr size_t usual_attempt_bytes = 512; // without the payload
-  auto& list = json.member("attempts");
-  auto bytes = list.size() + usual_attempt_bytes;
+size_t usual_response_bytes(const std::vector<claimed_attempt>& attempts, size_t receipts = 0) {
+  constexpr size_t attempt_bytes = 512; // without the payload
+  constexpr size_t receipt_bytes = 96;
+  auto bytes = attempt_bytes + receipts * receipt_bytes;
   for (const auto& attempt : attempts)
-    bytes += usual_attempt_bytes + attempt.task.payload->size();
-  list.reserve(bytes);
+    bytes += attempt_bytes + attempt.task.payload->size();
+  return bytes;
+}
+
+void append_attempts(object_writer& json, const std::vector<claimed_attempt>& attempts) {
+  auto& list = json.member("attempts");
   append_array(list, attempts, [&](const claimed_attempt& attempt) { append_claimed(list, attempt); });
 }
 
@@ -210,6 +216,7 @@ response claim_response(const caf::expected<claim_reply>& reply) {
   if (!reply)
     return error_response(reply.error());
   response out;
+  out.body.reserve(usual_response_bytes(reply->attempts));
   object_writer json{out.body};
   append_attempts(json, reply->attempts);
   append_stops(json, reply->stops);
@@ -217,36 +224,43 @@ response claim_response(const caf::expected<claim_reply>& reply) {
   return out;
 }
 
-// The claim of a client that disconnects or loses access still waits at the node, so it is withdrawn. A worker whose
-// own key is gone leaves.
-template <class Reply, class Request, class Answer>
-response wait_for_claim(service& s, Request message, bool is_own, Answer answer) {
-  auto worker = message.worker;
-  auto limit = message.wait;
-  auto answered = std::make_shared<bool>(false); // then the connection may close normally
-  auto answer_to = [answered, answer](const caf::expected<Reply>& reply) {
-    *answered = true;
-    return answer(reply);
-  };
-  auto out = wait_for<Reply>(s, std::move(message), limit, answer_to, s.claims.get());
-  if (!out.later)
-    return out;
-  auto withdraw = [gateway = s.gateway.line(), worker, answered] {
-    if (std::exchange(*answered, true))
+// A claim at the node, until it is answered or withdrawn. Only then may its connection close without effect.
+struct open_claim {
+  gateway_line gateway;
+  std::string worker;
+  bool ended = false;
+
+  void withdraw() {
+    if (std::exchange(ended, true))
       return;
     sync_request request{worker};
     request.withdraw = true;
     gateway.ask_for<sync_reply>(std::move(request), [](const auto&) {});
+  }
+};
+
+// The claim of a client that disconnects or loses access still waits at the node, so it is withdrawn. A worker whose
+// own key is gone leaves.
+template <class Reply, class Request, class Answer>
+response wait_for_claim(service& s, Request message, bool is_own, Answer answer) {
+  auto limit = message.wait;
+  auto open = std::make_shared<open_claim>(open_claim{s.gateway.line(), message.worker});
+  auto answer_to = [open, answer = std::move(answer)](const caf::expected<Reply>& reply) {
+    open->ended = true;
+    return answer(reply);
   };
-  out.later = [withdraw, ask = std::move(out.later)](const client_ptr& client) {
+  auto out = wait_for<Reply>(s, std::move(message), limit, std::move(answer_to), s.claims.get());
+  if (!out.later)
+    return out;
+  out.later = [open, ask = std::move(out.later)](const client_ptr& client) {
     ask(client);
-    client->tell_end(withdraw);
+    client->tell_end([open] { open->withdraw(); });
   };
-  out.interrupt = [&s, worker, is_own, withdraw](waiting_client& client, const problem& why) {
+  out.interrupt = [open, is_own](waiting_client& client, const problem& why) {
     if (is_own && why.status == 401)
-      s.gateway.ask_for<leave_reply>(leave_request{worker}, [](const auto&) {});
+      open->gateway.ask_for<leave_reply>(leave_request{open->worker}, [](const auto&) {});
     else
-      withdraw();
+      open->withdraw();
     client.answer(error_response(why));
   };
   return out;
@@ -284,7 +298,11 @@ struct worker_report_body {
 template <size_t N>
 std::optional<response> read_report(const request& x, const std::array<field_rule<worker_report_body>, N>& rules,
                                     worker_report_body& out) {
-  json::value value;
+  // An arena frees nothing, so it does not suit a large report, which may be parsed several times.
+  constexpr size_t max_arena_text_bytes = 256 * 1024;
+  unsigned char buffer[4096];
+  json::monotonic_resource arena{buffer, sizeof(buffer)};
+  json::value value(x.body.size() <= max_arena_text_bytes ? json::storage_ptr{&arena} : json::storage_ptr{});
   if (auto error = parse_worker_report(x.body, value))
     return error_response(to_problem(*error));
   error_list errors;
@@ -320,6 +338,7 @@ std::optional<response> check_each(service& s, const caller& who, std::vector<li
 void append_receipts(std::string& out, const std::vector<listed_attempt>& listed,
                      const std::vector<finish_receipt>& receipts) {
   std::vector<listed_attempt> resolved;
+  resolved.reserve(listed.size());
   auto next = receipts.begin();
   for (auto x : listed) {
     if (!x.error && next != receipts.end())
@@ -463,6 +482,7 @@ response sync_response(const caf::expected<sync_reply>& reply, const std::vector
   if (!reply)
     return error_response(reply.error());
   response out;
+  out.body.reserve(usual_response_bytes(reply->attempts, outcomes.size()));
   object_writer json{out.body};
   json.seconds("lease", reply->lease);
   append_receipts(json.member("finished"), outcomes, reply->receipts);

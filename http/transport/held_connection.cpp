@@ -74,7 +74,8 @@ void held_connection::tell_end(std::function<void()> then) {
   if (!is_open())
     return;
   told_end_ = std::move(then);
-  owner_.flush(*this);
+  if (interest == 0 || unsent() > 0) // otherwise the end causes an event anyway, and that saves two system calls
+    owner_.flush(*this);
 }
 
 void held_connection::remind(milliseconds limit, std::function<void()> then) {
@@ -102,8 +103,10 @@ void held_connection::expect_answer(const waiting_request& x, response answer, s
 }
 
 void held_connection::ask() {
-  auto later = answer_.later; // an answer at once would drop it under its own feet
+  auto later = std::exchange(answer_.later, nullptr); // an immediate response would destroy it while it runs
   call([this, &later] { later(shared_from_this()); });
+  if (connection.fd() >= 0 && at == stage::answer)
+    answer_.later = std::move(later);
 }
 
 void held_connection::call_reminder() {

@@ -53,6 +53,24 @@ TEST_F(HeldConnectionTest, KeepsNoFunctionOnceItIsClosed) {
   EXPECT_EQ(content.use_count(), 1);
 }
 
+// The function holds the client's place among the long requests.
+TEST_F(HeldConnectionTest, KeepsTheFunctionOfALateResponseExactlyAsLongAsTheConnection) {
+  auto place = std::make_shared<int>();
+  auto ask = [&](bool closes) {
+    response late;
+    late.later = [this, place, closes](const client_ptr&) {
+      if (closes)
+        x->close();
+    };
+    x->expect_answer({}, std::move(late), {});
+    x->ask();
+  };
+  ask(false);
+  EXPECT_EQ(place.use_count(), 2);
+  ask(true);
+  EXPECT_EQ(place.use_count(), 1);
+}
+
 TEST_F(HeldConnectionTest, AReaderIsAliveWhileTheKernelBufferDrains) {
   x->expect_answer({}, {}, {});
   x->answer(json_response(std::string(16'000'000, ' ')));
