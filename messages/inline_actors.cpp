@@ -18,6 +18,12 @@ inline_actors*& current_inline_actors() {
   return current;
 }
 
+// The memory of one instance's list serves the next instance on this thread.
+auto& spare_actor_list() {
+  thread_local std::vector<std::pair<caf::actor_system*, caf::resumable*>> spare;
+  return spare;
+}
+
 // Bypasses the instance of this thread.
 void pass_to_scheduler(caf::actor_system& system, caf::resumable* actor) {
   auto* current = std::exchange(current_inline_actors(), nullptr);
@@ -41,11 +47,15 @@ protected:
   }
 };
 
-inline_actors::inline_actors() : outer_{std::exchange(current_inline_actors(), this)} {}
+inline_actors::inline_actors() : outer_{std::exchange(current_inline_actors(), this)} {
+  waiting_.swap(spare_actor_list());
+}
 
 inline_actors::~inline_actors() {
   for (auto i = waiting_.rbegin(); i != waiting_.rend(); ++i)
     pass_to_scheduler(*i->first, i->second);
+  waiting_.clear();
+  waiting_.swap(spare_actor_list());
   current_inline_actors() = outer_;
 }
 

@@ -121,8 +121,7 @@ std::string leader_of(replica_pointer self) {
   const auto& log = self->state.log->log();
   if (log.leads())
     return self->state.options.node;
-  auto configuration = log.configuration();
-  const auto* leader = find_member(configuration, log.leader());
+  const auto* leader = find_member(log.configuration(), log.leader());
   return leader ? node_of(*leader) : std::string{};
 }
 
@@ -343,7 +342,7 @@ caf::result<group_status> transfer(replica_pointer self, const transfer_request&
   auto answer = log_answer::bad_member;
   const auto view = view_of(self);
   std::string low_node;
-  for (const auto& member : log.log().configuration().members) {
+  for (const auto& member : view.configuration.members) {
     if (!member.voter || member.id == self->state.options.self || !(x.node.empty() || node_of(member) == x.node))
       continue;
     if (view.unfit.count(member.id) > 0)

@@ -218,7 +218,7 @@ public:
   virtual uint64_t last_index() const = 0;
 
   /// The members that count now, committed or not.
-  virtual log_configuration configuration() const = 0;
+  virtual const log_configuration& configuration() const = 0; ///< valid until the next event
 
   /// How far the others are, as the leader sees it; of a follower the members alone.
   virtual std::vector<log_member_status> members() const = 0;

@@ -23,7 +23,8 @@ void raft_log::advance(log_time now) {
 }
 
 void raft_log::require(core_result result) const {
-  invariant(result == core_done, "a step of the replicated log succeeds: " + std::string{core_reason(core_.get())});
+  if (result != core_done)
+    invariant(false, "a step of the replicated log succeeds: " + std::string{core_reason(core_.get())});
 }
 
 void raft_log::collect(const core_update& update, std::vector<log_append>* source, log_update& out) {

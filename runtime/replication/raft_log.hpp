@@ -72,7 +72,7 @@ public:
   member_id leader() const override;
   uint64_t commit_index() const override { return reported_; }
   uint64_t last_index() const override { return terms_.last(); }
-  log_configuration configuration() const override { return history_.newest(); }
+  const log_configuration& configuration() const override { return history_.newest(); }
   std::vector<log_member_status> members() const override;
   bool has_lease(log_time now) const override;
 

@@ -239,6 +239,8 @@ bool rocks_store::raise_format() {
 
 bool rocks_store::raise_format_held() {
   auto error = directory_->raise_format();
+  if (!error) // a comparison with a code allocates, and every write comes here
+    return true;
   if (error == ec::no_space && make_room_held(reserved_disk_bytes))
     error = directory_->raise_format();
   if (error && error != ec::no_space)

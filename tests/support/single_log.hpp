@@ -34,13 +34,14 @@ public:
   member_id leader() const override { return leads() ? self : 0; }
   uint64_t commit_index() const override { return commit_index_; }
   uint64_t last_index() const override { return last_index_; }
-  log_configuration configuration() const override { return {0, {{self, {}, true}}}; }
+  const log_configuration& configuration() const override { return configuration_; }
   std::vector<log_member_status> members() const override;
   bool has_lease(log_time) const override { return leads(); }
 
 private:
   static constexpr member_id self = 1;
 
+  log_configuration configuration_{0, {{self, {}, true}}};
   uint64_t term_ = 0;
   uint64_t last_index_ = 0;
   uint64_t commit_index_ = 0;
