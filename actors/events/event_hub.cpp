@@ -57,8 +57,7 @@ void event_hub_state::add(const applied_entry& entry) {
     events_.add(std::move(x));
   };
   for (const auto& change : entry.changes)
-    for (auto& x : events_of(change, entry.time))
-      tell(std::move(x));
+    for_each_event_of(change, entry.time, std::ref(tell));
   auto controls = entry.partition == control_partition;
   for (const auto& change : entry.documents)
     if (auto x = controls ? event_of_gate(change) : std::nullopt)

@@ -53,7 +53,7 @@ size_t count_events_of(const task_change& change) {
          (kind_of(change) ? 1 : 0);
 }
 
-std::vector<event> events_of(const task_change& change, timestamp time) {
+void for_each_event_of(const task_change& change, timestamp time, const std::function<void(event&&)>& take) {
   event x;
   x.time = time;
   x.spec = change.spec;
@@ -64,11 +64,10 @@ std::vector<event> events_of(const task_change& change, timestamp time) {
   x.rollback = change.state.rollback;
   if (change.kind == change_kind::ended || change.kind == change_kind::retrying)
     x.execution_time = execution_seconds(change.state);
-  std::vector<event> result;
   auto add = [&](event_kind kind, std::string message) {
     x.kind = kind;
     x.message = std::move(message);
-    result.push_back(x);
+    take(event{x});
   };
   if (broke_a_rule(change))
     add(event_kind::task_violation, {});
@@ -81,9 +80,8 @@ std::vector<event> events_of(const task_change& change, timestamp time) {
       x.message = change.state.cancel_reason;
     else if (*kind == event_kind::task_approved && !change.state.approvals.empty())
       x.message = change.state.approvals.back().gate + " by " + change.state.approvals.back().by;
-    result.push_back(std::move(x));
+    take(std::move(x));
   }
-  return result;
 }
 
 } // namespace overwatch

@@ -3,13 +3,13 @@
 #include "actors/state/change.hpp"
 #include "messages/event.hpp"
 
-#include <vector>
+#include <functional>
 
 namespace overwatch {
 
-/// The events that tell of a change, in their order: a violation, a rollback, and what became of the task. They
+/// Passes the events of a change to `take`, in their order: a violation, a rollback, and what became of the task. They
 /// have no cursor yet.
-std::vector<event> events_of(const task_change& change, timestamp time);
+void for_each_event_of(const task_change& change, timestamp time, const std::function<void(event&&)>& take);
 
 /// How many they are.
 size_t count_events_of(const task_change& change);

@@ -14,6 +14,12 @@ task_change change(change_kind kind, task_status status = task_status::queued) {
   return x;
 }
 
+std::vector<event> events_of(const task_change& x, timestamp time) {
+  std::vector<event> result;
+  for_each_event_of(x, time, [&](event&& one) { result.push_back(std::move(one)); });
+  return result;
+}
+
 std::vector<event_kind> kinds(const std::vector<event>& events) {
   std::vector<event_kind> result;
   for (const auto& x : events)
