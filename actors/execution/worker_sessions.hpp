@@ -160,13 +160,15 @@ private:
   void start_pool(const session& x, const std::string& task_type, service& served);
   void update_pools(session& x);
   void add_claims(session& x, const exchange_ptr& request);
+  session* owner_of(caf::actor_id pool);
   bool take_first_parked(session& x, service& served, sync_reply& reply);
   void take_parked(session& x, service& served, uint32_t limit, sync_reply& reply);
   void hand_out(session& x);
   void answer_claim(session& x, exchange_ptr request);
   void drop_claims(session& x, const caf::error& why = {});
-  void look_for_more(const session& x, const std::string& task_type, service& served);
+  void look_for_more(const std::string& task_type, service& served);
   bool more_may_come(const service& served, const pool_status& pool) const;
+  void hand_out_later();
   void watch_claims(session& x, time_point time);
 
   // worker_sessions_concurrency.cpp
@@ -226,7 +228,8 @@ private:
   time_point next_drain_check_;
   bool drained_ = false; // by an operator, and another node can take its workers
   bool ticking_ = false;
-  bool draining_ = false; // the node stops
+  bool hands_out_later_ = false; // the timer is set
+  bool draining_ = false;        // the node stops
 };
 
 worker_sessions_actor::behavior_type worker_sessions(worker_sessions_state::pointer self,

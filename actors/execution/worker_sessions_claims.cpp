@@ -77,10 +77,14 @@ void worker_sessions_state::add_claims(session& x, const exchange_ptr& request) 
   }
 }
 
+worker_sessions_state::session* worker_sessions_state::owner_of(caf::actor_id pool) {
+  auto i = sessions_by_pool_.find(pool);
+  return i == sessions_by_pool_.end() ? nullptr : find(i->second);
+}
+
 void worker_sessions_state::park(const work& x, const pool_actor& pool) {
   settle(x.settled);
-  auto owner = sessions_by_pool_.find(pool.id());
-  auto* session = owner == sessions_by_pool_.end() ? nullptr : find(owner->second);
+  auto* session = owner_of(pool.id());
   if (!session || session->leaving || draining_) {
     attempts_done done{sessions_worker_number, {}};
     for (const auto& context : x.attempts)
@@ -134,8 +138,15 @@ void worker_sessions_state::take_parked(session& x, service& served, uint32_t li
 }
 
 void worker_sessions_state::hand_out() {
+  hands_out_later_ = false;
   for (auto& [id, session] : sessions_)
     hand_out(session);
+}
+
+// All waiting claims share one timer, because each timer wakes the clock's thread twice.
+void worker_sessions_state::hand_out_later() {
+  if (!std::exchange(hands_out_later_, true))
+    self_->delayed_send(self_, options_.look_interval, caf::flush_atom::value);
 }
 
 void worker_sessions_state::hand_out(session& x) {
@@ -149,7 +160,7 @@ void worker_sessions_state::hand_out(session& x) {
       auto first = served.claims.front();
       auto wanted = std::min(first.limit, served.slots - std::min(served.slots, served.claimed));
       if (served.parked.size() < wanted) {
-        look_for_more(x, type, served);
+        look_for_more(type, served);
         break;
       }
       if (wanted == 0)
@@ -199,11 +210,11 @@ void worker_sessions_state::drop_claims(session& x, const caf::error& why) {
 }
 
 // What starts together does not arrive together: one attempt waits for its snapshot, another for leave to begin.
-void worker_sessions_state::look_for_more(const session& x, const std::string& task_type, service& served) {
+void worker_sessions_state::look_for_more(const std::string& task_type, service& served) {
   if (std::exchange(served.looks_for_more, true))
     return;
-  auto decide = [this, id = x.id, task_type, asked_pool = served.pool.id()](const pool_status& pool) {
-    auto* owner = sessions_by_pool_.count(asked_pool) > 0 ? find(id) : nullptr;
+  auto decide = [this, task_type, asked_pool = served.pool.id()](const pool_status& pool) {
+    auto* owner = owner_of(asked_pool);
     if (!owner)
       return;
     auto& asked = owner->services.at(task_type);
@@ -211,7 +222,7 @@ void worker_sessions_state::look_for_more(const session& x, const std::string& t
     if (asked.parked.empty() || asked.claims.empty())
       return;
     if (more_may_come(asked, pool)) {
-      self_->delayed_send(self_, options_.look_interval, caf::flush_atom::value);
+      hand_out_later();
       return;
     }
     answer_claim(*owner, asked.claims.front().of);

@@ -161,6 +161,22 @@ TEST_F(WorkerSessionsTest, ClaimGetsAlsoWhatMayBeginALittleLater) {
   EXPECT_EQ(claim(worker, 3).attempts.size(), 3u);
 }
 
+TEST_F(WorkerSessionsTest, AttemptsThatGatherForAClaimShareOneTimer) {
+  auto worker = attach(8);
+  caf::anon_send(sessions, leader_in_sight{1, nullptr}); // a claim waits for the attempts of other partitions
+  auto pending = self_->request(gateway_handle, caf::infinite, claim_request{worker, "resize", 8, 10s});
+  settle();
+  auto count_timers = [&clock = coordinator_.clock(), this] {
+    return clock.schedule().count(clock.now() + options.look_interval);
+  };
+  const auto before = count_timers();
+  for (int i = 0; i < 5; ++i)
+    submit_resize();
+  EXPECT_EQ(count_timers(), before + 1);
+  advance(options.spread_limit, options.look_interval);
+  EXPECT_EQ(receive_reply<claim_reply>(pending).attempts.size(), 5u);
+}
+
 TEST_F(WorkerSessionsTest, WhatComesTooLateForItsClaimGoesBackToTheQueue) {
   auto worker = attach();
   auto pending = self_->request(gateway_handle, caf::infinite, claim_request{worker, {}, 1, 0ms});
