@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
 # Prints how many compilers may run at once: one per processor, but no more than memory allows. Code that
-# includes CAF's templates takes about 1.5 GB per compiler.
+# includes CAF's templates takes about 1.5 GB per compiler. An argument replaces that figure, in MB.
 set -euo pipefail
 
-readonly mb_per_compiler=1536
+readonly mb_per_compiler=${1:-1536}
 
 processors=$(nproc)
 memory_kb=$(sed -n 's/^MemAvailable: *\([0-9]*\) kB$/\1/p' /proc/meminfo)

@@ -13,7 +13,8 @@ set -euo pipefail
 
 tools=$(cd -- "$(dirname -- "${BASH_SOURCE[0]}")/../.." && pwd)
 readonly tools
-readonly files_per_unit=32
+readonly files_per_unit=128
+readonly mb_per_unit=3584 # a unit of tests needs that much memory
 
 # Older versions check the headers of libraries too, and then drop what they found there.
 if ! command -v clang-tidy-22 >/dev/null; then
@@ -82,7 +83,7 @@ while IFS= read -r path; do
   groups[${group[$key]}]+=$path$'\n'
 done
 
-jobs=$("$tools/config/build_jobs.sh")
+jobs=$("$tools/config/build_jobs.sh" "$mb_per_unit")
 for i in "${!groups[@]}"; do
   ((i < jobs)) || wait -n || true # a failure is recorded below
   mapfile -t paths <<<"${groups[i]%$'\n'}"
