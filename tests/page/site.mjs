@@ -122,9 +122,10 @@ const browser = await chromium.launch({ executablePath: process.env.CHROMIUM ?? 
 after(() => browser.close());
 
 // A browser of its own: nobody is signed in, nothing is kept. What a page logs as an error fails the test that asks for
-// `problems`; what the network said of a dead node is none.
+// `problems`; what the network said of a dead node is none. Motion is reduced: without a GPU, the pulsing icon of a running
+// task costs more processor time than the test.
 export async function person(options = {}) {
-  const context = await browser.newContext({ viewport: { width: 1440, height: 900 }, ...options });
+  const context = await browser.newContext({ viewport: { width: 1440, height: 900 }, reducedMotion: "reduce", ...options });
   context.setDefaultTimeout(60_000); // everything that is waited for comes: slowly where compilers run, too
   context.problems = [];
   context.on("weberror", (x) => context.problems.push(String(x.error())));
