@@ -39,11 +39,12 @@ readonly test_packages=("${trial_packages[@]}" "${framework_packages[@]}" libcla
   librapidcheck-dev python3-pip python3-setuptools python3-wheel git ca-certificates procps)
 # A missing one makes its test skip, so failing to install it is only a warning. `prometheus` brings promtool,
 # `prometheus-alertmanager` takes alerts, `libfaketime` sets the clock of one process, `iproute2` and `nftables` make
-# and cut the links of test hosts, `chromium` shows the page, `mmdebstrap` makes a system to install into, `lintian` judges
+# and cut the links of test hosts, Chromium shows the page, `mmdebstrap` makes a system to install into, `lintian` judges
 # packages, `monitoring-plugins-basic` has Nagios plugins. The scenario tests use `nginx`, `postgresql` and the SMTP server
 # `python3-aiosmtpd`. The test of unit monitors runs its own instance of `systemd`. `apprise` delivers notifications.
-readonly optional_test_packages=(prometheus prometheus-alertmanager libfaketime iproute2 nftables chromium
-  "${package_packages[@]}" mmdebstrap lintian monitoring-plugins-basic nginx postgresql python3-aiosmtpd systemd apprise)
+readonly optional_test_packages=(prometheus prometheus-alertmanager libfaketime iproute2 nftables
+  'chromium-headless-shell|chromium' "${package_packages[@]}" mmdebstrap lintian monitoring-plugins-basic nginx postgresql
+  python3-aiosmtpd systemd apprise)
 readonly tidy_packages=(clang-format shellcheck mypy)
 # Debian 12 has it among the security updates. Without it, the lint reports that clang-tidy did not run.
 readonly optional_tidy_packages=(clang-tidy-22)
