@@ -73,6 +73,8 @@ configure() {
   say "building $1 with $jobs compiler(s)"
   cmake --preset "$1" -S "$root" >/dev/null
   compile=(cmake --build "$root/.build/$1" -j "$jobs")
+  # In a fresh clone nearly every file misses the compiler cache. The depend mode spares each miss a run of the preprocessor.
+  [[ ${CI:-} != true ]] || compile=(env CCACHE_DEPEND=1 "${compile[@]}")
   for folder in "${@:2}"; do
     compile+=(--target "$(test_folders | grep "/$folder\$")/all")
   done
