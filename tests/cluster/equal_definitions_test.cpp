@@ -490,6 +490,7 @@ TEST_F(EqualDefinitionsTest, SubmittedTasks) {
     {R"("unique_for": "30d")", [](auto& x) { x.unique_for = 30 * 24h; }},
     {R"("unique_for": 0)", [](auto& x) { x.unique_for = 0ms; }},
     {R"("on_conflict": "keep", "max_delay": null)"},
+    {R"("max_delay": 5, "on_conflict": "replace")", conflict({conflict_policy::replace, 5s})},
     {R"("on_conflict": "cancel", "max_delay": "31d")", conflict({conflict_policy::cancel, 31 * 24h})},
     {R"("max_delay": 5)", conflict({conflict_policy::keep, 5s})},
     {R"("on_exhausted": "fail")"},
@@ -504,6 +505,8 @@ TEST_F(EqualDefinitionsTest, SubmittedTasks) {
   const auto stored_bytes = [this](const task_id& id) {
     auto spec = program_->request(get_request{id}).spec;
     std::tie(spec.id, spec.created_at, spec.unique_key) = std::tuple{task_id{}, timestamp{}, ""};
+    if (spec.further.take(succession_of_key)) // `max_delay` counts from the time of the submit
+      spec.scheduled_at.reset();
     return encode(spec);
   };
   for (const auto& option : options) {
