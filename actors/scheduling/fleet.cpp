@@ -339,11 +339,11 @@ bool fleet::is_at_node_limit(const pool& x) const {
   return counts(x.kind, *x.host) && load_of(*x.host) >= limit_of(*x.host);
 }
 
-// An attempt that needs a free slot may reach its worker late, so nothing is prefetched that could take the slot first.
 bool fleet::pool::has_type(const std::string& x) const {
   return task_type == x || std::find(edge.task_types.begin(), edge.task_types.end(), x) != edge.task_types.end();
 }
 
+// An attempt that needs a free slot may reach its worker late, so nothing is prefetched that could take the slot first.
 bool fleet::pool::can_take(bool ahead) const {
   if (work.busy >= usable_slots() || (owner && !owner->can_take(ahead, prefetch)))
     return false;
