@@ -198,11 +198,11 @@ describe('defers and hooks', { concurrency: true }, () => {
 describe('entities', { concurrency: true }, () => {
   test('a message that arrives during the last step starts a successor', async (t) => {
     const [answers, closing, closed] = [[], gate(), gate()];
-    const { task } = await deploy(t, 'chat', async (ctx) => {
+    const { task } = await deploy(t, 'closing', async (ctx) => {
       answers.push(await ctx.waitForSignal('message'));
       await ctx.step('close', () => Promise.all([closing.open(), closed.opened]));
     });
-    const send = (data) => task.submit({}, { uniqueKey: 'ann', withSignal: { name: 'message', data } });
+    const send = (data) => task.submit({}, { uniqueKey: 'closing', withSignal: { name: 'message', data } });
     const first = await send({ userName: 'ann' });
     await closing.opened;
     assert.equal((await send({ userName: 'ann' })).id, first.id);
@@ -218,7 +218,7 @@ describe('entities', { concurrency: true }, () => {
       await ctx.waitForSignal('hello');
       throw new NonRetryableError(await ctx.waitForSignal('poison'));
     });
-    const send = (name) => task.submit({}, { uniqueKey: 'ann', withSignal: { name, data: name } });
+    const send = (name) => task.submit({}, { uniqueKey: 'fragile', withSignal: { name, data: name } });
     const handle = await send('hello');
     await suspended(handle, 'signal:poison');
     await send('poison');
