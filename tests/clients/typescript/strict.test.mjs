@@ -79,6 +79,31 @@ describe('with a node', { concurrency: 8 }, () => {
     assert.deepEqual(await warnings(handle), []);
   });
 
+  test('the branches in a reordered loop keep their order when a forced retry repeats one of them', async (t) => {
+    const seen = [];
+    let phase = 0;
+    const { task } = await deploy(t, 'reordered-branches', () => async (ctx) => {
+      const own = ctx.rollingBack ? 3 : ++phase;
+      const arrivals = [];
+      const stop = () => Promise.reject(new Error('outage'));
+      const elements = {
+        ann: () => Promise.all(['reserve', 'pack'].map((name) => ctx.step(name, () => {}, { item: 'ann' }))),
+        async bob() {
+          const reserved = ctx.step('reserve', () => (own === 1 ? packed.catch(stop) : sleep(200)), { item: 'bob', undo() {} });
+          const packed = ctx.step('pack', () => (own === 1 ? stop() : own === 2 && reserved.then(stop)), { item: 'bob' });
+          await Promise.all([reserved.then(() => arrivals.push('reserve')), packed.then(() => arrivals.push('pack'))]);
+        },
+      };
+      for (const item of own === 2 ? ['bob', 'ann'] : ['ann', 'bob']) await elements[item]();
+      if (!ctx.rollingBack) seen.push(arrivals);
+      if (own < 5) throw new Error('outage');
+    });
+    const handle = await task.submit({}, { maxAttempts: 3, retry: { base: '10ms' } });
+    assert.equal(await handle.waitForRollback(), 'done');
+    await (await handle.retry({ force: true })).result();
+    assert.deepEqual(seen, Array(3).fill(['reserve', 'pack']));
+  });
+
   test('a rollback finds an undo behind a wait that the reordered loop now reaches first', async (t) => {
     const undone = [];
     const { task } = await deploy(t, 'undo-behind', () => async (ctx) => {

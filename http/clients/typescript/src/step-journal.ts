@@ -37,6 +37,17 @@ interface JournalRecords {
   write(name: string, writes: readonly string[]): Promise<void>;
 }
 
+/** `entries` are sorted, with the highest order first. */
+function countAbove(entries: readonly Entry[], order: number): number {
+  let [low, high] = [0, entries.length];
+  while (low < high) {
+    const middle = (low + high) >> 1;
+    if (Number(entries[middle]?.order) > order) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}
+
 export class Journal {
   /** Whether no effect may start, and the attempt may not suspend, before the changes are durable. */
   urgent = false;
@@ -45,6 +56,8 @@ export class Journal {
   readonly entries = new Map<string, Entry>();
   /** The recorded deliveries that this replay has not repeated, highest order first. */
   readonly #expected: Entry[] = [];
+  /** Those of them whose calls the handler has made, in the same order. */
+  readonly #awaited: Entry[] = [];
   /** The labels of the stored entries whose calls the handler has not made. */
   readonly #uncalled = new Set<string>();
   /** Those of these entries that have `interrupts`. */
@@ -96,7 +109,9 @@ export class Journal {
   /** Notes that the handler has made the call. Returns whether an earlier attempt stored its entry. */
   noteCall(entry: Entry): boolean {
     this.#interruptions.delete(entry);
-    return this.#uncalled.delete(entry.label);
+    const isStored = this.#uncalled.delete(entry.label);
+    if (isStored && entry.order !== undefined) this.#awaited.splice(countAbove(this.#awaited, entry.order), 0, entry);
+    return isStored;
   }
 
   /** Returns a delivery or an interruption that happened while the call was open, and that the replay still lacks. */
@@ -104,7 +119,19 @@ export class Journal {
     const delivery = this.expectedAfter(since);
     if (delivery && Number(delivery.order) < order) return delivery;
     for (const other of this.#interruptions) if (other.since >= since && other.since < order) return other;
-    return undefined;
+    return this.#awaitedBefore(order);
+  }
+
+  /** `since` cannot reveal such an entry if a loop had another order in the attempt that first made the call. */
+  #awaitedBefore(order: number): Entry | undefined {
+    const first = this.#awaited.at(-1);
+    return first && Number(first.order) < order ? first : undefined;
+  }
+
+  /** Notes that the handler receives a recorded outcome again. The calls that it overtakes lose their recorded order. */
+  noteRepetition(entry: Entry, order: number): void {
+    this.#strike(entry);
+    for (let other = this.#awaitedBefore(order); other; other = this.#awaitedBefore(order)) this.postpone(other);
   }
 
   save(entry: Entry, urgent: boolean): void {
@@ -140,14 +167,16 @@ export class Journal {
 
   /** Returns the first recorded delivery after `order` that has not been repeated. */
   expectedAfter(order: number): Entry | undefined {
-    return this.#expected[this.#countAbove(order) - 1];
+    return this.#expected[countAbove(this.#expected, order) - 1];
   }
 
   /** Stops expecting the entry's delivery. */
-  strike(entry: Entry): void {
+  #strike(entry: Entry): void {
     if (entry.order === undefined) return;
-    const index = this.#expected.indexOf(entry, this.#countAbove(entry.order));
-    if (index >= 0) this.#expected.splice(index, 1);
+    for (const entries of [this.#expected, this.#awaited]) {
+      const index = entries.indexOf(entry, countAbove(entries, entry.order));
+      if (index >= 0) entries.splice(index, 1);
+    }
   }
 
   /** Returns the order for a delivery that has none yet. */
@@ -158,7 +187,7 @@ export class Journal {
 
   /** Makes the entry follow all recorded deliveries. */
   postpone(entry: Entry): void {
-    this.strike(entry);
+    this.#strike(entry);
     this.#interruptions.delete(entry);
     Object.assign(entry, { order: undefined, interrupts: undefined });
     this.save(entry, true);
@@ -171,16 +200,6 @@ export class Journal {
     this.#sealed = [];
     this.values.clear();
     this.urgent = false;
-  }
-
-  #countAbove(order: number): number {
-    let [low, high] = [0, this.#expected.length];
-    while (low < high) {
-      const middle = (low + high) >> 1;
-      if (Number(this.#expected[middle]?.order) > order) low = middle + 1;
-      else high = middle;
-    }
-    return low;
   }
 
   /** Returns the writes that store the changes. */

@@ -592,7 +592,7 @@ export class Scheduler implements Replay {
     const urgent = contested || journaled || failed.length > 0 || detail !== undefined;
     if (failed.length) journal.withhold();
     if (entry.order !== undefined) {
-      journal.strike(entry);
+      journal.noteRepetition(entry, entry.order);
     } else if (urgent || !plain) {
       journal.save(Object.assign(entry, { order: journal.nextOrder(), detail }), urgent);
     }
