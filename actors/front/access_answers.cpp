@@ -21,8 +21,8 @@ failure check_key(const access_key& x, timestamp now) {
     return fault;
   if (x.expires_at && *x.expires_at <= now)
     return {ec::invalid, "/expires_at", "is in the past"};
-  if (x.limits.task_types.size() > max_access_task_types)
-    return {ec::invalid, "/task_types", "has more than " + std::to_string(max_access_task_types) + " types"};
+  if (x.limits.task_types.size() > fields::max_access_task_types)
+    return {ec::invalid, "/task_types", "has more than " + std::to_string(fields::max_access_task_types) + " types"};
   for (size_t i = 0; i < x.limits.task_types.size(); ++i)
     if (!is_task_type(x.limits.task_types[i]))
       return {ec::invalid, "/task_types/" + std::to_string(i),

@@ -4,8 +4,6 @@
 
 namespace overwatch {
 
-inline constexpr size_t max_access_task_types = 100; ///< of one key
-
 failure check_secret_hash(const std::string& x); ///< of an access key or a join token
 
 /// Answers for the access keys, which the control partition has, and for whether the cluster is open. The log decides

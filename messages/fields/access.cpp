@@ -4,7 +4,6 @@ namespace overwatch::fields {
 
 namespace {
 
-constexpr size_t max_types_of_key = 100;
 constexpr double max_requests_per_minute = 1'000'000;
 
 bool is_expired_key(const access_key& x) { return x.expires_at && *x.expires_at <= now(); }
@@ -19,7 +18,7 @@ const table<access_key>& access_key_fields() {
     field<&access_key::role>("role", "What the key may do.").one_of(access_role_names).required(),
     field<&access_key::limits, &access_limits::task_types>(
       "task_types", "Task types that the key may submit, change, claim and finish; empty: any.")
-      .entries(0, max_types_of_key)
+      .entries(0, max_access_task_types)
       .bytes(1, task_limits::label_bytes),
     field<&access_key::limits, &access_limits::subsystem>("subsystem",
                                                           "Restricts the key to tasks of this subsystem; null: any.")

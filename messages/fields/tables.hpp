@@ -124,6 +124,7 @@ const table<resolve_alert_request>& alert_resolution_fields();
 
 // access.cpp
 inline constexpr size_t max_access_name_bytes = 128;
+inline constexpr size_t max_access_task_types = 100; ///< of one key
 const table<access_key>& access_key_fields();
 const table<access_key>& access_key_state_fields();
 const table<set_access_mode_request>& access_change_fields();

@@ -1,5 +1,6 @@
 #include "actors/front/access_answers.hpp"
 
+#include "messages/fields/tables.hpp"
 #include "tests/actors/access/access_node.hpp"
 
 #include <gmock/gmock.h>
@@ -88,7 +89,7 @@ TEST_F(AccessAnswersTest, WhatCannotBeIsRefused) {
   x.expires_at = time();
   EXPECT_EQ(refused(x).field, "/expires_at");
   x = key("a");
-  x.limits.task_types.resize(max_access_task_types + 1);
+  x.limits.task_types.resize(fields::max_access_task_types + 1);
   EXPECT_EQ(refused(x).field, "/task_types");
   x.limits.task_types = {"build", "Build it"};
   EXPECT_EQ(refused(x).field, "/task_types/1") << "no task can have this type";
