@@ -2,6 +2,7 @@
 // A sequence of successful steps has only one possible order, and so has no entries.
 
 import { encode } from './json';
+import { countLeading } from './sorted';
 import { batches } from './step-batches';
 import type { StoredStep } from './stored-step';
 
@@ -39,13 +40,7 @@ interface JournalRecords {
 
 /** `entries` are sorted, with the highest order first. */
 function countAbove(entries: readonly Entry[], order: number): number {
-  let [low, high] = [0, entries.length];
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if (Number(entries[middle]?.order) > order) low = middle + 1;
-    else high = middle;
-  }
-  return low;
+  return countLeading(entries, (entry) => Number(entry.order) > order);
 }
 
 export class Journal {

@@ -1,6 +1,7 @@
 // Delivers the outcomes of a handler's calls one at a time, and in a replay in the recorded order. Between two
 // deliveries the handler runs until it awaits again, so what it does depends only on that order.
 
+import { countLeading } from './sorted';
 import { causesOf, ReplayError } from './step-errors';
 import { type Entry, Journal } from './step-journal';
 import { StepNames } from './step-names';
@@ -442,14 +443,8 @@ export class Scheduler implements Replay {
   #enqueue(call: Call): void {
     const queue = this.#queueOf(call);
     const [major, minor] = call.rank;
-    let [low, high] = [0, queue.length];
-    while (low < high) {
-      const middle = (low + high) >> 1;
-      const { rank } = queue[middle] as Call;
-      if (rank[0] < major || (rank[0] === major && rank[1] <= minor)) low = middle + 1;
-      else high = middle;
-    }
-    queue.splice(low, 0, call);
+    const position = countLeading(queue, ({ rank }) => rank[0] < major || (rank[0] === major && rank[1] <= minor));
+    queue.splice(position, 0, call);
   }
 
   /** A tick that a microtask requests runs after all microtasks, when the handler has come to rest. */
