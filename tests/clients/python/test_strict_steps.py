@@ -98,6 +98,49 @@ class StrictTest(NodeTestCase):
         self.assertEqual(sorted(charged), ["ann", "bob", "cy"])
         self.assertEqual(sorted(result.values()), [[True, 0], [True, 1], [True, 2]])
 
+    def test_the_branches_in_a_reordered_loop_keep_their_order_when_a_forced_retry_repeats_one_of_them(self):
+        seen, phases = {}, itertools.count(1)
+
+        @self.app.task(max_attempts=3, retry={"base": 0.01})
+        async def orders(ctx):
+            phase = 3 if ctx.rolling_back else next(phases)
+            arrivals, ended = [], {"reserve": asyncio.Event(), "pack": asyncio.Event()}
+
+            async def reserve():
+                if phase == 1:
+                    await ended["pack"].wait()
+                    raise OSError
+                await asyncio.sleep(0.2)
+
+            async def pack():
+                if phase == 2:
+                    await ended["reserve"].wait()
+                if phase < 3:
+                    raise OSError
+
+            async def branch(name, function, **options):
+                try:
+                    await ctx.step(name, function, item="bob", **options)
+                    arrivals.append(name)
+                finally:
+                    ended[name].set()
+
+            for item in ("bob", "ann") if phase == 2 else ("ann", "bob"):
+                if item == "ann":
+                    await asyncio.gather(*(ctx.step(name, int, item=item) for name in ended))
+                else:
+                    await asyncio.gather(branch("reserve", reserve, undo=str), branch("pack", pack))
+            if not ctx.rolling_back:
+                seen[phase] = arrivals
+            if phase < 5:
+                raise OSError
+
+        self.start_worker(self.app)
+        handle = orders.submit()
+        self.assertEqual(handle.wait_for_rollback(WAIT), "done")
+        handle.retry(force=True).result(WAIT)
+        self.assertEqual((sorted(seen[4]), seen[5]), (["pack", "reserve"], seen[4]))
+
     def test_a_loop_of_races_may_change_its_order(self):
         @self.app.task
         async def races(ctx):
