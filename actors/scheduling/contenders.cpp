@@ -30,19 +30,29 @@ bool contenders::by_turn::operator()(const queue& x, const queue& y) const {
 void contenders::add(const queue& x) {
   if (x.lanes->next() != nullptr)
     levels_[static_cast<size_t>(x.lanes->id().importance)].insert(x);
+  else if (x.lanes->awaits_page())
+    awaiting_pages_.push_back(x);
 }
 
-// Within a type, ranks are strict, and a page that may bring a more important task is waited for.
+// Within a type, ranks are strict, and a page that may bring a more important task is waited for. So is that of an
+// equal queue which starts have emptied, but not that of a backlog which is being parked or cancelled.
 bool contenders::waits_for_its_type(const queue& x) const {
   const auto& own = x.lanes->id();
-  const auto end = x.of_type->lower_bound({own.importance, own.rank});
-  return std::any_of(x.of_type->begin(), end, [&](const auto& entry) {
-    const auto& [id, other] = entry;
-    const auto is_strict = id.importance == own.importance || id.rank > 0;
-    if (other.next() != nullptr ? !is_strict : !other.awaits_page())
-      return false;
+  auto may_fit = [&](const tenant_lanes& other) {
     return other.sample() == nullptr || pool_for_(*x.task_type, *other.sample()) != nullptr;
-  });
+  };
+  auto has_better_rank = [&](const auto& entry) {
+    const auto& [id, other] = entry;
+    return (id.importance == own.importance || id.rank > 0) && other.next() != nullptr && may_fit(other);
+  };
+  auto may_bring_rival = [&](const queue& y) {
+    const auto other = std::pair{y.lanes->id().importance, y.lanes->id().rank};
+    const auto place = std::pair{own.importance, own.rank};
+    return y.of_type == x.of_type && (other < place || (other == place && y.lanes->has_started_since_page())) &&
+           may_fit(*y.lanes);
+  };
+  return std::any_of(x.of_type->begin(), x.of_type->lower_bound({own.importance, own.rank}), has_better_rank) ||
+         std::any_of(awaiting_pages_.begin(), awaiting_pages_.end(), may_bring_rival);
 }
 
 // An older task that could start has one of the same serial limits.

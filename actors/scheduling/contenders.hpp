@@ -5,6 +5,7 @@
 #include <array>
 #include <functional>
 #include <set>
+#include <vector>
 
 namespace overwatch {
 
@@ -38,7 +39,8 @@ public:
   contenders(fleet& nodes, start_turns& turns, limit_races& races, find_pool pool_for)
     : nodes_{nodes}, turns_{turns}, races_{races}, pool_for_{std::move(pool_for)} {}
 
-  /// Ignores a queue without a task in memory. While it is added, only this class may change it.
+  /// A queue without a task in memory counts only if it awaits a page. While it is added, only this class may change
+  /// it.
   void add(const queue& x);
 
   /// Removes the queue whose task starts next. Add it again afterwards.
@@ -64,6 +66,7 @@ private:
   limit_races& races_;
   find_pool pool_for_;
   std::array<level, priority_names.size()> levels_;
+  std::vector<queue> awaiting_pages_;
 };
 
 } // namespace overwatch

@@ -89,8 +89,9 @@ void task_starts::note_age(const start_candidate& x, timestamp now) {
   aged_groups_[queue_hash_of(x.task_type, x.queue)] = {x.task.queued, now};
 }
 
-// Those whose next task has a pool.
-std::vector<contenders::queue> task_starts::find_queues(const std::vector<std::string>& types, timestamp now) {
+// Returns those whose next task has a pool. `to` gets them, and those without a task in memory.
+std::vector<contenders::queue> task_starts::find_queues(const std::vector<std::string>& types, contenders& to,
+                                                        timestamp now) {
   std::vector<contenders::queue> result;
   for (const auto& task_type : types) {
     const auto& pools = nodes_.pools_of(task_type);
@@ -99,13 +100,17 @@ std::vector<contenders::queue> task_starts::find_queues(const std::vector<std::s
     if (all == nullptr)
       continue;
     for (auto& [id, queue] : *all)
-      if (queue.next() != nullptr && pool_for(task_type, *queue.next(), now) != nullptr)
+      if (queue.next() == nullptr)
+        to.add({&task_type, all, &queue});
+      else if (pool_for(task_type, *queue.next(), now) != nullptr)
         result.push_back({&task_type, all, &queue});
   }
   auto differs = [&](const auto& x) { return x.lanes->id().importance != result.front().lanes->id().importance; };
   if (std::any_of(result.begin(), result.end(), differs))
     for (auto& x : result)
       x.risen = risen(x, now);
+  for (const auto& x : result)
+    to.add(x);
   return result;
 }
 
@@ -120,17 +125,15 @@ void task_starts::await_slot(const std::string& task_type) {
 
 void task_starts::start_queued(const std::vector<std::string>& types, command_batch& entry, size_t limit,
                                timestamp now) {
-  const auto queues = find_queues(types, now);
+  contenders all{nodes_, turns_, races_,
+                 [&](const auto& task_type, const auto& x) { return pool_for(task_type, x, now); }};
+  const auto queues = find_queues(types, all, now);
   if (queues.empty())
     return;
   const auto has_rivals = queues.size() > 1 || queues.front().lanes->tenants() > 1;
   const auto kept = find_slots_to_keep(queues, entry, running_, nodes_);
   for (const auto* x : kept)
     nodes_.take(*x->reporter, x->demand);
-  contenders all{nodes_, turns_, races_,
-                 [&](const auto& task_type, const auto& x) { return pool_for(task_type, x, now); }};
-  for (const auto& x : queues)
-    all.add(x);
   std::vector<limit_races::entrant> limited;
   while (entry.commands.size() < limit) {
     const auto chosen = all.take(now);

@@ -63,7 +63,7 @@ public:
 
 private:
   fleet::pool* pool_for(const std::string& task_type, const ready_key& task, timestamp now);
-  std::vector<contenders::queue> find_queues(const std::vector<std::string>& types, timestamp now);
+  std::vector<contenders::queue> find_queues(const std::vector<std::string>& types, contenders& to, timestamp now);
   double risen(const contenders::queue& x, timestamp now) const;
   void note_age(const start_candidate& x, timestamp now);
   void await_slot(const std::string& task_type);

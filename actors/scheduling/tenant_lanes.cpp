@@ -74,6 +74,7 @@ void tenant_lanes::erase(const ready_position& x, bool started) {
 void tenant_lanes::postpone(turn_time turn) { set_turn(**by_turn_.begin(), turn); }
 
 void tenant_lanes::pop(turn_time turn) {
+  has_started_since_page_ = true;
   const auto own = lanes_.find(next()->tenant);
   if (!sample_ && (!is_complete_ || own->second.tasks.incomplete()))
     set_sample(*next());
@@ -140,6 +141,7 @@ void tenant_lanes::add_parts(std::vector<ready_request::part>& to) {
 
 void tenant_lanes::add_page(const ready_page::part& x, const std::vector<std::optional<ready_key>>& keys,
                             uint64_t applied, size_t lane_limit) {
+  has_started_since_page_ = false;
   if (x.asked.by == ready_request::step::lane) {
     add_lanes(x, keys, applied, lane_limit);
     return;

@@ -53,6 +53,7 @@ public:
 
   /// True if no task is in memory, but a page may bring some that were not submitted just now.
   bool awaits_page() const;
+  bool has_started_since_page() const { return has_started_since_page_; }
   bool is_complete() const { return is_complete_; } ///< every lane of the store is in memory
   bool idle() const { return is_complete_ && lanes_.empty(); }
   size_t size() const { return size_; }
@@ -102,6 +103,7 @@ private:
   std::optional<ready_key> sample_;
   size_t size_ = 0;
   bool has_shortage_ = false;
+  bool has_started_since_page_ = false;
 
   bool is_complete_;
   std::optional<uint64_t> swept_to_; // the last tenant that this sweep has read
