@@ -97,8 +97,9 @@ contenders::level::iterator contenders::find(level& all, Predicate is_wanted) {
   return all.end();
 }
 
-// The turn is the tenant's, so it uses the slot for its oldest task that can start.
-contenders::level::iterator contenders::prefer_older(level& all, level::iterator chosen) {
+// The turn is the tenant's, so it uses the slot for the first of its tasks by `place_of` that can start.
+template <class Place>
+contenders::level::iterator contenders::find_first_of_tenant(level& all, level::iterator chosen, Place place_of) {
   const auto own = chosen->next();
   if (all.size() == 1 || own.queue.is_contested)
     return chosen;
@@ -106,7 +107,7 @@ contenders::level::iterator contenders::prefer_older(level& all, level::iterator
   for (auto i = all.begin(); i != all.end(); ++i)
     if (const auto other = i->next();
         other.task.tenant == own.task.tenant && !other.queue.is_contested &&
-        other.task.is_older_than(*chosen->lanes->next()) &&
+        place_of(other) < place_of(chosen->next()) &&
         nodes_.competes(other.task_type, other.task, pool, own.task.demand.takes_resources()) && may_start(*i) &&
         !waits_for_lock(all, *i))
       chosen = i;
@@ -155,8 +156,13 @@ std::optional<contenders::choice> contenders::take(timestamp now) {
   }
   if (from == nullptr)
     return std::nullopt;
-  const auto own = from->extract(prefer_older(*from, chosen)).value();
-  return choice{own, passed, pass_under_limits(own, now).value_or(passed_priorities{})};
+  auto by_arrival = [](const start_candidate& x) { return std::pair{x.task.arrival, x.task.id}; };
+  auto by_type = [&](const start_candidate& x) { return std::pair{turns_.turn_of_type(x), by_arrival(x)}; };
+  const auto oldest = find_first_of_tenant(*from, chosen, by_arrival);
+  const auto oldest_arrival = oldest->lanes->next()->arrival;
+  const auto own =
+    from->extract(pool_for(*chosen)->is_bounded() ? find_first_of_tenant(*from, chosen, by_type) : oldest).value();
+  return choice{own, oldest_arrival, passed, pass_under_limits(own, now).value_or(passed_priorities{})};
 }
 
 } // namespace overwatch

@@ -12,7 +12,8 @@ namespace overwatch {
 /// The ready queues that compete for the free slots of one log entry, and the rule that chooses between them:
 ///
 /// 1. The highest priority goes first, unless aged work may pass it (`aged_share`).
-/// 2. Then the tenant that has waited longest goes (`start_turns`), with its oldest task.
+/// 2. Then the tenant that has waited longest goes (`start_turns`), with its oldest task. On a worker with a
+///    `concurrency`, the tenant's types take turns.
 /// 3. Of two tasks with the same serial limit, the older one goes.
 ///
 /// Capacity only shrinks meanwhile, so a queue whose next task does not fit is dropped for good.
@@ -29,6 +30,7 @@ public:
 
   struct choice {
     queue from;
+    uint64_t oldest_arrival = 0; ///< of the tenant's tasks that could have had the slot
     passed_priorities passed{};
     passed_priorities passed_under_limits{}; ///< those that wait for one of its limits, too
   };
@@ -54,7 +56,8 @@ private:
 
   template <class Predicate>
   level::iterator find(level& all, Predicate is_wanted);
-  level::iterator prefer_older(level& all, level::iterator chosen);
+  template <class Place>
+  level::iterator find_first_of_tenant(level& all, level::iterator chosen, Place place_of);
   std::optional<passed_priorities> pass_under_limits(const queue& aged, timestamp now);
   bool waits_for_its_type(const queue& x) const;
   bool waits_for_lock(const level& all, const queue& x) const;

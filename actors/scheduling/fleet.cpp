@@ -452,10 +452,9 @@ bool fleet::competes(const std::string& task_type, const ready_key& task, const 
 }
 
 bool fleet::lets_aged_pass(const pool& x, const std::string& task_type, priority higher, timestamp now) {
-  const auto is_bounded = x.owner && x.owner->concurrency > 0;
-  if (x.is_edge() || (x.task_type == task_type && (!is_bounded || x.real_slots() < x.owner->concurrency)))
+  if (x.is_edge() || (x.task_type == task_type && (!x.is_bounded() || x.real_slots() < x.owner->concurrency)))
     return x.work.aged.may_pass(higher, now, x.prefetch > 0 ? x.real_slots() : UINT32_MAX);
-  if (is_bounded)
+  if (x.is_bounded())
     return x.owner->work.aged.may_pass(higher, now, x.owner->concurrency);
   return (x.owner && x.owner->machine ? x.owner->work.aged : x.host->work.aged).may_pass(higher, now);
 }

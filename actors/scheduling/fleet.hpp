@@ -111,6 +111,9 @@ public:
     } edge;
 
     bool is_edge() const { return host->session == this; }
+
+    /// Whether its worker has one `concurrency` for all its types.
+    bool is_bounded() const { return owner && owner->concurrency > 0; }
     bool has_type(const std::string& x) const;
 
     /// Whose resources its attempts use.

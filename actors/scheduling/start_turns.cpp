@@ -13,6 +13,10 @@ constexpr size_t max_remembered_scopes = 16; // of one tenant
 
 uint64_t turn_holder_of(const start_candidate& x) { return x.task.tenant + static_cast<uint64_t>(x.queue.importance); }
 
+uint64_t type_hash_of(const start_candidate& x) {
+  return stable_hash{}.add(turn_holder_of(x)).add(x.task_type).value();
+}
+
 } // namespace
 
 uint64_t queue_hash_of(const std::string& task_type, const ready_queue_id& x) {
@@ -62,6 +66,11 @@ turn_time start_turns::turn_for_limit(const start_candidate& x, uint64_t limit) 
   return std::max(own.since, last != nullptr ? last->applied : turn_time{});
 }
 
+turn_time start_turns::turn_of_type(const start_candidate& x) const {
+  const auto last = type_starts_.find(type_hash_of(x));
+  return std::max(turn_time{x.task.arrival}, last != type_starts_.end() ? last->second : turn_time{});
+}
+
 start_turns::last_start& start_turns::note(const start_candidate& x, proposed_start& start, uint64_t scope) {
   auto& own = find_or_add(x);
   auto& all = own.starts;
@@ -78,15 +87,20 @@ start_turns::last_start& start_turns::note(const start_candidate& x, proposed_st
   return all.back();
 }
 
-turn_time start_turns::count(const start_candidate& x, const fleet::pool& on, uint64_t newest_arrival) {
+turn_time start_turns::count(const start_candidate& x, const fleet::pool& on, uint64_t oldest_arrival,
+                             uint64_t newest_arrival) {
   const auto time = last_ = {newest_arrival, last_.start + 1};
   auto& start = proposed_[x.task.id] = {turn_holder_of(x), time, {}, x.task.arrival};
   auto& on_pool = note(x, start, std::hash<const fleet::pool*>{}(&on));
   on_pool.pool = &on;
   on_pool.took_resources = x.task.demand.takes_resources();
-  on_pool.task_arrival = x.task.arrival;
+  on_pool.task_arrival = oldest_arrival;
   if (x.queue.is_contested)
     note(x, start, queue_hash_of(x.task_type, x.queue));
+  if (type_starts_.size() >= max_remembered_tenants)
+    type_starts_.clear();
+  if (on.is_bounded())
+    type_starts_[type_hash_of(x)] = time;
   return time;
 }
 

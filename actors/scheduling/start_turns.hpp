@@ -31,8 +31,12 @@ public:
   /// Its turn for the capacity of a limit.
   turn_time turn_for_limit(const start_candidate& x, uint64_t limit);
 
-  /// The start is being proposed, and `settle` must follow. Returns its time.
-  turn_time count(const start_candidate& x, const fleet::pool& on, uint64_t newest_arrival);
+  /// Its turn among its tenant's types, on workers with a `concurrency`.
+  turn_time turn_of_type(const start_candidate& x) const;
+
+  /// The start is being proposed, and `settle` must follow. Returns its time. It uses the turn of the tenant's tasks
+  /// that have arrived since `oldest_arrival`.
+  turn_time count(const start_candidate& x, const fleet::pool& on, uint64_t oldest_arrival, uint64_t newest_arrival);
 
   /// The start also counts under a limit for which other queues compete. Call it after `count`.
   void count_for_limit(const start_candidate& x, uint64_t limit);
@@ -72,7 +76,8 @@ private:
   last_start& note(const start_candidate& x, proposed_start& start, uint64_t scope);
 
   const fleet& nodes_;
-  std::unordered_map<uint64_t, tenant> tenants_; // by a hash with the priority
+  std::unordered_map<uint64_t, tenant> tenants_;        // by a hash with the priority
+  std::unordered_map<uint64_t, turn_time> type_starts_; // by a hash of the tenant, the priority and the type
   std::unordered_map<task_id, proposed_start> proposed_;
   turn_time forgotten_until_;
   turn_time last_;

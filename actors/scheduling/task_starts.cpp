@@ -151,7 +151,8 @@ void task_starts::start_queued(const std::vector<std::string>& types, command_ba
       from.lanes->pop({});
     } else {
       const start_candidate candidate{task_type, from.lanes->id(), task};
-      from.lanes->pop(has_rivals ? turns_.count(candidate, *pool, ready_.newest_arrival()) : turn_time{});
+      from.lanes->pop(has_rivals ? turns_.count(candidate, *pool, chosen->oldest_arrival, ready_.newest_arrival())
+                                 : turn_time{});
       note_age(candidate, now);
       suspects_.erase(task.id);
       start(task, *pool, chosen->passed, now, entry);

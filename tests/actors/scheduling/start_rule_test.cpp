@@ -366,6 +366,24 @@ TEST_F(StartRuleTest, TenantsGetTheirTurnsNoSlotIdlesAndUrgentWorkKeepsUp) {
   }
 }
 
+TEST_F(StartRuleTest, TypesOfATenantTakeTurnsOnAWorkerWithABoundAndEarnItNoFurtherStarts) {
+  start();
+  types = {"noop", "other", "nobody"};
+  for (const auto& [tenant, task_type] : {std::pair{"a", "noop"}, {"a", "other"}, {"a", "nobody"}, {"b", "noop"}}) {
+    auto& x = add_source(tenant, priority::normal);
+    x.spec.task_type = task_type;
+    x.duration = 100ms;
+    arrive(x, 50);
+  }
+  workers.push_back({10, 1});
+  attach_workers();
+  auto next_tick = time();
+  for (int step = 0; step < 200 && sources.back().started < 18; ++step)
+    take_step(next_tick);
+  for (size_t i = 0; i < types.size(); ++i)
+    EXPECT_NEAR(static_cast<double>(sources[i].started), 6, 1) << history;
+}
+
 // Each found a fault under a limit: a task lost its slot to a lower priority or to a start that was then refused,
 // offered tasks expired before their turn, a turn went to the holder of a lock or was lost between two limits, a task
 // passed its line or was refused without end, and tenants were hidden behind another limit, an earlier offer, a lock or

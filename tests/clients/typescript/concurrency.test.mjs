@@ -93,6 +93,20 @@ describe('concurrency', { concurrency: 8 }, () => {
     assert.equal((await nth(1)).type, 'urgent');
   });
 
+  test('a task of another type does not wait for an older backlog', async (t) => {
+    const { started, handler, nth } = manual();
+    const { tasks, start } = await define(t, 'behind', 2, handler);
+    await Promise.all(range(20).map(() => tasks[0].submit()));
+    await start({ concurrency: 1 });
+    await nth(0);
+    await tasks[1].submit();
+    for (const index of range(2)) {
+      started[index].end();
+      await nth(index + 1);
+    }
+    assert.deepEqual(started.map(({ type }) => type), [0, 0, 1]);
+  });
+
   test('prefetched attempts of one type leave the other slots to other types', async (t) => {
     const { started, handler, nth } = manual();
     const { app, tasks, start } = await define(t, 'beside', 1, handler);
