@@ -245,11 +245,11 @@ void flush_what_fits(rocks_store& store) {
   });
 }
 
-// A file that cannot be read, because a compaction has replaced it, has no dead bytes.
-void measure_file(const std::string& path, rewrite_unit& unit, const std::function<bool()>& stop) {
+// False if the file cannot be read, as when a compaction has replaced it.
+bool measure_file(const std::string& path, rewrite_unit& unit, const std::function<bool()>& stop) {
   rocksdb::SstFileReader file{unit.entries.database->db->GetOptions(unit.entries.family)};
   if (!file.Open(path).ok())
-    return;
+    return false;
   rocksdb::ReadOptions options;
   options.fill_cache = false;
   const std::unique_ptr<rocksdb::Iterator> i{file.NewIterator(options)};
@@ -258,6 +258,7 @@ void measure_file(const std::string& path, rewrite_unit& unit, const std::functi
     (unit.entries.is_dead(i->key(), i->value()) ? unit.dead_bytes : unit.live_bytes) += i->value().size();
   }
   unit.live_bytes += file.GetTableProperties()->num_deletions * 4 * entry_overhead_bytes;
+  return true;
 }
 
 void add_rewrite_units(const liveness& entries, std::vector<rewrite_unit>& out) {
@@ -276,36 +277,41 @@ void add_rewrite_units(const liveness& entries, std::vector<rewrite_unit>& out) 
   }
 }
 
-void rewrite_files(const rewrite_unit& unit) {
+// False if a compaction has replaced the files.
+bool rewrite_files(const rewrite_unit& unit) {
   rocksdb::CompactionOptions options;
   options.compression = rocksdb::kDisableCompressionOption; // that of the family
   rewrite_of_this_thread() = &unit.entries;
   auto& db = *unit.entries.database->db;
   const auto rewrite = [&] { return db.CompactFiles(options, unit.entries.family, unit.paths, unit.level); };
   // One of RocksDB's own compactions may have the files, and then fail for lack of space. Pausing waits for its end.
-  if (rewrite().IsAborted() && db.PauseBackgroundWork().ok()) {
-    rewrite().PermitUncheckedError(); // the files are gone if that compaction has succeeded
+  auto status = rewrite();
+  if (status.IsAborted() && db.PauseBackgroundWork().ok()) {
+    status = rewrite();
     db.ContinueBackgroundWork().PermitUncheckedError();
   }
   rewrite_of_this_thread() = nullptr;
+  return !status.IsInvalidArgument();
 }
 
 // Rewrites those of the units that have enough dead data, as far as there is room. The reserve is given up only if the
 // rewrites free more than they take of it. `is_ready` gets the bytes that they would free, and allows them.
-void rewrite_sparse_files(rocks_store& store, std::vector<rewrite_unit> units,
+// Returns false if one of the files was gone.
+bool rewrite_sparse_files(rocks_store& store, std::vector<rewrite_unit> units,
                           const std::function<bool(uint64_t)>& is_ready, const std::function<bool()>& stop) {
   std::multimap<uint64_t, const rewrite_unit*> postponed; // by the space that they need
   uint64_t postponed_gain = 0;
+  auto has_found_all = true;
   for (auto& unit : units) {
     for (const auto& path : unit.paths)
-      measure_file(path, unit, stop);
+      has_found_all = measure_file(path, unit, stop) && has_found_all;
     if (stop())
-      return;
+      return true;
     const auto merges_files = unit.level == 0 && unit.paths.size() > 1;
     if (!merges_files && unit.dead_bytes <= (unit.live_bytes + unit.dead_bytes) / dead_share_divisor)
       continue;
     if (is_ready(postponed_gain + unit.gained_bytes()) && store.free_bytes() >= unit.needed_bytes()) {
-      rewrite_files(unit);
+      has_found_all = rewrite_files(unit) && has_found_all;
     } else {
       postponed.emplace(unit.needed_bytes(), &unit);
       postponed_gain += unit.gained_bytes();
@@ -313,7 +319,8 @@ void rewrite_sparse_files(rocks_store& store, std::vector<rewrite_unit> units,
   }
   for (const auto& [needed, unit] : postponed)
     if (!stop() && is_ready(postponed_gain) && store.free_bytes() + postponed_gain >= needed && store.make_room(needed))
-      rewrite_files(*unit);
+      has_found_all = rewrite_files(*unit) && has_found_all;
+  return has_found_all;
 }
 
 // Frees the dead shared values, and the dead entries of `spaces`.
@@ -339,7 +346,9 @@ void reclaim_files(rocks_store& store, std::initializer_list<key_space> spaces, 
         store.write({}, true) == store_result::done && store.checkpoint_for(gained_bytes) == store_result::done;
     return *is_durable;
   };
-  rewrite_sparse_files(store, units_of(true), make_durable, stop);
+  // When a view ends, RocksDB rewrites files on its own, and their successors still have the dead shared values.
+  if (!rewrite_sparse_files(store, units_of(true), make_durable, stop))
+    rewrite_sparse_files(store, units_of(true), make_durable, stop);
   if (!is_durable.value_or(true)) // no checkpoint fits, so only what earlier flushes have hidden can go
     rewrite_sparse_files(
       store, units_of(false), [](uint64_t) { return true; }, stop);
