@@ -67,7 +67,8 @@ bool contenders::waits_for_lock(const level& all, const queue& x) const {
 }
 
 // The first queue that `is_wanted`. A lane learns of its tenant's starts in other queues only when it comes up here.
-// One that waits for a lock goes behind the other lanes of its queue.
+// One that waits for a lock goes behind the other lanes of its queue. One with a reservation stays in front, because
+// the others could not use the resources.
 template <class Predicate>
 contenders::level::iterator contenders::find(level& all, Predicate is_wanted) {
   for (auto i = all.begin(); i != all.end();) {
@@ -75,12 +76,14 @@ contenders::level::iterator contenders::find(level& all, Predicate is_wanted) {
       ++i;
       continue;
     }
-    if (pool_for(*i) == nullptr) {
+    const auto* pool = pool_for(*i);
+    if (pool == nullptr) {
       i = all.erase(i);
       continue;
     }
     const auto is_locked = waits_for_lock(all, *i);
-    auto turn = turns_.turn_for_slot(i->next());
+    const auto has_reservation = pool->machine().work.reserved_for == i->lanes->next()->id;
+    auto turn = has_reservation ? i->lanes->turn() : turns_.turn_for_slot(i->next());
     if (is_locked && i->lanes->tenants() > 1)
       turn = std::max(turn, turns_.last());
     if (i->lanes->turn() < turn) {
