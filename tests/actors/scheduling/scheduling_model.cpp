@@ -136,11 +136,18 @@ std::string scheduling_model::stalled() const {
   return {};
 }
 
+// A queue is as old as its oldest task.
 double scheduling_model::risen_priority(const task& x) const {
   const auto own = static_cast<double>(x.spec.importance);
   if (x.spec.importance == priority::critical || ageing_step.count() == 0)
     return own;
-  const auto steps = std::chrono::duration<double>{now - x.state.queued_at.value_or(now)} / ageing_step;
+  auto oldest = x.state.queued_at.value_or(now);
+  for (const auto& [id, other] : tasks)
+    if (other.state.status == task_status::queued && other.state.waits_for.empty() &&
+        other.spec.importance == x.spec.importance && has_same_class(other.spec, x.spec) &&
+        other.spec.further.get(task_rank).value_or(0) == x.spec.further.get(task_rank).value_or(0))
+      oldest = std::min(oldest, other.state.queued_at.value_or(now));
+  const auto steps = std::chrono::duration<double>{now - oldest} / ageing_step;
   return std::max(own - steps, static_cast<double>(priority::high));
 }
 
