@@ -163,8 +163,8 @@ std::optional<contenders::choice> contenders::take(timestamp now) {
   auto by_type = [&](const start_candidate& x) { return std::pair{turns_.turn_of_type(x), by_arrival(x)}; };
   const auto oldest = find_first_of_tenant(*from, chosen, by_arrival);
   const auto oldest_arrival = oldest->lanes->next()->arrival;
-  const auto own =
-    from->extract(pool_for(*chosen)->is_bounded() ? find_first_of_tenant(*from, chosen, by_type) : oldest).value();
+  const auto types_take_turns = from->size() > 1 && pool_for(*chosen)->is_bounded();
+  const auto own = from->extract(types_take_turns ? find_first_of_tenant(*from, chosen, by_type) : oldest).value();
   return choice{own, oldest_arrival, passed, pass_under_limits(own, now).value_or(passed_priorities{})};
 }
 

@@ -383,8 +383,8 @@ fleet::pool* fleet::best_of(const std::vector<pool*>& candidates, const std::str
     if (one->is_edge() && !one->has_type(task_type))
       continue;
     auto used = static_cast<double>(one->work.busy) / slots;
-    if (const auto& owner = one->owner; owner && owner->concurrency > 0)
-      used = std::max(used, static_cast<double>(owner->work.busy) / (owner->concurrency + one->prefetch));
+    if (one->is_bounded())
+      used = std::max(used, static_cast<double>(one->owner->work.busy) / (one->owner->concurrency + one->prefetch));
     std::pair share{1 - used, 1 - static_cast<double>(load_of(host)) / limit};
     if (best && share <= most)
       continue;
@@ -424,8 +424,8 @@ fleet::pool* fleet::free_pool(const std::string& task_type, const ready_key& tas
 
 bool fleet::shares_capacity(const pool& own, const ready_key& task, const pool& used, bool took_resources) const {
   const auto free = own.usable_slots() - std::min(own.usable_slots(), own.work.busy);
-  if (const auto& owner = own.owner; owner && owner == used.owner && owner->concurrency > 0 &&
-                                     owner->concurrency + own.prefetch <= owner->work.busy + free)
+  if (own.is_bounded() && own.owner == used.owner &&
+      own.owner->concurrency + own.prefetch <= own.owner->work.busy + free)
     return true;
   if (const auto& host = *own.host;
       &host == used.host && counts(own.kind, host) && counts(used.kind, host) && limit_of(host) <= load_of(host) + free)

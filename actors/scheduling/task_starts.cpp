@@ -118,8 +118,8 @@ std::vector<contenders::queue> task_starts::find_queues(const std::vector<std::s
 void task_starts::await_slot(const std::string& task_type) {
   awaiting_slots_.insert(task_type);
   for (const auto* pool : nodes_.pools_of(task_type))
-    if (const auto& owner = pool->owner; owner && owner->concurrency > 0 && pool->work.busy < pool->real_slots())
-      for (const auto* other : owner->pools)
+    if (pool->is_bounded() && pool->work.busy < pool->real_slots())
+      for (const auto* other : pool->owner->pools)
         awaiting_slots_.insert(other->task_type);
 }
 
