@@ -23,15 +23,16 @@ bool shares_serial_limit(const ready_key& x, const ready_key& y) {
 bool contenders::by_turn::operator()(const queue& x, const queue& y) const {
   const auto& own = *x.lanes->next();
   const auto& other = *y.lanes->next();
-  return std::tuple{x.lanes->turn(), own.arrival, own.id, x.lanes} <
-         std::tuple{y.lanes->turn(), other.arrival, other.id, y.lanes};
+  return std::tie(x.turn, own.arrival, own.id, x.lanes) < std::tie(y.turn, other.arrival, other.id, y.lanes);
 }
 
-void contenders::add(const queue& x) {
-  if (x.lanes->next() != nullptr)
+void contenders::add(queue x) {
+  if (x.lanes->next() != nullptr) {
+    x.turn = x.lanes->turn();
     levels_[static_cast<size_t>(x.lanes->id().importance)].insert(x);
-  else if (x.lanes->awaits_page())
+  } else if (x.lanes->awaits_page()) {
     awaiting_pages_.push_back(x);
+  }
 }
 
 // Within a type, ranks are strict, and a page that may bring a more important task is waited for. So is that of an
@@ -42,8 +43,7 @@ bool contenders::waits_for_its_type(const queue& x) const {
     return other.sample() == nullptr || pool_for_(*x.task_type, *other.sample()) != nullptr;
   };
   auto has_better_rank = [&](const auto& entry) {
-    const auto& [id, other] = entry;
-    return (id.importance == own.importance || id.rank > 0) && other.next() != nullptr && may_fit(other);
+    return outranks(entry.first, own) && entry.second.next() != nullptr && may_fit(entry.second);
   };
   auto may_bring_rival = [&](const queue& y) {
     const auto other = std::pair{y.lanes->id().importance, y.lanes->id().rank};
@@ -67,8 +67,8 @@ bool contenders::waits_for_lock(const level& all, const queue& x) const {
 }
 
 // The first queue that `is_wanted`. A lane learns of its tenant's starts in other queues only when it comes up here.
-// One that waits for a lock goes behind the other lanes of its queue. One with a reservation stays in front, because
-// the others could not use the resources.
+// One that waits for a lock goes behind the other lanes of its queue. One with a reservation stays in front of them,
+// because they could not use the resources, so its whole queue waits for its turn.
 template <class Predicate>
 contenders::level::iterator contenders::find(level& all, Predicate is_wanted) {
   for (auto i = all.begin(); i != all.end();) {
@@ -82,13 +82,15 @@ contenders::level::iterator contenders::find(level& all, Predicate is_wanted) {
       continue;
     }
     const auto is_locked = waits_for_lock(all, *i);
-    const auto has_reservation = pool->machine().work.reserved_for == i->lanes->next()->id;
-    auto turn = has_reservation ? i->lanes->turn() : turns_.turn_for_slot(i->next());
+    const auto stays_in_front = !is_locked && pool->machine().work.reserved_for == i->lanes->next()->id;
+    auto turn = turns_.turn_for_slot(i->next());
     if (is_locked && i->lanes->tenants() > 1)
       turn = std::max(turn, turns_.last());
-    if (i->lanes->turn() < turn) {
+    if (i->turn < turn) {
       auto node = all.extract(i++);
-      node.value().lanes->postpone(turn);
+      if (!stays_in_front)
+        node.value().lanes->postpone(turn);
+      node.value().turn = stays_in_front ? turn : node.value().lanes->turn();
       const auto moved = all.insert(std::move(node)).position;
       i = i == all.end() || all.key_comp()(*moved, *i) ? moved : i;
     } else if (is_locked) {

@@ -24,6 +24,7 @@ public:
     const ready_queue::queues* of_type = nullptr;
     tenant_lanes* lanes = nullptr;
     double risen = 0; ///< see `ready_queue::risen`
+    turn_time turn{}; ///< that of its next task; `add` sets it
 
     start_candidate next() const { return {*task_type, lanes->id(), *lanes->next()}; }
   };
@@ -43,7 +44,7 @@ public:
 
   /// A queue without a task in memory counts only if it awaits a page. While it is added, only this class may change
   /// it.
-  void add(const queue& x);
+  void add(queue x);
 
   /// Removes the queue whose task starts next. Add it again afterwards.
   std::optional<choice> take(timestamp now);

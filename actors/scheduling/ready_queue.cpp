@@ -159,13 +159,20 @@ double ready_queue::risen(const tenant_lanes& x, timestamp now) const {
 const ready_key* ready_queue::first_with_demand(const std::string& task_type, timestamp now,
                                                 const fits& possible) const {
   const ready_key* result = nullptr;
+  const ready_queue_id* previous = nullptr;
   auto place_of = [&](const ready_key& x) {
-    return std::tuple{risen(x.demand.importance, x.queued, now), x.order >> order_rank_shift, x.arrival, x.id};
+    return std::tuple{risen(x.demand.importance, x.queued, now), x.arrival, x.id};
   };
-  for (const auto& [id, queue] : known_queues(task_type))
-    if (const auto* key = queue.next(); key != nullptr && key->demand.takes_resources() &&
-                                        (result == nullptr || place_of(*key) < place_of(*result)) && possible(*key))
+  for (const auto& [id, queue] : known_queues(task_type)) {
+    const auto* key = queue.next();
+    if (key == nullptr || !key->demand.takes_resources() || !possible(*key))
+      continue;
+    if (previous != nullptr && outranks(*previous, id))
+      break; // one of these two outranks every later queue
+    previous = &id;
+    if (result == nullptr || place_of(*key) < place_of(*result))
       result = key;
+  }
   return result;
 }
 

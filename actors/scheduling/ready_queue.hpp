@@ -23,6 +23,11 @@ std::vector<ready_limit> ready_limits_of(const task_spec& spec);
 /// Whether a task that is to run at `x` may run on this node.
 bool allows(const task_placement& x, const std::string& node, const std::map<std::string, std::string>& labels);
 
+/// Whether the tasks of `x` start before those of `y` however long these have waited. See `task_rank`.
+inline bool outranks(const ready_queue_id& x, const ready_queue_id& y) {
+  return x.importance == y.importance ? x.rank < y.rank : x.importance < y.importance && x.rank > 0;
+}
+
 /// One number for each priority.
 using priority_counts = std::array<uint32_t, priority_names.size()>;
 

@@ -586,10 +586,11 @@ TEST_F(SchedulingSimulationTest, TheSchedulerFollowsTheModel) {
 // a rate or at a gate, ranks that used up each other's rounds, tasks of an earlier format that were counted as new ones
 // or overtaken, unblocked tasks that went too far forward, a crowded window that let lower priorities pass, a
 // tenant that is passed three times after it has started ahead of its turn, one that arrives behind admitted tasks,
-// younger tasks of another class that started while a page was on its way, and a reservation that a turn took away.
+// younger tasks of another class that started while a page was on its way, a reservation that a turn took away, and
+// reservations that overrode a rank or a turn.
 TEST_F(SchedulingSimulationTest, SeedsThatFoundFaultsPass) {
   for (const uint64_t seed : {2221, 2385, 770, 3301, 5743, 7509, 23108, 23627, 31709, 33010, 33127, 476409127,
-                              473511068, 478005188, 119060191, 783083098}) {
+                              473511068, 478005188, 119060191, 783083098, 783083497, 783083646}) {
     SCOPED_TRACE("seed " + std::to_string(seed));
     run_seed(seed);
   }

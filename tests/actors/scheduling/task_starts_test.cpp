@@ -172,6 +172,27 @@ TEST_F(TaskStartsTest, TaskThatWaitsForLongGetsTheNextRoom) {
   EXPECT_EQ(start(), ids{1});
 }
 
+TEST_F(TaskStartsTest, AReservationDoesNotOverrideARank) {
+  auto& pool = add_pool("here", 9);
+  auto task_with = [](priority importance, uint8_t rank) {
+    return [=](task_spec& x) {
+      x.importance = importance;
+      x.further.set(task_rank, rank);
+      x.resources.memory_mb = 600;
+    };
+  };
+  nodes.take(pool, {0, 0, 600});
+  queue(1, task_with(priority::low, 1));
+  now += 1h;
+  queue(2, task_with(priority::normal, 2));
+  now += 1s;
+  queue(3, task_with(priority::normal, 1));
+  EXPECT_EQ(start(), ids{});
+  now += 30s;
+  nodes.give_back(pool, {0, 0, 600});
+  EXPECT_EQ(start(), ids{3});
+}
+
 TEST_F(TaskStartsTest, NobodyHasWaitedForLongWhenTheClockWasCorrected) {
   add_pool("here", 9).host->memory_mb = 500;
   nodes.take(*nodes.pools().begin()->second, {0, 0, 200});
