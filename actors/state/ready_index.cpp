@@ -5,6 +5,7 @@
 #include "actors/state/task_codec.hpp"
 #include "messages/task_rank.hpp"
 
+#include <algorithm>
 #include <set>
 
 namespace overwatch {
@@ -30,13 +31,15 @@ std::optional<ready_index_record> read_ready_record(const store_reader& db, part
 }
 
 // A task must not wait behind those of another limit either. A lock beside other limits is mostly that of one record,
-// and would give each task turns of its own.
-uint64_t contested_limits_of(const task_spec& spec) {
-  const auto limits = shared_limits_of(spec);
-  uint64_t sum = 0;
+// and would give each task turns of its own. Sums of hashes would be equal for names such as "a1, b2" and "a2, b1".
+uint64_t contested_class_of(const task_spec& spec) {
+  auto limits = shared_limits_of(spec);
+  std::sort(limits.begin(), limits.end(), [](const auto& x, const auto& y) { return x.reason < y.reason; });
+  auto hash = stable_hash{}.add(constraint_class_of(spec));
   for (const auto& x : limits)
-    sum += !x.is_serial() || limits.size() == 1 ? stable_hash{}.add(x.reason).value() : 0;
-  return sum;
+    if (!x.is_serial() || limits.size() == 1)
+      hash.add(x.reason);
+  return hash.value();
 }
 
 std::string ready_key_of_entry(partition_id partition, const ready_index::entry& x) {
@@ -57,7 +60,7 @@ std::string older_ready_key_of(partition_id partition, const ready_index::entry&
 ready_position ready_position_of(const task_spec& spec, uint64_t order) {
   const auto is_contested = (order & contested_order_bit) != 0;
   const ready_queue_id queue{spec.importance, static_cast<uint8_t>(order >> order_rank_shift), is_contested,
-                             constraint_class_of(spec) + (is_contested ? contested_limits_of(spec) : 0)};
+                             is_contested ? contested_class_of(spec) : constraint_class_of(spec)};
   return {queue, tenant_hash_of(spec.fairness_key), order, spec.id};
 }
 

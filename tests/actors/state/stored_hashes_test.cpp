@@ -1,11 +1,14 @@
 #include "actors/state/constraint_class.hpp"
 #include "actors/state/keys.hpp"
 #include "actors/state/partition_state.hpp"
+#include "actors/state/ready_index.hpp"
 #include "actors/state/task_outline.hpp"
 #include "messages/fnv1a.hpp"
 #include "tests/support/memory_store.hpp"
 
 #include <gtest/gtest.h>
+
+#include <set>
 
 /// Stores and other releases have these values. The last three hashes begin with `fnv1a::truncated_basis`.
 namespace overwatch::test {
@@ -25,6 +28,18 @@ TEST(StoredHashesTest, TheMarksOfAnOutlineKeepTheirValues) {
 
 TEST(StoredHashesTest, TheHashOfConstraintClassesKeepsItsValues) {
   EXPECT_EQ(stable_hash{}.add(uint64_t{300}).add("core").value(), 0xEF33100F94D4E640U);
+}
+
+TEST(StoredHashesTest, ContestedTasksWithNumberedNamesShareNoQueue) {
+  std::set<uint64_t> queues;
+  for (int n = 0; n < 1'000; ++n) {
+    task_spec spec;
+    spec.placement.labels["region"] = "eu" + std::to_string(n % 10);
+    spec.concurrency = {"db" + std::to_string(n / 10 % 10), 2};
+    spec.rate = {"api" + std::to_string(n / 100), 2, std::chrono::seconds{1}};
+    queues.insert(ready_position_of(spec, contested_order_bit).queue.constraints);
+  }
+  EXPECT_EQ(queues.size(), 1'000u);
 }
 
 TEST(StoredHashesTest, TheDigestOfAPartitionKeepsItsValue) {
