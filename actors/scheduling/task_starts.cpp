@@ -18,7 +18,7 @@ constexpr std::chrono::seconds crowded_pause{1};
 
 // A limit offers its next task only once the end of the last one is applied. If a lower priority took the slot
 // meanwhile, a limited backlog would wait for one slow task before each of its own. So would the tenants of a contested
-// limit, if any other task took it.
+// limit, if any task from outside that limit took it.
 std::vector<const attempts::attempt*> find_slots_to_keep(const std::vector<contenders::queue>& queues,
                                                          const command_batch& entry, const attempts& running,
                                                          const fleet& nodes) {
@@ -32,9 +32,17 @@ std::vector<const attempts::attempt*> find_slots_to_keep(const std::vector<conte
     auto competes = [&](const contenders::queue& x) {
       return nodes.competes(*x.task_type, *x.lanes->next(), *ended->reporter, true);
     };
+    auto has_same_limit = [&](const contenders::queue& x) {
+      const auto own = ready_limits_of(*ended->spec);
+      const auto& other = x.lanes->next()->limits;
+      auto is_same = [](const ready_limit& y, const ready_limit& z) { return y.name == z.name; };
+      return std::find_first_of(own.begin(), own.end(), other.begin(), other.end(), is_same) != own.end();
+    };
     auto may_take_slot = [&, own = ended->spec->importance](const contenders::queue& x) {
       const auto& id = x.lanes->id();
-      return (id.importance < own || (id.importance == own && (id.is_contested || !was_contested))) && competes(x);
+      return (id.importance < own ||
+              (id.importance == own && (!was_contested || (id.is_contested && has_same_limit(x))))) &&
+             competes(x);
     };
     if (std::none_of(queues.begin(), queues.end(), may_take_slot) &&
         std::any_of(queues.begin(), queues.end(), competes))
@@ -61,10 +69,14 @@ void task_starts::add_to(command_batch& entry, size_t limit, timestamp now, stan
   start_submitted(entry, submits, now, still);
 }
 
+// A free slot goes before prefetching, as in `start_queued`.
 fleet::pool* task_starts::pool_for(const std::string& task_type, const ready_key& task, timestamp now) {
   const auto ahead = awaiting_slots_.count(task_type) == 0;
-  if (!running_.is_suspect(task.losses))
-    return nodes_.free_pool(task_type, task, ahead);
+  if (!running_.is_suspect(task.losses)) {
+    auto* any = nodes_.free_pool(task_type, task, ahead);
+    auto* free = any != nullptr && !nodes_.is_open(*any, false) ? nodes_.free_pool(task_type, task) : nullptr;
+    return free != nullptr ? free : any;
+  }
   auto suspect = task;
   auto* pool = place(task_type, suspect, now);
   return pool == nullptr && ahead ? nodes_.free_pool(task_type, task, true) : pool;
