@@ -56,14 +56,29 @@ bool contenders::waits_for_its_type(const queue& x) const {
 }
 
 // An older task that could start has one of the same serial limits.
-bool contenders::waits_for_lock(const level& all, const queue& x) const {
-  const auto& own = *x.lanes->next();
+bool contenders::waits_for_lock(const level& all, const ready_key& own) const {
   if (std::none_of(own.limits.begin(), own.limits.end(), [](const ready_limit& y) { return y.is_serial; }))
     return false;
   return std::any_of(all.begin(), all.end(), [&](const queue& y) {
     const auto& other = *y.lanes->next();
     return other.is_older_than(own) && shares_serial_limit(own, other) && may_start(y);
   });
+}
+
+// The tenant may have an older task for this slot, behind other tenants in another queue. `x` must not overtake it.
+turn_time contenders::turn_of_older_task(const level& all, const queue& x, const fleet::pool& on) const {
+  const auto& own = *x.lanes->next();
+  turn_time result;
+  for (const auto& y : all) {
+    const auto& id = y.lanes->id();
+    if (y.lanes->tenants() < 2 || y.of_type != x.of_type || id.is_contested || id.rank != x.lanes->id().rank)
+      continue;
+    if (const auto [older, turn] = y.lanes->next_of(own.tenant);
+        older != nullptr && older->is_older_than(own) && fleet::may_run_on(*older, on) && fleet::has_room(on, *older) &&
+        !waits_for_lock(all, *older))
+      result = std::max(result, turn);
+  }
+  return result;
 }
 
 // The first queue that `is_wanted`. A lane learns of its tenant's starts in other queues only when it comes up here.
@@ -81,11 +96,13 @@ contenders::level::iterator contenders::find(level& all, Predicate is_wanted) {
       i = all.erase(i);
       continue;
     }
-    const auto is_locked = waits_for_lock(all, *i);
+    const auto is_locked = waits_for_lock(all, *i->lanes->next());
     const auto stays_in_front = !is_locked && pool->machine().work.reserved_for == i->lanes->next()->id;
     auto turn = turns_.turn_for_slot(i->next());
     if (is_locked && i->lanes->tenants() > 1)
       turn = std::max(turn, turns_.last());
+    if (!(i->turn < turn) && !is_locked && !i->lanes->id().is_contested)
+      turn = turn_of_older_task(all, *i, *pool);
     if (i->turn < turn) {
       auto node = all.extract(i++);
       if (!stays_in_front)
@@ -102,21 +119,24 @@ contenders::level::iterator contenders::find(level& all, Predicate is_wanted) {
   return all.end();
 }
 
-// The turn is the tenant's, so it uses the slot for the first of its tasks by `place_of` that can start.
+// The turn is the tenant's, so it uses the slot for the first of its tasks by `place_of` that can start and has
+// risen to `needed_priority`. That task may prefer another pool, for which the same holds.
 template <class Place>
-contenders::level::iterator contenders::find_first_of_tenant(level& all, level::iterator chosen, Place place_of) {
+contenders::level::iterator contenders::find_first_of_tenant(level& all, level::iterator chosen, double needed_priority,
+                                                             Place place_of) {
   const auto own = chosen->next();
   if (all.size() == 1 || own.queue.is_contested)
     return chosen;
   const auto& pool = *pool_for(*chosen);
   for (auto i = all.begin(); i != all.end(); ++i)
     if (const auto other = i->next();
-        other.task.tenant == own.task.tenant && !other.queue.is_contested &&
+        other.task.tenant == own.task.tenant && !other.queue.is_contested && i->risen <= needed_priority &&
         place_of(other) < place_of(chosen->next()) &&
         nodes_.competes(other.task_type, other.task, pool, own.task.demand.takes_resources()) && may_start(*i) &&
-        !waits_for_lock(all, *i))
+        !waits_for_lock(all, other.task))
       chosen = i;
-  return chosen;
+  const auto keeps_pool = &chosen->next().task == &own.task || pool_for(*chosen) == &pool;
+  return keeps_pool ? chosen : find_first_of_tenant(all, chosen, needed_priority, place_of);
 }
 
 // The priorities that wait for one of the aged task's limits. Nothing if it has had its share of such a limit.
@@ -138,6 +158,7 @@ std::optional<contenders::choice> contenders::take(timestamp now) {
   level* from = nullptr;
   level::iterator chosen;
   passed_priorities passed;
+  auto needed_priority = static_cast<double>(priority::background);
   for (auto& all : levels_) {
     const auto rival = find(all, [&](const queue& x) {
       if (from == nullptr)
@@ -155,6 +176,7 @@ std::optional<contenders::choice> contenders::take(timestamp now) {
       if (!fleet::lets_aged_pass(*pool_for(*rival), *chosen->task_type, higher, now))
         break;
       passed.set(static_cast<size_t>(higher));
+      needed_priority = chosen->risen;
     }
     from = &all;
     chosen = rival;
@@ -163,10 +185,11 @@ std::optional<contenders::choice> contenders::take(timestamp now) {
     return std::nullopt;
   auto by_arrival = [](const start_candidate& x) { return std::pair{x.task.arrival, x.task.id}; };
   auto by_type = [&](const start_candidate& x) { return std::pair{turns_.turn_of_type(x), by_arrival(x)}; };
-  const auto oldest = find_first_of_tenant(*from, chosen, by_arrival);
+  const auto oldest = find_first_of_tenant(*from, chosen, needed_priority, by_arrival);
   const auto oldest_arrival = oldest->lanes->next()->arrival;
   const auto types_take_turns = from->size() > 1 && pool_for(*chosen)->is_bounded();
-  const auto own = from->extract(types_take_turns ? find_first_of_tenant(*from, chosen, by_type) : oldest).value();
+  const auto own =
+    from->extract(types_take_turns ? find_first_of_tenant(*from, chosen, needed_priority, by_type) : oldest).value();
   return choice{own, oldest_arrival, passed, pass_under_limits(own, now).value_or(passed_priorities{})};
 }
 

@@ -58,10 +58,11 @@ private:
   template <class Predicate>
   level::iterator find(level& all, Predicate is_wanted);
   template <class Place>
-  level::iterator find_first_of_tenant(level& all, level::iterator chosen, Place place_of);
+  level::iterator find_first_of_tenant(level& all, level::iterator chosen, double needed_priority, Place place_of);
   std::optional<passed_priorities> pass_under_limits(const queue& aged, timestamp now);
   bool waits_for_its_type(const queue& x) const;
-  bool waits_for_lock(const level& all, const queue& x) const;
+  bool waits_for_lock(const level& all, const ready_key& own) const;
+  turn_time turn_of_older_task(const level& all, const queue& x, const fleet::pool& on) const;
   bool may_start(const queue& x) const { return pool_for(x) != nullptr && !waits_for_its_type(x); }
   fleet::pool* pool_for(const queue& x) const { return pool_for_(*x.task_type, *x.lanes->next()); }
 

@@ -71,6 +71,13 @@ void tenant_lanes::erase(const ready_position& x, bool started) {
   change(own, [&](auto& tasks) { tasks.erase({x.order, x.id}); });
 }
 
+std::pair<const ready_key*, turn_time> tenant_lanes::next_of(uint64_t tenant) const {
+  const auto own = lanes_.find(tenant);
+  if (own == lanes_.end() || own->second.tasks.empty())
+    return {};
+  return {&own->second.tasks.front(), own->second.turn};
+}
+
 void tenant_lanes::postpone(turn_time turn) { set_turn(**by_turn_.begin(), turn); }
 
 void tenant_lanes::pop(turn_time turn) {
@@ -141,7 +148,7 @@ void tenant_lanes::add_parts(std::vector<ready_request::part>& to) {
 
 void tenant_lanes::add_page(const ready_page::part& x, const std::vector<std::optional<ready_key>>& keys,
                             uint64_t applied, size_t lane_limit) {
-  has_started_since_page_ = false;
+  has_started_since_page_ = has_started_since_page_ && x.positions.empty(); // other parts may have filled the page
   if (x.asked.by == ready_request::step::lane) {
     add_lanes(x, keys, applied, lane_limit);
     return;

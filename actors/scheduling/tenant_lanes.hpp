@@ -33,6 +33,9 @@ public:
   /// The oldest task of the tenant whose turn it is; null if none is in memory. Valid until the queue changes.
   const ready_key* next() const { return by_turn_.empty() ? nullptr : &(*by_turn_.begin())->tasks.front(); }
 
+  /// Likewise the oldest task of this tenant, with the earliest turn that it can have.
+  std::pair<const ready_key*, turn_time> next_of(uint64_t tenant) const;
+
   /// These need `next`. `postpone` moves its tenant behind those that have waited since before `turn`.
   turn_time turn() const { return (*by_turn_.begin())->turn; }
   void postpone(turn_time turn);

@@ -411,7 +411,8 @@ protected:
       change_limit({record_of_limit(name).kind, record_of_limit(name).key, true});
     for (int step = 0; step < 40 && !HasFailure(); ++step) {
       end_attempt();
-      wait(step % 4 == 0 ? 700ms : 5ms);
+      wait(step % 4 == 0 ? 695ms : 0ms);
+      wait(5ms); // as after an action: the log's time can be slightly ahead, and so can a timer that is due at once
       EXPECT_EQ(model.stalled(), "");
     }
     propose_request all;
@@ -587,10 +588,13 @@ TEST_F(SchedulingSimulationTest, TheSchedulerFollowsTheModel) {
 // or overtaken, unblocked tasks that went too far forward, a crowded window that let lower priorities pass, a
 // tenant that is passed three times after it has started ahead of its turn, one that arrives behind admitted tasks,
 // younger tasks of another class that started while a page was on its way, a reservation that a turn took away, and
-// reservations that overrode a rank or a turn.
+// reservations that overrode a rank or a turn, a young task that used an aged one's pass, older tasks that were hidden
+// behind another tenant, a full page or another pool, and two contested classes in one queue.
 TEST_F(SchedulingSimulationTest, SeedsThatFoundFaultsPass) {
-  for (const uint64_t seed : {2221, 2385, 770, 3301, 5743, 7509, 23108, 23627, 31709, 33010, 33127, 476409127,
-                              473511068, 478005188, 119060191, 783083098, 783083497, 783083646}) {
+  for (const uint64_t seed :
+       {2221,      2385,      770,       3301,      5743,      7509,      23108,     23627,     31709,
+        33010,     33127,     476409127, 473511068, 478005188, 119060191, 783083098, 783083497, 783083646,
+        783084334, 783084501, 783084763, 411000393, 411000671, 512000315, 512000542}) {
     SCOPED_TRACE("seed " + std::to_string(seed));
     run_seed(seed);
   }
