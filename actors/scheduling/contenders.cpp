@@ -6,14 +6,9 @@ namespace overwatch {
 
 namespace {
 
-const ready_limit* find_ready_limit(const ready_key& x, uint64_t name) {
-  const auto found = std::find_if(x.limits.begin(), x.limits.end(), [&](const auto& y) { return y.name == name; });
-  return found != x.limits.end() ? &*found : nullptr;
-}
-
 bool shares_serial_limit(const ready_key& x, const ready_key& y) {
   return std::any_of(x.limits.begin(), x.limits.end(), [&](const ready_limit& own) {
-    const auto* other = find_ready_limit(y, own.name);
+    const auto* other = y.find_limit(own.name);
     return own.is_serial && other != nullptr && other->is_serial;
   });
 }
@@ -128,6 +123,7 @@ contenders::level::iterator contenders::find_first_of_tenant(level& all, level::
   if (all.size() == 1 || own.queue.is_contested)
     return chosen;
   const auto& pool = *pool_for(*chosen);
+  const auto before = chosen;
   for (auto i = all.begin(); i != all.end(); ++i)
     if (const auto other = i->next();
         other.task.tenant == own.task.tenant && !other.queue.is_contested && i->risen <= needed_priority &&
@@ -135,7 +131,7 @@ contenders::level::iterator contenders::find_first_of_tenant(level& all, level::
         nodes_.competes(other.task_type, other.task, pool, own.task.demand.takes_resources()) && may_start(*i) &&
         !waits_for_lock(all, other.task))
       chosen = i;
-  const auto keeps_pool = &chosen->next().task == &own.task || pool_for(*chosen) == &pool;
+  const auto keeps_pool = chosen == before || pool_for(*chosen) == &pool;
   return keeps_pool ? chosen : find_first_of_tenant(all, chosen, needed_priority, place_of);
 }
 
@@ -144,7 +140,7 @@ std::optional<passed_priorities> contenders::pass_under_limits(const queue& aged
   passed_priorities result;
   for (const auto& limit : aged.lanes->next()->limits)
     for (size_t higher = 0; higher < static_cast<size_t>(aged.lanes->id().importance); ++higher) {
-      auto has_limit = [&](const queue& x) { return find_ready_limit(*x.lanes->next(), limit.name) != nullptr; };
+      auto has_limit = [&](const queue& x) { return x.lanes->next()->find_limit(limit.name) != nullptr; };
       if (std::none_of(levels_[higher].begin(), levels_[higher].end(), has_limit))
         continue;
       if (!races_.lets_aged_pass(limit, static_cast<priority>(higher), now))

@@ -3,6 +3,7 @@
 #include "messages/task.hpp"
 
 #include <cstdint>
+#include <algorithm>
 #include <memory>
 #include <string>
 #include <tuple>
@@ -50,6 +51,12 @@ struct ready_key {
   std::vector<ready_limit> limits{};
 
   bool is_older_than(const ready_key& y) const { return std::tie(arrival, id) < std::tie(y.arrival, y.id); }
+
+  /// Null if the task has no limit with this name.
+  const ready_limit* find_limit(uint64_t name) const {
+    const auto found = std::find_if(limits.begin(), limits.end(), [&](const auto& x) { return x.name == name; });
+    return found != limits.end() ? &*found : nullptr;
+  }
 };
 
 inline bool operator<(const ready_key& x, const ready_key& y) {

@@ -32,11 +32,10 @@ std::vector<const attempts::attempt*> find_slots_to_keep(const std::vector<conte
     auto competes = [&](const contenders::queue& x) {
       return nodes.competes(*x.task_type, *x.lanes->next(), *ended->reporter, true);
     };
+    const auto freed = was_contested ? ready_limits_of(*ended->spec) : std::vector<ready_limit>{};
     auto has_same_limit = [&](const contenders::queue& x) {
-      const auto own = ready_limits_of(*ended->spec);
-      const auto& other = x.lanes->next()->limits;
-      auto is_same = [](const ready_limit& y, const ready_limit& z) { return y.name == z.name; };
-      return std::find_first_of(own.begin(), own.end(), other.begin(), other.end(), is_same) != own.end();
+      return std::any_of(freed.begin(), freed.end(),
+                         [&](const ready_limit& y) { return x.lanes->next()->find_limit(y.name) != nullptr; });
     };
     auto may_take_slot = [&, own = ended->spec->importance](const contenders::queue& x) {
       const auto& id = x.lanes->id();

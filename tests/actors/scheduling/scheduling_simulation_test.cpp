@@ -587,7 +587,7 @@ TEST_F(SchedulingSimulationTest, TheSchedulerFollowsTheModel) {
 // a rate or at a gate, ranks that used up each other's rounds, tasks of an earlier format that were counted as new ones
 // or overtaken, unblocked tasks that went too far forward, a crowded window that let lower priorities pass, a
 // tenant that is passed three times after it has started ahead of its turn, one that arrives behind admitted tasks,
-// younger tasks of another class that started while a page was on its way, a reservation that a turn took away, and
+// younger tasks of another class that started while a page was on its way, a reservation that a turn took away,
 // reservations that overrode a rank or a turn, a young task that used an aged one's pass, older tasks that were hidden
 // behind another tenant, a full page or another pool, and two contested classes in one queue.
 TEST_F(SchedulingSimulationTest, SeedsThatFoundFaultsPass) {
