@@ -69,8 +69,8 @@ class _MainThreadExecutor(Executor):
             return False
         if run.registration.on_loop:
             self._start_tasks([run])
-            if run.task and run.ctx.stopping.is_set():  # the stop has come before there was a task to cancel
-                self._loop.call_soon(run.task.cancel)
+            if run.ctx._stopping.was_made:  # the stop has come before there was a task to cancel
+                self._loop.call_soon(run.cancel)
             return True
         self._occupant = run
         with self._loop_in_another_thread():

@@ -23,6 +23,7 @@ from ._step_history import StepStore
 from ._step_names import Item
 from ._step_rules import warn_once
 from ._steps import Child, First, Steps
+from ._stop_request import StopRequest
 from ._unset_nulls import CONTEXT_KEY, UnsetMembers
 from ._values import to_json
 
@@ -31,11 +32,6 @@ Undo = Callable[[Any], object] | Callable[[], object]
 TaskReader = Callable[[str], Future[Any]]  # by id
 
 current_context: ContextVar[Context | None] = ContextVar("overwatch_context", default=None)
-
-
-class _Stopping(threading.Event):
-    def __bool__(self) -> bool:
-        return self.is_set()
 
 
 class _Computed(Generic[T]):
@@ -86,10 +82,10 @@ class Context:
         """`name`, `id`, `status` and `result` of each task that this one depends on."""
         self.timeout: float = attempt["limit"]
         """Seconds that this attempt may take, counted from its start."""
-        self.stopping: threading.Event = _Stopping()
-        """Set, and true, when the attempt must stop. A value that the handler returns after that is discarded."""
-        self.stop_reason: str | None = None
-        """`cancelled`, `timeout`, `deadline`, `shutdown`, or `stale` if the worker no longer holds the attempt."""
+        self._stopping = StopRequest()
+        self.stopping: threading.Event = self._stopping
+        """Set, and true, when the attempt must stop. A value that the handler returns after that is discarded, unless
+        the reason is `shutdown` and the handler has not seen the stop."""
         self.rolling_back = bool(attempt.get("rollback_of"))
         """Whether the handler is only replayed to find its undos. `id` and `payload` are those of the failed task."""
         self._report = report
@@ -100,6 +96,15 @@ class Context:
         self._is_failure_logged = False  # the worker has given up on the handler
         self._warned: set[str] = set()  # the topics
         self._steps = self._new_steps(attempt, store)
+
+    @property
+    def stop_reason(self) -> str | None:
+        """`cancelled`, `timeout`, `deadline`, `shutdown`, or `stale` if the worker no longer holds the attempt."""
+        return self._stopping.read_reason()
+
+    @stop_reason.setter
+    def stop_reason(self, reason: str | None) -> None:
+        self._stopping.reason = reason
 
     @_Computed
     def failed_attempts(self) -> int:
@@ -281,7 +286,7 @@ class Context:
 
     def _new_steps(self, attempt: Mapping[str, Any], store: StepStore) -> Steps:
         # A reference cycle would keep the payload until the next garbage collection.
-        return Steps(attempt, store, self.stopping, weakref.WeakMethod(self._stop), weakref.WeakMethod(self._warn))
+        return Steps(attempt, store, self._stopping, weakref.WeakMethod(self._stop), weakref.WeakMethod(self._warn))
 
     def _is_replaying(self) -> bool:
         return self._steps.replaying
@@ -313,10 +318,14 @@ class Context:
         """A `Task` is called as a function. In a worker, it shares the mode of the running task."""
 
     def _stop(self, reason: str) -> None:
-        if self.stop_reason is None or reason == "stale":
-            self.stop_reason = reason
-        if not self.stopping.is_set():
-            self.stopping.set()
+        stopping = self._stopping
+        if stopping.reason is None or reason == "stale":
+            stopping.reason = reason
+        if not stopping.was_made:
+            stopping.set()
+            if self.stopping is not stopping:  # middleware has replaced it with an event that records nothing
+                stopping.was_seen = True
+                self.stopping.set()
             self._steps.on_stop()
 
 

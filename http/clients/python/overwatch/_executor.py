@@ -48,6 +48,12 @@ class Run:
         self.interrupted = False
         self.stay: Stay | None = None  # its attempt is reported as suspended
 
+    def cancel(self) -> None:
+        """Only on the event loop."""
+        if self.task:
+            self.ctx._stopping.was_seen = True
+            self.task.cancel()
+
 
 class _Keeper:
     """The `Keeper` of one handler. It has only the key of its run, so that it forms no reference cycle."""
@@ -213,9 +219,9 @@ class Executor:
     def _stop(self, run: Run, reason: str) -> None:
         def cancel_task() -> None:
             if run.task:
-                self._loop.call_soon(run.task.cancel)  # after the task's first step, so that it reports
+                self._loop.call_soon(run.cancel)  # after the task's first step, so that it reports
 
-        first = not run.ctx.stopping.is_set()
+        first = not run.ctx._stopping.was_made
         run.ctx._stop(reason)
         if first:
             with contextlib.suppress(RuntimeError):  # the loop is closed
@@ -227,6 +233,7 @@ class Executor:
             if not run.interrupted:
                 run.interrupted = True
                 for thread in filter(None, [run.thread, *run.ctx._steps.threads]):
+                    run.ctx._stopping.was_seen = True
                     _set_async_exception(thread, asyncio.CancelledError)
 
     async def _run_on_loop(self, run: Run) -> None:
@@ -250,7 +257,7 @@ class Executor:
         try:
             try:
                 run.thread = threading.get_ident()
-                if run.ctx.stopping.is_set():
+                if run.ctx._stopping.was_made:
                     raise asyncio.CancelledError
                 return run_inline(execute(self._app, run.ctx))
             finally:

@@ -77,7 +77,7 @@ async def _run_handler(handler: Handler, ctx: Context) -> bytes:
     ctx._steps.has_hook = _hook_of(handler) is not None
     try:
         result = await ctx._steps.run_handler(functools.partial(handler.execute, ctx))
-        if ctx.stopping.is_set():  # the result may be partial
+        if ctx._stopping.voids_result:
             raise asyncio.CancelledError
         try:
             encoded = to_result(result, ctx._steps.in_mode(handler._result_type), "the result")

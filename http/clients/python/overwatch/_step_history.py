@@ -15,6 +15,7 @@ from typing import Any, NamedTuple, Protocol
 from ._bridge import new_future, wait_at_most, wait_for
 from ._errors import ConflictError, InvalidRequestError, NonRetryableError, NotFoundError
 from ._spec import TaskSpec
+from ._stop_request import StopRequest
 from ._text import encode
 
 Key = tuple[str, str]  # the kind and the name of a record
@@ -76,7 +77,7 @@ class History:
         self,
         attempt: Mapping[str, Any],
         store: StepStore,
-        stopping: threading.Event,
+        stopping: StopRequest,
         stop: weakref.WeakMethod[Callable[[str], None]],
     ) -> None:
         self.store = store

@@ -63,6 +63,7 @@ from ._step_undos import (
     unset_variable,
 )
 from ._step_values import Publications
+from ._stop_request import StopRequest
 from ._text import digest
 from ._values import Reading, in_mode, to_json
 
@@ -119,7 +120,7 @@ class Steps:
         self,
         attempt: Mapping[str, Any],
         store: StepStore,
-        stopping: threading.Event,
+        stopping: StopRequest,
         stop: weakref.WeakMethod[Callable[[str], None]],
         warn: weakref.WeakMethod[Callable[[str, str], None]],
     ) -> None:
@@ -262,7 +263,13 @@ class Steps:
         """For a handler that has returned. The cluster gives what is left to a rollback task."""
         if self.defers.are_delayed(self.history):
             return
-        if failure := await self.defers.run(self.history, self.execution):
+        try:
+            failure = await self.defers.run(self.history, self.execution)
+        except asyncio.CancelledError:
+            if self.history.stopping.reason == "shutdown":
+                return
+            raise
+        if failure:
             name, error = failure
             _logger.error("the deferred function %r failed; a rollback task repeats it\n%s", name, traceback_of(error))
 
@@ -300,7 +307,7 @@ class Steps:
     async def _report_unreached(self) -> None:
         """A step whose name or item has changed has had its effect twice."""
         history = self.history
-        if not self.rules.reports_unreached or history.stopping.is_set():
+        if not self.rules.reports_unreached or history.stopping.voids_result:
             return
         self.unreached = [key for key in self.uncalled if _may_have_had_effect(history.records[key])]
         if self.unreached:
@@ -344,7 +351,7 @@ class Steps:
             except Exception as refusal:
                 raise order.diverge(refusal) from refusal.__cause__
             raise Suspended from None
-        if history.stopping.is_set():
+        if history.stopping.was_made if error else history.stopping.voids_result:
             return
         if error:
             self._reopen(failures, error)
