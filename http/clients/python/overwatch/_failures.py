@@ -43,6 +43,16 @@ def is_last_attempt(task: Mapping[str, Any], attempt: int) -> bool:
     return counts.failed_attempts + 1 >= counts.max_attempts
 
 
+def label_of(attempt: Mapping[str, Any]) -> str:
+    return f"attempt {attempt['attempt']} of task {attempt['name']} ({attempt['id']})"
+
+
+def log_loss(attempt: Mapping[str, Any], why: str) -> None:
+    """The attempt ends through no fault of its handler."""
+    with suppress(Exception):  # the application's filters and handlers of log records may run here
+        _logger.warning("%s is lost: %s", label_of(attempt), why)
+
+
 def log_failure(attempt: int, name: str, task_id: str, message: str, last_error: BaseException | None) -> None:
     """`last_error` is None unless the attempt was the last one. Error trackers report only a record that has it."""
     level = logging.WARNING if last_error is None else logging.ERROR

@@ -12,6 +12,7 @@ from urllib.parse import quote
 
 from ._attempt import Attempt, failure, key_of
 from ._errors import ApiError, InvalidRequestError, OutcomeUnknownError, OverwatchError, UnavailableError
+from ._failures import log_loss
 from ._slots import Claim, Slots
 from ._standing_claims import StandingClaims
 from ._text import encode
@@ -34,6 +35,10 @@ _OPTIONAL_FIELDS = ("concurrency", "prefetch")  # of a registration: nodes know 
 _OLD_TYPE_LIMIT = 64
 _TOO_MANY_TYPES = "a node before 0.5.0 accepts no more; upgrade it, or divide the types among workers with --task-type"
 _NO_PREFETCH = "running without prefetch: it needs a cluster with one partition and 0.3.0 or later on every node"
+_LOSSES = {  # by the reason of a stop that a node sends
+    "stale": "the cluster no longer assigns it to this worker, usually because its lease has expired",
+    "shutdown": "the worker's node is stopping and queues the task again",
+}
 
 _logger = logging.getLogger("overwatch.worker")
 
@@ -118,12 +123,15 @@ class Session:
         if attempt.has_backlog:
             self._send_logs_soon()
 
-    def stop(self, attempt: Attempt, reason: str) -> None:
+    def stop(self, attempt: Attempt, reason: str, loss: str | None = None) -> None:
+        """`loss` explains a stop that neither the task nor this worker's shutdown has caused."""
         if attempt.outcome or attempt.stop_reason == "stale" or (attempt.stop_reason and reason != "stale"):
             return
         if self._slots.is_waiting(attempt):
             self._release(attempt)
             return
+        if loss:
+            log_loss(attempt.fields, loss)
         # The first reason counts: a deployment or an outage must not use up the task's attempts, but a timeout does.
         attempt.hand_back |= attempt.stop_reason is None and reason in ("stale", "shutdown")
         attempt.stop_reason = reason
@@ -181,7 +189,8 @@ class Session:
     def check_leases(self) -> None:
         """Attempts that are not exclusive run on: their outcome counts unless another worker has got the task."""
         for attempt in [x for x in self.attempts.values() if self._may_be_reassigned(x)]:
-            self.stop(attempt, "stale")
+            silence = f"no node has confirmed a heartbeat for {self.lease * _LEASE_MARGIN:g} s"
+            self.stop(attempt, "stale", f"{silence}, and it must not outlast its lease because it is exclusive")
 
     def _may_be_reassigned(self, attempt: Attempt) -> bool:
         return attempt.exclusive and time.monotonic() - attempt.renewed_at > self.lease * _LEASE_MARGIN
@@ -202,7 +211,7 @@ class Session:
     def _apply_stops(self, stops: Sequence[Mapping[str, Any]]) -> None:
         for stop in stops:
             if attempt := self.attempts.get(key_of(stop)):
-                self.stop(attempt, stop["reason"])
+                self.stop(attempt, stop["reason"], _LOSSES.get(stop["reason"]))
 
     # Registration
 
@@ -397,7 +406,7 @@ class Session:
     def _apply_receipt(self, attempt: Attempt, error: Mapping[str, str] | None) -> None:
         if error is None or error["code"] in ("conflict", "forbidden", "not_found"):
             self.abandon(attempt)
-            if error and attempt.stop_reason is None:
+            if error and (attempt.stop_reason is None or not attempt.has_failed):
                 self._warn(error["message"])
             if error and not attempt.has_failed:  # such as a result that came after the timeout, but before the stop
                 self._listener.on_unseen_failure(attempt, None)

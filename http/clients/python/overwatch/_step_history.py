@@ -14,6 +14,7 @@ from typing import Any, NamedTuple, Protocol
 
 from ._bridge import new_future, wait_at_most, wait_for
 from ._errors import ConflictError, InvalidRequestError, NonRetryableError, NotFoundError
+from ._failures import log_loss
 from ._spec import TaskSpec
 from ._stop_request import StopRequest
 from ._text import encode
@@ -385,6 +386,8 @@ class History:
             return await wait_for(reply)
         except Exception as error:
             if isinstance(error, ConflictError | NotFoundError) and (stop := self._stop()):
+                if not self.stopping.was_made:
+                    log_loss(self._attempt, f"the node refused its steps: {error}")
                 stop("stale")
             self.raise_if_stopped()
             if isinstance(error, InvalidRequestError) and error.code != "unknown_type":

@@ -22,7 +22,7 @@ from . import _channel
 from ._attempt import SUSPENDED, Attempt, failure, members
 from ._child_pool import EXIT_SECONDS, ChildPool, Peer
 from ._errors import ApiError, OverwatchError
-from ._failures import EXCUSED_STOPS, is_last_attempt, read_task
+from ._failures import EXCUSED_STOPS, is_last_attempt, label_of, read_task
 from ._protocol import Session
 from ._transport import Settings, Transport
 
@@ -151,11 +151,9 @@ class Supervisor:
             self._fail(assignment, f"stopped: {attempt.stop_reason}")
             return
         grace, kill = _STOP_GRACE_SECONDS, _STOP_GRACE_SECONDS + _UNWIND_SECONDS
-        if attempt.stop_reason == "stale":
-            _logger.warning("stopping task %s: this worker no longer holds its lease", attempt.fields["id"])
-            if attempt.exclusive:
-                kill = min(grace, self._session.lease * _EXCLUSIVE_GRACE)
-                grace = kill / 2 if executor.process else kill
+        if attempt.stop_reason == "stale" and attempt.exclusive:
+            kill = min(grace, self._session.lease * _EXCLUSIVE_GRACE)
+            grace = kill / 2 if executor.process else kill
         executor.send("stop", attempt.key, attempt.stop_reason)
         assignment.interrupt_at = min(assignment.interrupt_at, time.monotonic() + grace)
         assignment.kill_at = min(assignment.kill_at, time.monotonic() + (kill if executor.process else grace))
@@ -186,8 +184,15 @@ class Supervisor:
     def _fail(self, assignment: _Assignment, message: str) -> None:
         """Ends an attempt that has no outcome from its handler."""
         if not assignment.hung:
-            self.on_unseen_failure(assignment.attempt, message)
+            self._log_end(assignment.attempt, message, message)
         self._finish(assignment, False, failure(message))
+
+    def _log_end(self, attempt: Attempt, as_failure: str, as_stop: str) -> None:
+        """An attempt that is handed back has not failed, whatever has become of its handler."""
+        if attempt.hand_back:
+            _logger.warning("%s was stopped: %s; %s", label_of(attempt.fields), attempt.stop_reason, as_stop)
+        else:
+            self.on_unseen_failure(attempt, as_failure)
 
     def _release(self, assignment: _Assignment) -> None:
         assignment.attempt.hand_back = True
@@ -196,7 +201,8 @@ class Supervisor:
     def _give_up_on(self, assignment: _Assignment) -> None:
         attempt, task_type = assignment.attempt, assignment.attempt.fields["task_type"]
         message = "the handler did not stop and may still be running"
-        self.on_unseen_failure(attempt, f"{message}; run it with process=True")
+        remains = "its handler may still be running, because only one with process=True can be killed"
+        self._log_end(attempt, f"{message}; run it with process=True", remains)
         assignment.hung = True
         if attempt.hand_back and attempt.exclusive:  # handing it back would give its exclusive name away at once
             self._session.abandon(attempt)
@@ -210,7 +216,7 @@ class Supervisor:
     def on_unseen_failure(self, attempt: Attempt, message: str | None) -> None:
         async def log() -> None:
             task_id, number, reason = attempt.fields["id"], attempt.fields["attempt"], attempt.stop_reason
-            text, is_last = message, not (attempt.hand_back or reason in EXCUSED_STOPS)
+            text, is_last = message, attempt.refused or reason not in EXCUSED_STOPS
             if is_last:
                 with suppress(OverwatchError):
                     task = await read_task(self._transport, task_id)

@@ -135,7 +135,16 @@ class Transport:
         return connection
 
     def try_next_address(self) -> None:
-        self._current = (self._current + 1) % len(self._addresses)
+        self._leave(self._addresses[self._current])
+
+    def _leave(self, address: _Address, keeps_connections: bool = False) -> None:
+        """Behind a load balancer, only a new connection reaches another node. Those in use end with their requests."""
+        if not keeps_connections:
+            for connection in self._idle[address]:
+                connection.close()
+            self._idle[address] = []
+        if address == self._addresses[self._current]:  # otherwise a concurrent request has already switched
+            self._current = (self._current + 1) % len(self._addresses)
 
     async def _send(
         self,
@@ -175,8 +184,7 @@ class Transport:
                 failure = (OutcomeUnknownError if connection else UnavailableError)(str(error) or repr(error))
             failures[address.url] = failure
             maybe_applied |= isinstance(failure, OutcomeUnknownError) and method != "GET"
-            if address == self._addresses[self._current]:  # otherwise a concurrent request has already switched
-                self.try_next_address()
+            self._leave(address, keeps_connections=failure.code == "overloaded")
             tries += 1
             backoff = min(0.05 * 2 ** min(tries // count, 10), _MAX_PAUSE_SECONDS) * random.uniform(0.5, 1)
             pause = 0 if tries % count else max(backoff, retry_after)
@@ -210,6 +218,7 @@ class Transport:
         stream: bool,
         content_type: str,
     ) -> Response:
+        idle = self._idle[address]
         head = f"{method} {address.prefix}{path} HTTP/1.1\r\nHost: {address.host_header}\r\n"
         if self.settings.key:
             head += f"Authorization: Bearer {self.settings.key}\r\n"
@@ -231,8 +240,11 @@ class Transport:
             if decoded is None:
                 connection.close()
                 raise ConnectionError(f"not a JSON response from Overwatch: {content[:80]!r}")
-        connection.close_after(_IDLE_SECONDS)
-        self._idle[address].append(connection)
+        if idle is self._idle[address]:
+            connection.close_after(_IDLE_SECONDS)
+            idle.append(connection)
+        else:
+            connection.close()
         if connection.status >= 300:
             raise _error_from_response(connection.status, content)
         return Response(decoded, connection.headers)
