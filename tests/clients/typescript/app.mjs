@@ -64,3 +64,10 @@ app.task('isolated-steps', { process: true, slots: 1 }, async (ctx) => {
   const pid = await ctx.step('pid', () => process.pid);
   return [pid, await ctx.waitForSignal('go')];
 });
+
+/** Returns once the test lets it, whatever has been stopped meanwhile. */
+app.task('isolated-invoice', { process: true }, (_, { gate }) => fetch(gate).then((response) => response.text()));
+
+app.task('isolated-counts', { process: true }, (ctx) => [ctx.failedAttempts, ctx.maxAttempts]);
+
+app.task('crashes', () => new Promise(() => setImmediate(() => JSON.parse('{'))));

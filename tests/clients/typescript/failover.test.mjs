@@ -1,27 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { App, Client, Worker } from '@overwatch/client';
-import { LocalNode } from '@overwatch/client/testing';
-import { collect, defer, HOST, until } from './support.mjs';
-
-async function startCluster(t) {
-  const names = ['a', 'b', 'c'];
-  const addresses = names.map((_, i) => `${HOST}:${19_120 + i}`);
-  const members = names.map((name, i) => `${name}=${addresses[i]}`).join();
-  const start = async (name, i) => {
-    const node = await LocalNode.start({ args: ['--name', name, '--caf', addresses[i], '--cluster-nodes', members] });
-    defer(t, node.stop);
-    return node;
-  };
-  const nodes = await Promise.all(names.map(start));
-  const client = new Client({ url: nodes[0].url });
-  const hasThreeVoters = ({ members }) => members.filter(({ role }) => role === 'voter').length === 3;
-  await until(async () => (await client.request('GET', '/cluster')).partitions.every(hasThreeVoters));
-  return nodes;
-}
+import { App, Worker } from '@overwatch/client';
+import { collect, defer, startCluster, until } from './support.mjs';
 
 test('client, events and worker continue when their node is killed', async (t) => {
-  const nodes = await startCluster(t);
+  const nodes = await startCluster(t, 19_120);
   const app = new App({ url: nodes.map((node) => node.url), timeout: '90s', onError: (e) => t.diagnostic(e.message) });
   const echo = app.task('echo', (_, { n }) => n);
   const history = [];

@@ -2,7 +2,10 @@ import assert from 'node:assert/strict';
 import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
 import * as http from 'node:http';
+import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { Client } from '@overwatch/client';
+import { LocalNode } from '@overwatch/client/testing';
 
 /** Leases that no load on the machine can exhaust. */
 export const PATIENT_NODE = ['--workers-lease', '60s', '--max-tasks', '100'];
@@ -57,14 +60,20 @@ export async function serve(t, listener) {
 /**
  * Forwards to a node. `served` lists the requests to which the node responded. If `lose` returns true for one of them,
  * its connection is closed instead. While `frozen` is set, requests get no response, nor do those for which `ignore` returns true.
+ * If `reply` returns a status and a body for a request, that is the response. `edit` may change the text of the node's responses.
  */
 export async function proxy(t, target) {
-  const state = { served: [], lose: () => false, ignore: () => false, unknownField: undefined, frozen: false };
+  const state = { served: [], lose: () => false, ignore: () => false, reply: () => false, edit: undefined, unknownField: undefined, frozen: false };
   const server = await serve(t, async (incoming, outgoing) => {
     const body = Buffer.concat(await collect(incoming).catch(() => []));
     if (state.frozen || state.ignore(incoming)) return;
     const { method, url, headers } = incoming;
     const request = { method, url, body: body.toString() };
+    const reply = state.reply(request);
+    if (reply) {
+      outgoing.writeHead(reply[0]).end(JSON.stringify(reply[1]));
+      return;
+    }
     if (state.unknownField && url.endsWith('/workers') && state.unknownField in JSON.parse(request.body)) {
       const errors = [{ field: `/${state.unknownField}`, message: 'unknown field' }]; // as an older node responds
       outgoing.writeHead(422).end(JSON.stringify({ error: { code: 'invalid', message: 'invalid', errors } }));
@@ -74,6 +83,7 @@ export async function proxy(t, target) {
       state.served.push(request);
       response.on('error', () => outgoing.destroy());
       if (state.lose(request)) outgoing.destroy();
+      else if (state.edit) text(response).then((json) => outgoing.writeHead(response.statusCode).end(state.edit(json)), () => {});
       else response.pipe(outgoing.writeHead(response.statusCode, response.headers));
     });
     outgoing.on('close', () => forwarded.destroy());
@@ -102,4 +112,21 @@ export async function stepsProtocol(node) {
     const { attempts } = await post(`/workers/${id}/claim`, { wait: '5s' });
     return attempts?.some((attempt) => attempt.steps_protocol >= 2);
   });
+}
+
+/** Starts the nodes a, b and c, whose peer ports begin at `port`. */
+export async function startCluster(t, port) {
+  const names = ['a', 'b', 'c'];
+  const addresses = names.map((_, i) => `${HOST}:${port + i}`);
+  const members = names.map((name, i) => `${name}=${addresses[i]}`).join();
+  const start = async (name, i) => {
+    const node = await LocalNode.start({ args: ['--name', name, '--caf', addresses[i], '--cluster-nodes', members] });
+    defer(t, node.stop);
+    return node;
+  };
+  const nodes = await Promise.all(names.map(start));
+  const client = new Client({ url: nodes[0].url });
+  const hasThreeVoters = ({ members }) => members.filter(({ role }) => role === 'voter').length === 3;
+  await until(async () => (await client.request('GET', '/cluster')).partitions.every(hasThreeVoters));
+  return nodes;
 }

@@ -79,6 +79,14 @@ export interface SyncReply {
   rejected: { field: string; error: Problem }[];
 }
 
+/** What the supervisor needs of an attempt that the event loop has claimed, to renew it and to log its end. */
+export type Begun = Pick<Claimed, 'id' | 'token' | 'name' | 'attempt'>;
+
+export const begunOf = ({ id, token, name, attempt }: Claimed): Begun => ({ id, token, name, attempt });
+
+/** How the worker's log names an attempt. */
+export const titleOf = ({ id, name, attempt }: Pick<Assignment, 'id' | 'name' | 'attempt'>) => `attempt ${attempt} of task ${name} (${id})`;
+
 export const keyOf = ({ id, token }: Named) => `${id}/${token}`;
 
 export function assignmentOf(claimed: Claimed): Assignment {
@@ -170,6 +178,8 @@ export class Attempt {
   stopReason: StopReason | undefined;
   /** Unless it completes, its task is queued again without a failure. */
   handBack = false;
+  /** The worker has logged that it has lost the attempt. */
+  lost = false;
   /** JSON members, with a leading comma. */
   outcome = '';
   progress = '';
@@ -199,10 +209,10 @@ export class Attempt {
     return this.outcome !== '';
   }
 
-  /** An error is no failure if the attempt is handed back or its task was cancelled. */
+  /** An error is no failure if the attempt is handed back or lost, or its task was cancelled. */
   get failure(): Failure | undefined {
     const { error, stopReason } = this;
-    if (!error || (this.handBack && !this.refused) || stopReason === 'cancelled') return undefined;
+    if (!error || this.lost || (this.handBack && !this.refused) || stopReason === 'cancelled') return undefined;
     const { id, name, attempt } = this.assignment;
     const { message, retryable, trace } = error;
     return { id, name, attempt, kind: stopReason === 'timeout' || stopReason === 'deadline' ? 'timeout' : 'exception', message, retryable, trace };

@@ -244,7 +244,8 @@ export interface Context extends DurableSteps {
   /** Whether the handler is only replayed to find its undos. `id` and `payload` are then those of the failed task. */
   readonly rollingBack: boolean;
   /**
-   * Aborts with an `AttemptStoppedError` when the attempt must stop; a result returned after that is discarded.
+   * Aborts with an `AttemptStoppedError` when the attempt must stop; a result returned after that is discarded. A
+   * shutdown keeps the result of a handler that has never read this property or the `signal` of a step.
    * Without `process`, reading this property checks for a stop, so `ctx.signal.throwIfAborted()` works in a loop that
    * never yields.
    */

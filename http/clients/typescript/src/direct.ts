@@ -2,7 +2,7 @@
 // claims the next attempts itself, so that no other thread has to wake up. It records each step in shared memory, from
 // where the supervisor renews the leases. Every other response, and every error, goes to the supervisor.
 
-import { type Assignment, assignmentOf, keyOf, type Named, resultMembers, type SyncReply } from './attempt';
+import { type Assignment, assignmentOf, type Begun, begunOf, type Named, resultMembers, type SyncReply } from './attempt';
 import { messageOf } from './errors';
 import { encode } from './json';
 import type { SharedResults } from './shared-results';
@@ -16,7 +16,7 @@ export interface DirectTerms {
 }
 
 /** How a direct request ended. With `started`, all outcomes are durable and these attempts have begun. */
-export type DirectEnd = { started: Named[] } | { reply: SyncReply } | { error: string };
+export type DirectEnd = { started: Begun[] } | { reply: SyncReply } | { error: string };
 
 export interface DirectHost {
   run(assignments: Assignment[]): void;
@@ -33,7 +33,7 @@ export interface DirectHost {
 export class DirectPath {
   /** Without terms, nothing is sent. */
   terms: DirectTerms | undefined;
-  #connection: { url: string; transport: Transport } | undefined;
+  #connection: { url: string; worker: string; transport: Transport } | undefined;
   #outcomes: string[] = []; // those that the supervisor has not taken from the shared memory
 
   constructor(
@@ -63,7 +63,10 @@ export class DirectPath {
 
   /** The claim waits only briefly, because the supervisor serves an idle worker. */
   async #sync({ url, worker, leaseMs }: DirectTerms, outcomes: string[]): Promise<SyncReply> {
-    if (this.#connection?.url !== url) this.#connection = { url, transport: new Transport({ ...this.settings, urls: [url] }) };
+    // Behind a balancer, the connection of an earlier registration leads to the node that the worker has left.
+    if (this.#connection?.url !== url || this.#connection.worker !== worker) {
+      this.#connection = { url, worker, transport: new Transport({ ...this.settings, urls: [url] }) };
+    }
     const { taskType, slots } = this.lane;
     const body = `{"worker":${encode(worker)},"finish":[${outcomes}],"claim":{"${taskType}":${slots}}}`;
     const options = { body, retry: false, timeoutMs: leaseMs / 3, waitMs: 500 };
@@ -74,7 +77,7 @@ export class DirectPath {
     const { finished, attempts, stop } = reply;
     const isDurable = finished.length === this.lane.slots && finished.every(({ durable }) => durable);
     const isPlain = this.terms && isDurable && !stop.length && !attempts.some(({ exclusive }) => exclusive);
-    if (!isPlain || !this.shared.addStarts(attempts.map(keyOf))) {
+    if (!isPlain || !this.shared.addStarts(attempts.map(begunOf))) {
       this.host.post({ reply });
       return;
     }

@@ -1,6 +1,6 @@
 // Logs each failed attempt once in the worker's own process: a task's last one to `onError`, and the others as warnings.
 
-import type { Failure } from './attempt';
+import { type Failure, titleOf } from './attempt';
 import type { Connection } from './connection';
 import { AccessDeniedError, TaskFailedError } from './errors';
 import { pathOf } from './fields';
@@ -33,8 +33,9 @@ export class FailureLog {
   }
 
   /** A claim does not tell how many attempts are left. If the task cannot be read, the failure counts as its last. */
-  async #log({ id, name, attempt, kind, message, retryable }: Failure, cause: unknown): Promise<void> {
-    const text = `attempt ${attempt} of task ${name} (${id}) failed: ${message}`;
+  async #log(failure: Failure, cause: unknown): Promise<void> {
+    const { id, attempt, kind, message, retryable } = failure;
+    const text = `${titleOf(failure)} failed: ${message}`;
     const task = await (retryable ? this.#read(id) : undefined); // `onError` must not run inside a handler that polls
     if (task && (task.attempt !== attempt || !(task.held || task.status === 'failed'))) return console.warn(`overwatch: ${text}`);
     const error = Object.assign(new TaskFailedError(text, id, kind), { stack: `TaskFailedError: ${text}` }, cause !== undefined && { cause });

@@ -2,7 +2,7 @@
 
 import { setMaxListeners } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Attempt, type Claimed, keyOf, type Named, type Outcome, type SyncReply } from './attempt';
+import { Attempt, type Begun, type Claimed, keyOf, type Outcome, type SyncReply, titleOf } from './attempt';
 import { decodeKeepingPayloads } from './claimed-payloads';
 import type { StopReason } from './context';
 import type { DirectEnd, DirectTerms } from './direct';
@@ -27,6 +27,12 @@ const TOO_OLD = 'the node is too old for this library: it has no POST /workers/s
 const OLD_TYPE_LIMIT = 64;
 const TOO_MANY_TYPES = 'upgrade the node to 0.5.0, or divide the types among workers with taskTypes (--task-type)';
 const NO_PREFETCH = 'running without prefetch: it needs a cluster with one partition and version 0.3.0 or later on every node';
+const UNRENEWED = 'it is exclusive, and no node has renewed its lease in time';
+/** By the reason of a node's stop. */
+const LOSSES: Partial<Record<StopReason, string>> = {
+  stale: 'the cluster has ended it (lease expired, timed out or cancelled)',
+  shutdown: 'its node is shutting down, and requeues the task unless it completes now',
+};
 
 /** The body of `POST /workers`. */
 export interface Identity {
@@ -71,6 +77,14 @@ interface Exchange {
 const NOT_STARTED: Outcome = { message: 'not started', retryable: true };
 
 const halves = <T>(items: T[]) => [items.slice(0, items.length >> 1), items.slice(items.length >> 1)];
+
+/**
+ * Whether a claim can be repeated as it is. The attempts of a lost response occupy the slots of the old registration. A
+ * node that reports `unavailable` may be stopping, or have lost the registration in a restart.
+ */
+function keepsRegistration(error: unknown): boolean {
+  return error instanceof UnavailableError && !(error instanceof OutcomeUnknownError) && error.code !== 'unavailable';
+}
 
 /** A worker's dealings with the cluster. Its attempts outlive registrations and nodes. */
 export class Session {
@@ -137,12 +151,14 @@ export class Session {
     if (attempt.hasBacklog) void this.#sendLogs();
   }
 
-  stop(attempt: Attempt, reason: StopReason): void {
+  /** `loss` is the cause of a stop that neither the task nor this worker has asked for. */
+  stop(attempt: Attempt, reason: StopReason, loss?: string): void {
     if (attempt.ended || attempt.stopReason === 'stale' || (attempt.stopReason && reason !== 'stale')) return;
     if (this.#slots.isWaiting(attempt)) {
       this.#release(attempt);
       return;
     }
+    if (loss) this.#lose(attempt, loss);
     // The first reason counts: a deployment or an outage must not use up the task's attempts, but a timeout does.
     attempt.handBack ||= !attempt.stopReason && (reason === 'stale' || reason === 'shutdown');
     attempt.stopReason = reason;
@@ -158,6 +174,13 @@ export class Session {
     else this.#unsent.add(attempt);
     this.#flushSoon();
     if (!this.#leaving) this.#startWaiting(performance.now());
+  }
+
+  /** An earlier stop, or a release, already explains the attempt's end. */
+  #lose(attempt: Attempt, why: string): void {
+    if (attempt.stopReason || attempt.handBack || attempt.lost) return;
+    attempt.lost = true;
+    this.listener.onWarning(`${titleOf(attempt.assignment)} is lost: ${why}`);
   }
 
   #forget(attempt: Attempt): void {
@@ -239,7 +262,7 @@ export class Session {
   #applyStops({ stop }: SyncReply): void {
     for (const named of stop) {
       const attempt = this.#attempts.get(keyOf(named));
-      if (attempt) this.stop(attempt, named.reason);
+      if (attempt) this.stop(attempt, named.reason, LOSSES[named.reason]);
     }
   }
 
@@ -304,10 +327,9 @@ export class Session {
     try {
       await this.#finishAndClaim(finished, claim);
     } catch (error) {
-      if (!claim.counts.size || (error instanceof UnavailableError && !(error instanceof OutcomeUnknownError))) {
+      if (!claim.counts.size || keepsRegistration(error)) {
         this.#warn(`a request for outcomes or claims failed; retrying: ${messageOf(error)}`);
       } else {
-        // Also after a lost response: attempts that it carried occupy the slots of the old registration.
         this.#registerAgain(exchange.worker, messageOf(error));
       }
       await sleep(RETRY_MS);
@@ -382,8 +404,8 @@ export class Session {
       if (!attempt) continue;
       if (code === 'invalid') this.#refuseOutcome(attempt, message);
       else if (receipt.durable || ['conflict', 'forbidden', 'not_found'].includes(code)) {
+        if (message) this.#lose(attempt, message);
         this.#forget(attempt);
-        if (message && !attempt.stopReason) this.#warn(message);
       }
     }
     this.#accept(claim, reply.attempts, sentAt);
@@ -453,7 +475,7 @@ export class Session {
     if ('started' in end) {
       for (const attempt of direct.finished) this.#forget(attempt);
       // The event loop has their other fields.
-      const add = (named: Named) => this.#add({ ...named, task_type: taskType, exclusive: false } as Claimed, direct.sentAt);
+      const add = (begun: Begun) => this.#add({ ...begun, task_type: taskType, exclusive: false } as Claimed, direct.sentAt);
       const started = end.started.map(add);
       for (const attempt of started) this.#slots.addRunning(attempt, direct.claim);
       this.listener.onAttempts(started, true);
@@ -482,7 +504,7 @@ export class Session {
 
   /** Attempts that are not exclusive run on: their outcome counts unless another worker has got the task. */
   #checkLeases(): void {
-    for (const attempt of this.#attempts.values()) if (this.#mayBeReassigned(attempt)) this.stop(attempt, 'stale');
+    for (const attempt of this.#attempts.values()) if (this.#mayBeReassigned(attempt)) this.stop(attempt, 'stale', UNRENEWED);
   }
 
   /** It does not wait for earlier heartbeats, so that one frozen node behind a proxy cannot use up a lease. */

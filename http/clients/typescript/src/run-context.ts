@@ -10,6 +10,7 @@ export interface ContextHost {
   readonly steps: { readonly calls: StepCalls; readonly replaying: boolean };
   readonly append: Context['log'];
   readonly progress: Context['progress'];
+  revealStop(): void;
 }
 
 type Computed = keyof DurableSteps | 'signal';
@@ -24,7 +25,10 @@ const call =
     Reflect.apply(steps.calls[method], steps.calls, values);
 
 const COMPUTED: Record<Computed, (host: ContextHost) => unknown> = {
-  signal: (host) => host.signal,
+  signal: (host) => {
+    host.revealStop();
+    return host.signal;
+  },
   replaying: (host) => host.steps.replaying,
   step: call('step'),
   sleep: call('sleep'),

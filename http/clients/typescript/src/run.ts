@@ -48,6 +48,8 @@ export class Run implements StepHost, ContextHost {
   #rehearse: ((handler: () => unknown) => Promise<unknown>) | undefined;
   #controller: AbortController | undefined; // created on demand: it costs more than the rest of a short attempt
   #stale = false;
+  /** Whether the application has taken a signal, or got an error that a stop has shaped. */
+  #maySeeStop = false;
   /** The handler that an earlier attempt has started, and when. */
   #started: { execute: () => unknown; at: number } | undefined;
   #rollback: Rollback | undefined;
@@ -74,6 +76,15 @@ export class Run implements StepHost, ContextHost {
 
   get stopped(): boolean {
     return this.#controller?.signal.aborted ?? false;
+  }
+
+  /** A handler that cannot have seen a shutdown's stop has done all of its work, so that is not repeated. */
+  get discardsResult(): boolean {
+    return this.stopped && (this.#maySeeStop || this.#stale || this.#controller?.signal.reason.reason !== 'shutdown');
+  }
+
+  revealStop(): void {
+    this.#maySeeStop = true;
   }
 
   stop(reason: StopReason): void {
@@ -177,6 +188,7 @@ export class Run implements StepHost, ContextHost {
 
   throwIfStopped(): void {
     this.poll();
+    if (this.stopped) this.revealStop();
     this.#controller?.signal.throwIfAborted();
   }
 
@@ -210,7 +222,8 @@ export class Run implements StepHost, ContextHost {
 
   async #runHandler(execute: () => unknown): Promise<unknown> {
     const result = await this.steps.runHandler(execute);
-    this.throwIfStopped(); // the result may be partial
+    this.poll();
+    if (this.discardsResult) this.throwIfStopped();
     return result;
   }
 

@@ -1,7 +1,7 @@
 // Passes results from the event loop to the supervisor through shared memory. A message per result would wake that
 // thread each time, and results that were kept for one message would wait behind a handler that blocks the loop.
 
-import type { Named, Outcome } from './attempt';
+import type { Begun, Outcome } from './attempt';
 
 const CAPACITY_BYTES = 256 << 10;
 
@@ -14,7 +14,7 @@ const STARTS = 'S';
 export type SharedEntry =
   | { kind: 'result'; key: string; outcome: Outcome }
   | { kind: 'borrowing' }
-  | { kind: 'starts'; started: Named[] };
+  | { kind: 'starts'; started: Begun[] };
 
 /** One thread adds entries, and one calls `take`. An `add` method returns false if the entry was not added. */
 export class SharedResults {
@@ -38,8 +38,8 @@ export class SharedResults {
     return this.#append(`${BORROWING}\n`, true);
   }
 
-  addStarts(keys: string[]): boolean {
-    return this.#append(`${STARTS}${keys.join('\t')}\n`);
+  addStarts(started: Begun[]): boolean {
+    return this.#append(`${STARTS}${JSON.stringify(started)}\n`);
   }
 
   #append(line: string, onlyAfterOthers = false): boolean {
@@ -67,14 +67,9 @@ export class SharedResults {
 
 function parseEntry(line: string): SharedEntry {
   if (line[0] === BORROWING) return { kind: 'borrowing' };
-  if (line[0] === STARTS) return { kind: 'starts', started: line.length > 1 ? line.slice(1).split('\t').map(parseKey) : [] };
+  if (line[0] === STARTS) return { kind: 'starts', started: JSON.parse(line.slice(1)) };
   const second = line.indexOf('\t') + 1;
   const third = line.indexOf('\t', second) + 1;
   const outcome = { result: line.slice(third), seconds: Number(line.slice(second, third)) / 1e6 };
   return { kind: 'result', key: line.slice(1, second - 1), outcome };
-}
-
-function parseKey(key: string): Named {
-  const slash = key.indexOf('/');
-  return { id: key.slice(0, slash), token: key.slice(slash + 1) };
 }

@@ -38,6 +38,7 @@ export class HttpSocket {
   constructor(
     { url, ca, connectMs }: Destination,
     private readonly idle: HttpSocket[],
+    readonly generation: number,
   ) {
     const secure = url.protocol === 'https:';
     const host = url.hostname.replace(/^\[|\]$/g, '');
@@ -121,6 +122,7 @@ export class SocketPool {
   readonly #idle: HttpSocket[] = [];
   readonly #destination: Destination;
   readonly #afterPath: string;
+  #generation = 0;
 
   constructor(destination: Destination) {
     this.#destination = destination;
@@ -129,7 +131,7 @@ export class SocketPool {
 
   /** `path` is percent-encoded. The result belongs to this request until the listener's last call. */
   send(method: string, path: string, body: Body, contentType: string, listener: RequestListener): HttpSocket {
-    const socket = this.#takeIdle() ?? new HttpSocket(this.#destination, this.#idle);
+    const socket = this.#takeIdle() ?? new HttpSocket(this.#destination, this.#idle, this.#generation);
     const chunks = typeof body === 'string' ? [body] : chunksOf(body);
     const bytes = chunks.reduce((sum, chunk) => sum + Buffer.byteLength(chunk), 0);
     const head = `${method} ${path}${this.#afterPath}content-type: ${contentType}\r\ncontent-length: ${bytes}\r\n\r\n`;
@@ -137,9 +139,14 @@ export class SocketPool {
     return socket;
   }
 
+  /** No connection that is open now gets another request. */
+  retireConnections(): void {
+    this.#generation++;
+  }
+
   #takeIdle(): HttpSocket | undefined {
     for (let next = this.#idle.pop(); next; next = this.#idle.pop()) {
-      if (!next.socket.destroyed && performance.now() - next.idleSince < IDLE_MS) return next;
+      if (!next.socket.destroyed && next.generation === this.#generation && performance.now() - next.idleSince < IDLE_MS) return next;
       next.socket.destroy();
     }
     return undefined;

@@ -44,6 +44,8 @@ export interface StepStore {
 /** The attempt to which the steps belong. */
 export interface StepHost {
   readonly stopped: boolean;
+  /** Whether it is stopped and can no longer complete. */
+  readonly discardsResult: boolean;
   readonly signal: AbortSignal;
   readonly drain: Drain;
   /** Names the caller's surroundings if they must not have steps, such as another step. */
@@ -54,6 +56,8 @@ export interface StepHost {
   /** Logs a warning about the handler's code, once per task type, topic and process. */
   advise(topic: string, message: string): void;
   stop(reason: 'stale'): void;
+  /** Notes that the application can learn of a stop from now on, so that its result may be partial. */
+  revealStop(): void;
   throwIfStopped(): void;
 }
 
@@ -213,7 +217,7 @@ export class StepRecords {
   async #writeQueue(): Promise<void> {
     while (this.#queue.length) {
       // After a stop nothing starts, and the node may accept only the outcome of a begun step.
-      const preamble = this.host.stopped ? [] : this.takePreamble();
+      const preamble = this.host.discardsResult ? [] : this.takePreamble();
       const { mark } = this.rules;
       if (mark && !this.get('mark', mark)) preamble.unshift(encode({ kind: 'mark', name: mark, result: 1 }));
       const parts = this.#queue.splice(0, this.host.stopped ? 1 : this.#partsThatFit());
@@ -249,7 +253,7 @@ export class StepRecords {
       }
       // Writes are idempotent, so each is repeated alone to find the one at fault.
       const reject = (failure: unknown) => {
-        if (!this.host.stopped) this.#broken = failure;
+        if (!this.host.discardsResult) this.#broken = failure;
       };
       await this.#writeParts([], [{ name: parts[0]?.name ?? '', writes: preamble, resolve() {}, reject }]);
       for (const part of parts) await this.#writeParts([], [part]);

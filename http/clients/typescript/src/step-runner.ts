@@ -63,7 +63,11 @@ async function encodeResult(name: string, result: unknown, { schema }: Options):
 
 /** What one try, or the undo, is told. The signal is created on demand, because most steps never read it. */
 export function stepInfo(name: string, records: StepRecords, getSignal = () => records.host.signal): StepInfo {
-  return Object.defineProperty({ name, key: `${records.scope}:${name}` }, 'signal', { get: getSignal }) as StepInfo;
+  const get = () => {
+    records.host.revealStop();
+    return getSignal();
+  };
+  return Object.defineProperty({ name, key: `${records.scope}:${name}` }, 'signal', { get }) as StepInfo;
 }
 
 export class StepRunner {
@@ -269,7 +273,9 @@ export class StepRunner {
     } catch (refusal) {
       if (!host.stopped) throw refusedCall(`${describe(error)}; ${describe(refusal)}`, { cause: error });
     }
-    if (host.stopped) throw error;
+    if (!host.stopped) return;
+    host.revealStop();
+    throw error;
   }
 
   #delayAfter(tries: number, { error }: Failure): number | undefined {

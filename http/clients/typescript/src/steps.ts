@@ -316,7 +316,7 @@ export class Steps implements CallListener {
   /** If the name or item of a stored step has changed, its effect has probably been repeated. */
   async #reportUnreached({ scheduler: { uncalled } }: StepCalls): Promise<void> {
     const { records, host } = this;
-    if (!uncalled.size || !records.rules.reportsUnreached || host.stopped) return;
+    if (!uncalled.size || !records.rules.reportsUnreached || host.discardsResult) return;
     const unreached = records.all().filter((record) => uncalled.has(labelOf(record)) && mayHaveHadEffect(record));
     if (!unreached.length) return;
     const names = unreached.slice(0, SHOWN_NAMES).map(({ name }) => `'${name}'`);

@@ -162,7 +162,10 @@ export class Submitter {
       }
       return;
     }
-    if (again.size) await sleep(RETRY_MS);
+    if (again.size) {
+      this.#transport.tryNextAddress();
+      await sleep(RETRY_MS);
+    }
     // Later submits wait for this, or they would overtake the refused ones.
     if (unknown.size) await Promise.all([...unknown].map(([task, error]) => this.#declareFor(task, error, again)));
     if (again.size) await this.#send(batch.filter((task) => again.has(task)));

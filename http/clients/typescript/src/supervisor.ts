@@ -106,7 +106,8 @@ class Supervisor implements SessionListener {
     }
     this.#post({ kind: 'stop', key, reason });
     const detach = () => {
-      this.onWarning(`the handler of task ${id} ignores ctx.signal and still runs; process: true would kill it`);
+      const problem = running.attempt.lost ? 'still runs, although its attempt is lost' : 'ignores ctx.signal and still runs';
+      this.onWarning(`the handler of task ${id} ${problem}; process: true would kill it`);
       this.#end(key, { message: `stopped: ${reason}; the handler may still be running`, retryable: true }, true);
     };
     running.timer ??= setTimeout(detach, this.#draining ? KILL_MS : DETACH_MS);

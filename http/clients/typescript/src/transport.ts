@@ -121,7 +121,9 @@ export class Transport {
     return (this.#addresses[this.#current] as Address).url;
   }
 
+  /** The address may be that of a TCP balancer, where only a new connection can reach another node. */
   tryNextAddress(): void {
+    (this.#addresses[this.#current] as Address).pool.retireConnections();
     this.#current = (this.#current + 1) % this.#addresses.length;
   }
 
