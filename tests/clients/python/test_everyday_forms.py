@@ -92,7 +92,10 @@ class FormsTest(TestCase):
             ({"countdown": "1m"}, "countdown must be a number of seconds"),
             ({"eta": 60}, "eta must be a datetime"),
             ({"countdown": 1, "eta": noon}, "give only one"),
-            ({"queue": "mail"}, "unknown task option 'queue'"),
+            ({"queue": "mail"}, "unknown task option 'queue'; use `subsystem`"),
+            ({"retry": False}, "retry is False, but it sets the task's backoff.*remove it"),
+            ({"link": add}, "unknown task option 'link'; use `ctx.call`"),
+            ({"colour": 1}, "unknown task option 'colour'; the options are"),
         ):
             self.assertRaisesRegex((TypeError, ValueError), message, add.apply_async, **mistake)
 

@@ -17,6 +17,7 @@ from datetime import datetime, timedelta, timezone
 from typing import TYPE_CHECKING, Any, Concatenate, Generic, ParamSpec, Protocol, TypeVar, cast, overload
 
 from ._async_client import AsyncClient, AsyncTaskHandle
+from ._celery_options import check_celery_options
 from ._client import Client, DelayedHandle, TaskHandle
 from ._compat import is_like_0_2, resolve_strict
 from ._context import Context
@@ -165,6 +166,7 @@ class Task(Generic[P, R]):
         """
         if isinstance(args, str | bytes | Mapping) or not isinstance(args, Iterable | None):
             raise TypeError(f"args must be a list or a tuple, not {args!r}; for one argument, write args=[value]")
+        check_celery_options(options)
         if sum(x is not None for x in (countdown, eta, options.get("scheduled_at"))) > 1:
             raise ValueError("countdown, eta and scheduled_at all set the start time; give only one of them")
         if countdown is not None:
