@@ -128,14 +128,16 @@ class Proxy(http.server.ThreadingHTTPServer):
     None forwards it, and "drop" forwards it and loses the response. A number responds with that status instead, and a
     dictionary with that body. Like a real proxy, it closes its connection to the node when the client closes its own.
     Otherwise a killed worker's claim would stay open, and take a task of the next test.
+    `on_claim(attempt)` may change each claimed attempt.
     """
 
     request_queue_size = 128
 
-    def __init__(self, target, fault=lambda *_: None):
+    def __init__(self, target, fault=lambda *_: None, on_claim=None):
         super().__init__(("127.0.0.1", 0), _ProxyHandler)
         self.target = target.removeprefix("http://")
         self.fault = fault
+        self.on_claim = on_claim
         self.requests = []
         self.bodies = []
         self.url = f"http://127.0.0.1:{self.server_port}"
@@ -182,6 +184,10 @@ class _ProxyHandler(http.server.BaseHTTPRequestHandler):
         if fault == "drop":
             self.close_connection = True
             return
+        if self.server.on_claim and path == "/workers/sync" and response.status == 200:
+            for attempt in (reply := json.loads(content))["attempts"]:
+                self.server.on_claim(attempt)
+            content = json.dumps(reply).encode()
         self.respond(response.status, response.headers["Content-Type"], content)
 
     def client_closes_before_response(self, node):

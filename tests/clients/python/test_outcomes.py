@@ -2,6 +2,7 @@
 
 import io
 import logging
+import re
 import traceback
 import urllib.error
 
@@ -36,6 +37,17 @@ def caused_by(cause):
     error = ValueError("outer")
     error.__cause__ = cause
     return error
+
+
+def forbid_reads(method, path, _):
+    """A fault for `Proxy`, as for a key with only the role `worker`."""
+    is_read = method == "GET" and path.startswith("/tasks/")
+    return {"error": {"code": "forbidden", "message": "forbidden"}} if is_read else None
+
+
+def drop_counts(attempt):
+    for name in ("failed_attempts", "max_attempts"):
+        attempt.pop(name, None)
 
 
 class OutcomeTest(NodeTestCase):
@@ -80,12 +92,41 @@ class OutcomeTest(NodeTestCase):
             eventually(lambda: logs.output)
         self.assertRegex(logs.output[0], f"{handle.id}. failed: .*time")
 
-    def test_a_worker_that_may_not_read_its_task_logs_each_failure_as_an_error(self):
-        def forbid_reads(method, path, _):
-            is_read = method == "GET" and path.startswith("/tasks/")
-            return {"error": {"code": "forbidden", "message": "forbidden"}} if is_read else None
+    def test_a_worker_that_may_not_read_its_task_knows_the_last_attempt(self):
+        seen = []
 
-        self.app.configure(self.enter(Proxy(self.node.url, forbid_reads)).url, timeout=WAIT)
+        @self.app.task(max_attempts=3, retry={"base": 0})
+        def counted(ctx):
+            seen.append((ctx.failed_attempts, ctx.max_attempts))
+            raise OSError("down")
+
+        handle = counted.submit()
+        self.app.configure((proxy := self.enter(Proxy(self.node.url, forbid_reads))).url, timeout=WAIT)
+        with self.assertLogs("overwatch.worker", "WARNING") as logs:
+            self.start_worker(self.app)
+            self.failure(handle)
+        self.assertEqual(seen, [(0, 3), (1, 3), (2, 3)])
+        self.assertEqual([x.levelname for x in logs.records], ["WARNING", "WARNING", "ERROR"])
+        self.assertNotIn(("GET", f"/tasks/{handle.id}"), proxy.requests)
+
+    def test_a_worker_that_may_not_read_its_task_knows_the_last_crash_of_a_child(self):
+        proxy = self.enter(Proxy(self.node.url, forbid_reads))
+        worker = self.spawn_worker(proxy.url, "--task-type=isolated")
+        eventually(lambda: "attached as" in worker.output())
+        self.failure(self.client.submit("isolated", {"action": "crash"}, max_attempts=2, retry={"base": 0}))
+        eventually(lambda: "attempt 2 of" in worker.output())
+        self.assertEqual(re.findall(r"(\w+) overwatch.worker: attempt", worker.output()), ["WARNING", "ERROR"])
+
+    def test_with_an_older_node_the_counts_are_read_from_the_task(self):
+        self.app.configure(self.enter(Proxy(self.node.url, on_claim=drop_counts)).url, timeout=WAIT)
+        task = self.app.task("read", max_attempts=2, retry={"base": 0})(lambda ctx: fail(OSError(ctx.failed_attempts)))
+        self.start_worker(self.app)
+        with self.assertLogs("overwatch.worker", "WARNING") as logs:
+            self.assertEqual(self.failure(self.client.handle(task.submit().id)), ("OSError: 1", 2))
+        self.assertEqual([x.levelname for x in logs.records], ["WARNING", "ERROR"])
+
+    def test_with_an_older_node_a_worker_that_may_not_read_its_task_logs_each_failure_as_an_error(self):
+        self.app.configure(self.enter(Proxy(self.node.url, forbid_reads, drop_counts)).url, timeout=WAIT)
         task = self.app.task("unreadable", max_attempts=2, retry={"base": 0})(lambda ctx: ctx.max_attempts)
         self.start_worker(self.app)
         with self.assertLogs("overwatch.worker", "ERROR") as logs:

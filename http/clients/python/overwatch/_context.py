@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import contextvars
 import math
 import threading
@@ -15,7 +16,7 @@ from typing import TYPE_CHECKING, Any, Generic, NoReturn, TypeVar, cast, get_arg
 from . import _text
 from ._annotations import return_type
 from ._errors import AccessDeniedError
-from ._failures import Counts, counts_of
+from ._failures import Counts, claimed_counts, counts_of
 from ._records import Level
 from ._spec import Duration, TaskSpec
 from ._step_function import policy_of
@@ -91,7 +92,9 @@ class Context:
         self._report = report
         self._reader = reader  # None without a worker
         self._claimed_id: str = attempt["id"]
-        self._counts = None if reader else counts_of(attempt)
+        self._counts = claimed_counts(attempt) if reader else counts_of(attempt)
+        self._loop: asyncio.AbstractEventLoop | None = None  # of the worker
+        self._has_result = False  # only the middleware is still running
         self._has_held_limit = False  # in this attempt
         self._is_failure_logged = False  # the worker has given up on the handler
         self._warned: set[str] = set()  # the topics
@@ -113,7 +116,7 @@ class Context:
 
     @_Computed
     def max_attempts(self) -> int:
-        """The task's attempt limit. The first use of this or `failed_attempts` in an attempt blocks for one request."""
+        """The task's attempt limit. With a node before 0.7.0, this and `failed_attempts` block for one request."""
         return self._read_counts().max_attempts
 
     @_Computed
@@ -297,7 +300,7 @@ class Context:
             try:
                 self._counts = counts_of(self._reader(self._claimed_id).result())
             except AccessDeniedError as error:
-                fix = "ctx.failed_attempts and ctx.max_attempts read the task, so give the worker an operator key"
+                fix = "for ctx.failed_attempts and ctx.max_attempts, upgrade nodes or give the worker an operator key"
                 raise AccessDeniedError(f"{error}; {fix}", error.code, error.errors) from None
         return self._counts
 
@@ -312,7 +315,7 @@ class Context:
         """Continues a handler that was kept in memory with the task's next attempt."""
         self.attempt, self.token, self.timeout = attempt["attempt"], attempt["token"], attempt["limit"]
         self.priority, self.tags = attempt["priority"], attempt["tags"]
-        self._report, self._has_held_limit, self._counts = report, False, None
+        self._report, self._has_held_limit, self._counts = report, False, claimed_counts(attempt)
 
     def _on_direct_call(self, task_type: str, strict: bool) -> None:
         """A `Task` is called as a function. In a worker, it shares the mode of the running task."""

@@ -1,6 +1,6 @@
 """How many attempts a task has left, and the one log record of each failed attempt.
 
-A claim has neither the task's failures nor its limit, so they are read from the task when they are needed.
+The claim of a node before 0.7.0 has neither the task's failures nor its limit, so they are then read from the task.
 """
 
 from __future__ import annotations
@@ -22,6 +22,14 @@ class Counts(NamedTuple):
     failed_attempts: int
     max_attempts: int
 
+    @property
+    def is_last(self) -> bool:
+        return self.failed_attempts + 1 >= self.max_attempts
+
+
+def claimed_counts(attempt: Mapping[str, Any]) -> Counts | None:
+    return Counts(attempt["failed_attempts"], attempt["max_attempts"]) if "max_attempts" in attempt else None
+
 
 async def read_task(transport: Transport, task_id: str) -> Any:
     return (await transport.request("GET", f"/tasks/{task_id}")).body
@@ -39,8 +47,7 @@ def is_last_attempt(task: Mapping[str, Any], attempt: int) -> bool:
         return False
     if task["status"] != "running":
         return bool(task["status"] == "failed" or task.get("held"))
-    counts = counts_of(task)
-    return counts.failed_attempts + 1 >= counts.max_attempts
+    return counts_of(task).is_last
 
 
 def label_of(attempt: Mapping[str, Any]) -> str:

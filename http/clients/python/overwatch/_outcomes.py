@@ -55,6 +55,8 @@ async def _failure(ctx: Context, end: BaseException, execution_time: float, retr
 
 
 async def _is_last(ctx: Context) -> bool:
+    if ctx._counts:
+        return ctx._counts.is_last
     assert ctx._reader
     try:
         task = ctx._reader(ctx._claimed_id)

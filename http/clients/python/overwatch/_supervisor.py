@@ -22,7 +22,7 @@ from . import _channel
 from ._attempt import SUSPENDED, Attempt, failure, members
 from ._child_pool import EXIT_SECONDS, ChildPool, Peer
 from ._errors import ApiError, OverwatchError
-from ._failures import EXCUSED_STOPS, is_last_attempt, label_of, read_task
+from ._failures import EXCUSED_STOPS, claimed_counts, is_last_attempt, label_of, log_loss, read_task
 from ._protocol import Session
 from ._transport import Settings, Transport
 
@@ -217,7 +217,9 @@ class Supervisor:
         async def log() -> None:
             task_id, number, reason = attempt.fields["id"], attempt.fields["attempt"], attempt.stop_reason
             text, is_last = message, attempt.refused or reason not in EXCUSED_STOPS
-            if is_last:
+            if is_last and text and (counts := claimed_counts(attempt.fields)):
+                is_last = attempt.refused or reason == "deadline" or counts.is_last
+            elif is_last:
                 with suppress(OverwatchError):
                     task = await read_task(self._transport, task_id)
                     is_last = attempt.refused or reason == "deadline" or is_last_attempt(task, number)
