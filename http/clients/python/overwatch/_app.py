@@ -12,7 +12,7 @@ import inspect
 import os
 import re
 import uuid
-from collections.abc import Callable, Coroutine, Iterable, Iterator, Mapping, Sequence
+from collections.abc import AsyncIterator, Callable, Coroutine, Iterable, Iterator, Mapping, Sequence
 from datetime import datetime, timedelta, timezone
 from typing import TYPE_CHECKING, Any, Concatenate, Generic, ParamSpec, Protocol, TypeVar, cast, overload
 
@@ -21,6 +21,7 @@ from ._celery_options import check_celery_options
 from ._client import Client, DelayedHandle, TaskHandle
 from ._compat import is_like_0_2, resolve_strict
 from ._context import Context
+from ._middleware import wrapper_of
 from ._origins import Origins, codec_origins
 from ._registry import Annotations, FunctionHandler, Handler, Registration, Registry, Rollback
 from ._schedules import Missed, Overlap, definition
@@ -38,7 +39,7 @@ C = TypeVar("C", bound=Context)
 P = ParamSpec("P")
 R = TypeVar("R")
 T = TypeVar("T")
-Middleware = TypeVar("Middleware", bound=Callable[[Context], Iterator[None]])
+Middleware = TypeVar("Middleware", bound=Callable[[Context], Iterator[None] | AsyncIterator[None]])
 SubmitHook = TypeVar("SubmitHook", bound=Callable[[dict[str, Any]], object])
 ProcessHook = TypeVar("ProcessHook", bound=Callable[[], object])
 Rule = TypeVar("Rule", bound=Callable[[], Iterable[TaskSpec] | None])
@@ -435,11 +436,9 @@ class App(Registry):
         """Registers a generator function that wraps every attempt, like one for `contextlib.contextmanager`.
 
         It runs in the handler's thread or asyncio task. The first one registered is the outermost.
+        An `async def` may await. It runs on the worker's event loop, also around a `def` handler.
         """
-        generator: Callable[[Context], Iterator[None]] = function
-        if not inspect.isgeneratorfunction(generator):
-            raise TypeError(f"the middleware {function!r} must be a `def` with one `yield`")
-        self._middleware.append(contextlib.contextmanager(generator))
+        self._middleware.append(wrapper_of(function))
         self._origins.note()
         return function
 

@@ -49,8 +49,8 @@ class Run:
         self.stay: Stay | None = None  # its attempt is reported as suspended
 
     def cancel(self) -> None:
-        """Only on the event loop."""
-        if self.task:
+        """Only on the event loop. A shutdown lets the middleware finish what the handler has completed."""
+        if self.task and not (self.ctx._has_result and self.ctx._stopping.reason == "shutdown"):
             self.ctx._stopping.was_seen = True
             self.task.cancel()
 
@@ -166,6 +166,7 @@ class Executor:
                     self._runs[key] = kept
                     continue
             ctx = Context(attempt, functools.partial(self._send_report, key), self._steps, self._read_task)
+            ctx._loop = self._loop
             if self._app._keeps_alive(ctx.task_type, self._keeps_all):
                 ctx._steps.keeper = _Keeper(self, key)
             run = self._runs[key] = Run(key, ctx, self._app._types[ctx.task_type])

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import contextlib
 import functools
 from collections.abc import Awaitable, Callable, Mapping
 from typing import Any
@@ -11,6 +10,7 @@ from typing import Any
 from ._bridge import call_any, wait_at_most
 from ._context import Context, current_context
 from ._errors import ConversionError, NonRetryableError, TaskCancelledError, TaskFailedError, describe, traceback_of
+from ._middleware import run_wrapped
 from ._registry import FunctionHandler, Handler, Registry, Rollback
 from ._step_place import inside
 from ._step_rollback import roll_back
@@ -34,19 +34,22 @@ async def with_handler(app: Registry, ctx: Context, action: Callable[[Handler, C
     """Calls `action` with the task's handler, inside the middleware."""
     ctx._steps.choose_rules(ctx.task_type, app._is_strict(ctx.task_type))
     ctx._unset = read_entry(ctx._unset_entry, ctx.task_type, ctx.payload)
-    token = current_context.set(ctx)
-    with contextlib.ExitStack() as stack:
-        stack.callback(current_context.reset, token)
-        stack.enter_context(inside(ctx._steps.history, "middleware, can_handle or a rollback hook"))
-        for middleware in app._middleware:
-            stack.enter_context(middleware(ctx))
-        for handler in app._types[ctx.task_type].handlers:
+    registration = app._types[ctx.task_type]
+
+    async def choose_and_act() -> bytes:
+        for handler in registration.handlers:
             if await call_any(handler.can_handle, ctx):
                 if isinstance(handler, FunctionHandler) and handler.converts_arguments:
                     await ctx._steps.choose_values(functools.partial(handler.execute, ctx))
                 return await action(handler, ctx)
         raise LookupError(f"no handler of the task type {ctx.task_type!r} can handle this task")
-    return b"null"  # a middleware suppressed the exception
+
+    token = current_context.set(ctx)
+    try:
+        with inside(ctx._steps.history, "middleware, can_handle or a rollback hook"):
+            return await run_wrapped(app._middleware, ctx, registration.on_loop, choose_and_act)
+    finally:
+        current_context.reset(token)
 
 
 async def _undo_steps(handler: Handler, ctx: Context) -> bytes:
@@ -84,6 +87,7 @@ async def _run_handler(handler: Handler, ctx: Context) -> bytes:
         except (ConversionError, NonRetryableError) as error:
             raise ctx._steps.rules.refusal(str(error)) from None
         await ctx._steps.run_defers()
+        ctx._has_result = True
         return encoded
     except BaseException as error:
         if await ctx._steps.hold_after(error):

@@ -7,7 +7,6 @@ import importlib
 import inspect
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from contextlib import AbstractContextManager
 from dataclasses import dataclass
 from typing import Any
 
@@ -15,6 +14,7 @@ from ._annotations import parameter_types, return_type
 from ._compat import is_before_0_4
 from ._context import Context
 from ._kept_handlers import DEFAULT_LIMIT
+from ._middleware import Wrapper
 from ._step_errors import RetryOn
 from ._unset_nulls import as_sent, read_entry
 from ._values import in_mode, keeps_json
@@ -127,7 +127,7 @@ class Registry:
         self._strict = strict
         self._imports: Sequence[str] = ()
         self._types: dict[str, Registration] = {}
-        self._middleware: list[Callable[[Context], AbstractContextManager[None]]] = []
+        self._middleware: list[Wrapper] = []
 
     def _import_modules(self) -> None:
         """They import the app, so this cannot happen when it is created."""
