@@ -1,9 +1,18 @@
 """The life of a child process: its imports, its hooks, and which tasks it gets."""
 
+import os
+import signal
 import subprocess
 import sys
 
-from support import WAIT, NodeTestCase, environment, eventually, is_running
+from support import WAIT, NodeTestCase, Proxy, environment, eventually, is_running, overwatch
+
+
+def kill_child_for_long(directory):
+    """Returns when the worker has noticed it. The next child starts once the file `slow` is removed."""
+    (directory / "slow").touch()
+    os.kill(pid := int((directory / "hooks").read_text().split()[-2]), signal.SIGKILL)
+    eventually(lambda: not os.path.exists(f"/proc/{pid}"))
 
 
 class ProcessHooksTest(NodeTestCase):
@@ -54,6 +63,42 @@ class ProcessHooksTest(NodeTestCase):
         handle.result(WAIT)
         worker.terminate()
         self.assertEqual((worker.wait(WAIT), handle.info()["attempt"]), (0, 1))
+
+    def test_no_task_is_claimed_for_a_crashed_child_until_it_is_replaced(self):
+        directory, running = self.directory(), self.client.submit("pid", {"waits": True})
+        worker = self.spawn_worker(self.node.url, "--process", "--concurrency=1", app="hooks_app", cwd=directory)
+        eventually(lambda: (directory / "hooks").exists() and "task" in (directory / "hooks").read_text())
+        waiting = self.client.submit("pid")
+        kill_child_for_long(directory)
+        self.assertRaises(overwatch.TaskFailedError, running.result, WAIT)
+        eventually(lambda: "killed by signal 9" in worker.output())
+        self.assertEqual(waiting.info()["attempt"], 0)
+        (directory / "slow").unlink()
+        waiting.result(WAIT)
+        worker.terminate()
+        self.assertEqual((worker.wait(WAIT), waiting.info()["attempt"]), (0, 1))
+
+    def test_an_attempt_without_a_child_is_released_unless_that_would_waste_a_rate(self):
+        directory = self.directory()
+        proxy = self.enter(Proxy(self.node.url, on_claim=lambda x: x["attempt"] > 1 or kill_child_for_long(directory)))
+        worker = self.spawn_worker(proxy.url, "--process", "--concurrency=1", app="hooks_app", cwd=directory)
+
+        def heartbeats(handle):
+            return sum(b'"heartbeat"' in x and handle.id.encode() in x for x in proxy.bodies)
+
+        def is_released(handle):
+            return (task := handle.info())["attempt"] and task["status"] != "running"
+
+        plain = self.client.submit("pid", timeout=20)
+        eventually(lambda: is_released(plain))
+        (directory / "slow").unlink()
+        plain.result(WAIT)
+        daily = self.client.submit("pid", timeout=40, rate={"key": "daily", "limit": 1, "per": "1d"})
+        eventually(lambda: is_released(daily) or heartbeats(daily) > 3)  # one per second, so 5% of 40 s have passed
+        (directory / "slow").unlink()
+        daily.result(WAIT)
+        worker.terminate()
+        self.assertEqual(worker.wait(WAIT), 0)
 
     def test_a_waiting_handler_keeps_its_child_unless_another_task_needs_it(self):
         def runs_from_the_top(concurrency):

@@ -101,19 +101,10 @@ class StandingClaimsTest(unittest.TestCase):
         standing.end(claims[-1])
         self.assertEqual([len(x.counts) for x in standing.renew(1)], [8])
 
-    def test_types_in_child_processes_are_claimed_in_full_once_a_child_has_started(self):
+    def test_types_in_child_processes_are_claimed_in_full_only_while_all_children_serve(self):
         types = {"a": 2, "b": 2}
         standing = StandingClaims(slots := Slots(types, 2, types), types, types)
         self.assertEqual(standing.renew(0), [])
-        slots.idle_children = 1
-        self.assertEqual([x.counts for x in standing.renew(0)], [types])
-        slots.idle_children = 0
-        self.assertFalse(standing.outlast_a_child)
-
-    def test_after_a_late_child_they_are_claimed_in_full_only_while_all_children_serve(self):
-        types = {"a": 2, "b": 2}
-        standing = StandingClaims(slots := Slots(types, 2, types), types, types)
-        standing.children_start_in_time = False
         slots.idle_children = 1
         [claim] = standing.renew(0)
         self.assertEqual(claim.counts, {"a": 1, "b": 1})

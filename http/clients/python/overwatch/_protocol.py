@@ -161,10 +161,6 @@ class Session:
             self._flush_soon()
         self._slots.idle_children = count
 
-    def note_late_child(self) -> None:
-        """An attempt was released because no child process became ready for it in time."""
-        self._standing.children_start_in_time = False
-
     def release_waiting(self, now: float) -> None:
         """Hands back the attempts that have found no slot in time, and ends the claims that would bring more."""
         for attempt in self._slots.overdue(now):

@@ -4,8 +4,8 @@ Every task type always has a claim waiting, also while the worker is full. The n
 next task in the start order, whatever its type. The types are claimed in fixed groups, because an attempt ends the
 request of its whole group.
 
-The node does not know how many child processes are ready. After the first one is, an attempt may therefore wait for a
-child that is starting. If one has waited in vain, the claims are limited to the idle children while any is missing.
+The node does not know how many child processes are ready. While any is missing, the claims are therefore limited to the
+idle children.
 """
 
 from __future__ import annotations
@@ -30,8 +30,6 @@ class StandingClaims:
     """`types` has the slots of each task type. The handlers of `process_types` run in child processes."""
 
     def __init__(self, slots: Slots, types: Mapping[str, int], process_types: Collection[str] = ()) -> None:
-        self.children_start_in_time = True
-        self._has_had_child = False
         self._slots = slots
         self._groups: list[_Group] = []
         for needs_children in (False, True):
@@ -40,20 +38,15 @@ class StandingClaims:
                 self._groups.append(_Group(dict(members[first : first + _TYPES_PER_CLAIM]), needs_children))
 
     @property
-    def _lacks_children(self) -> bool:
-        return not (self._slots.has_all_children or (self._has_had_child and self.children_start_in_time))
-
-    @property
     def outlast_a_child(self) -> bool:
         """Whether a claim could bring an attempt for a child process that has exited since."""
-        return self._lacks_children and any(x.claim and x.relies_on_all_children for x in self._groups)
+        return not self._slots.has_all_children and any(x.claim and x.relies_on_all_children for x in self._groups)
 
     def renew(self, ahead: int) -> list[Claim]:
         """Returns the claims of the groups that have none. `ahead` is the number of attempts to prefetch."""
-        self._has_had_child |= self._slots.idle_children > 0
         claims = []
         for group in self._groups:
-            lacks_children = group.needs_children and self._lacks_children
+            lacks_children = group.needs_children and not self._slots.has_all_children
             most = min(self._slots.idle_children, CLAIM_LIMIT) if lacks_children else CLAIM_LIMIT
             if most and not group.claim:
                 group.claim = Claim({x: min(slots + ahead, most) for x, slots in group.slots.items()}, "standing")
