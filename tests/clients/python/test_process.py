@@ -113,3 +113,4 @@ class LeaseTest(ProcessTestCase):
         worker.kill()
         eventually(lambda: not is_running(supervisor))
         self.assertNotIn("DELETE", [method for method, _ in proxy.requests])
+        self.assertEqual(worker.output().count(f"({handle.id}) is lost: the worker's process has died"), 1)

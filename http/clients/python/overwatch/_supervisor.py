@@ -324,6 +324,7 @@ class Supervisor:
     def _on_main_exit(self) -> None:
         """A kill during a drain is part of a deployment. Any other exit may be the work of a task, so it is a loss."""
         announced = self._draining.is_set()
+        _logger.handlers.clear()  # the application's logging has ended, so records go to stderr
         # The node would excuse the losses of a worker that has unregistered, and a poison task would run on and on.
         self._session.stop_claiming(unregisters=announced or not self._handlers_run())
         self._drain()
@@ -334,6 +335,7 @@ class Supervisor:
             if announced:
                 self._session.finish(attempt, False, b"")
             else:
+                log_loss(attempt.fields, "the worker's process has died; a task that causes this again fails as poison")
                 self._session.abandon(attempt)
 
 
