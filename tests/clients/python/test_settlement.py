@@ -423,6 +423,37 @@ class SubmitTest(StrictNodeTest):
         handles += [attempts.options(max_attempts=3).submit(1), failed.retry()]
         self.assertEqual([x.result(WAIT) for x in handles], [[True, 3, 1]] * 5)
 
+    def test_a_later_try_of_a_step_keeps_a_task_whose_failure_it_has_not_read(self):
+        ids, payout = [], self.app.task("payout")(lambda ctx: fail(TimeoutError()))
+
+        def queue():
+            ids.append(payout.submit().id)
+            eventually(lambda: self.client.request("GET", f"/tasks/{ids[0]}")["status"] == "failed")
+            if len(ids) > 1:
+                self.client.handle(ids[0]).info()
+            if len(ids) < 3:
+                raise OSError("down")
+
+        @self.app.task(strict=True)
+        def close_month(ctx):
+            ctx.step("queue", queue, retry={"max_attempts": 3, "base": 0})
+
+        self.start_worker(self.app)
+        close_month.submit().result(WAIT)
+        self.assertEqual([x == ids[0] for x in ids], [True, True, False])
+
+    def test_an_undo_replaces_every_task_that_has_failed(self):
+        runs = []
+        refund = self.app.task("refund")(lambda ctx: runs.append(ctx.id) or len(runs) > 1 or fail(OSError("down")))
+
+        @self.app.task(strict=True)
+        def refunded(ctx):
+            ctx.step("charge", int, undo=lambda: refund.submit().result(WAIT))
+            raise overwatch.NonRetryableError("sold out")
+
+        self.start_worker(self.app)
+        self.assertEqual((refunded.submit().wait_for_rollback(WAIT), len(set(runs))), ("done", 2))
+
     def test_a_draining_worker_releases_a_strict_task_between_two_steps(self):
         """Its other branch waits, but the task must not."""
         calls, may_end = [], threading.Event()

@@ -16,7 +16,7 @@ from contextlib import aclosing, contextmanager, suppress
 from typing import TYPE_CHECKING, Any, Generic, TypeVar, cast
 from urllib.parse import quote, urlencode
 
-from ._bridge import AsyncSignal, Call, Signal, call_async, io_loop
+from ._bridge import AsyncSignal, Call, Signal, call_async, io_loop, wait_at_most
 from ._compat import resolve_strict
 from ._context import current_context
 from ._errors import (
@@ -53,6 +53,7 @@ _VALUE_WAIT_SECONDS = (0.25, 5.0)  # in a crowd, and otherwise
 _PAGE_SIZE = 1000
 _NO_ROUTE = "nothing is at "  # how the released nodes report an unknown route
 _CONTEXT_VALUE_BYTES = 256
+_FAILED_MARK = "failed "  # followed by the id of a task or workflow
 
 _logger = logging.getLogger("overwatch.client")
 
@@ -130,6 +131,7 @@ class AsyncTaskHandle(Generic[R]):
         if task is None:
             raise TimeoutError(f"task {task_id} has not finished after {timeout} s")
         if task["status"] != "completed":
+            await self._client._note_reading(task)
             raise _failure_of(task)
         return cast(R, from_json(task["result"], self._result_type, f"the result of task {task_id}"))
 
@@ -180,7 +182,9 @@ class AsyncTaskHandle(Generic[R]):
 
     async def info(self) -> TaskInfo:
         """Returns the task's current state."""
-        return cast(TaskInfo, (await self._client._send("GET", self._path)).body)
+        task = cast(TaskInfo, (await self._client._send("GET", self._path)).body)
+        await self._client._note_reading(task)
+        return task
 
     async def cancel(self, reason: str | None = None) -> bool:
         """Cancels the task. Returns False if it had already completed or failed."""
@@ -240,6 +244,7 @@ class AsyncTaskHandle(Generic[R]):
             remaining = None if deadline is None else deadline - time.monotonic()
             task = await self._client._wait(self.id, remaining)
             if task and task["status"] in FINAL and task["rollback"] != "running" and not task.get("settling"):
+                await self._client._note_reading(task)
                 return task["rollback"]
             if deadline is not None and time.monotonic() >= deadline:
                 raise TimeoutError(f"task {self.id} or its rollback has not finished after {timeout} s")
@@ -407,7 +412,9 @@ class AsyncClient:
 
     async def get_workflow(self, workflow_id: str) -> dict[str, Any]:
         """Returns a workflow's status and the status of each of its tasks."""
-        return await self._object("GET", _path("workflows", workflow_id))
+        workflow = await self._object("GET", _path("workflows", workflow_id))
+        await self._note_reading(workflow)
+        return workflow
 
     async def cancel_workflow(self, workflow_id: str, reason: str | None = None) -> bool:
         """Cancels a workflow's unfinished tasks. Returns False if it had already completed or failed."""
@@ -657,7 +664,8 @@ class AsyncClient:
     async def _id_in_step(self, collection: str, specs: Sequence[TaskSpec], content: object = None) -> str | None:
         """Returns the id that makes the submit of a strict step idempotent, and reports a submit outside steps.
 
-        After a failed try it passes over the tasks that have failed, or a step that waits for one could never succeed.
+        It passes over the tasks whose failure an earlier try has read, or a step that waits for one could never
+        succeed. A rollback task cannot store what it has read, so there every failure counts.
         """
         if not (specs and (ctx := current_context.get())):
             return None
@@ -667,16 +675,26 @@ class AsyncClient:
             # Times are often computed from the clock, and then differ in each try.
             timeless = [{**task_fields(x), "scheduled_at": 0, "deadline": 0} for x in specs]
             for candidate in new_task_ids(place, [content, timeless]):
-                if place.is_first_try or not await self._has_failed(_path(collection, candidate)):
+                is_spent = ("mark", _FAILED_MARK + candidate) in ctx._steps.history.records
+                if not (is_spent or (ctx.rolling_back and await self._has_failed(_path(collection, candidate)))):
+                    place.task_ids.add(candidate)
                     return candidate
         return None
 
+    async def _note_reading(self, found: Mapping[str, Any]) -> None:
+        """Stores that a step has read the failure of a task or workflow that it has submitted."""
+        ctx = current_context.get()
+        if ctx and not ctx.rolling_back and _is_failed(found) and (place := place_in(ctx._steps.history)):
+            for own in place.task_ids.intersection([found["id"], found.get("workflow")]):
+                place.task_ids.discard(own)
+                stored = ctx._steps.history.post({"kind": "mark", "name": _FAILED_MARK + own})
+                await self._call(wait_at_most(stored, None))
+
     async def _has_failed(self, path: str) -> bool:
         try:
-            found = await self._object("GET", path)
+            return _is_failed(await self._object("GET", path))
         except (NotFoundError, AccessDeniedError):  # a worker's key may still submit through an outbox
             return False
-        return found["status"] in ("failed", "cancelled") and not found.get("replaced_by")
 
     async def _submit_one(self, spec: TaskSpec) -> AsyncTaskHandle[Any]:
         [result] = await self._submit([spec])
@@ -739,6 +757,10 @@ def _newer_route(method: str, path: str) -> Iterator[None]:
         if str(error).startswith(_NO_ROUTE):
             raise ApiError(f"the node is too old for {method} {path}; upgrade Overwatch", "unsupported") from None
         raise
+
+
+def _is_failed(found: Mapping[str, Any]) -> bool:
+    return found["status"] in ("failed", "cancelled") and not found.get("replaced_by")
 
 
 def _failure_of(task: TaskInfo) -> TaskFailedError:

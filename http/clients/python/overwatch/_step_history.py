@@ -188,11 +188,6 @@ class History:
             self._read_up_to = max([self._read_up_to, *(step["number"] for step in page["steps"])])
         return payload
 
-    @property
-    def may_be_retry(self) -> bool:
-        """A retry has the scope of the original task, but not the records of the steps that failed there."""
-        return bool(self.scope != self._attempt["id"])
-
     def has_ended(self, key: Key) -> bool:
         return key in self.records and self.records[key]["status"] != "waiting"
 

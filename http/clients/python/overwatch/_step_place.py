@@ -20,7 +20,7 @@ class Place(NamedTuple):
     description: str
     key: str | None
     sends: Counter[str]  # of signals and tasks, by digest
-    is_first_try: bool  # as far as is stored; a crash leaves no record
+    task_ids: set[str]  # of the tasks and workflows that it has submitted, until it reads their failure
 
 
 _place: ContextVar[Place | None] = ContextVar("overwatch_place", default=None)
@@ -28,11 +28,9 @@ _counting = threading.Lock()
 
 
 @contextlib.contextmanager
-def inside(
-    owner: object, description: str | None, key: str | None = None, is_first_try: bool = False
-) -> Iterator[None]:
+def inside(owner: object, description: str | None, key: str | None = None) -> Iterator[None]:
     """Refuses steps in the block, unless `description` is None."""
-    token = _place.set(Place(owner, description, key, Counter(), is_first_try) if description else None)
+    token = _place.set(Place(owner, description, key, Counter(), set()) if description else None)
     try:
         yield
     finally:

@@ -103,9 +103,7 @@ class StepRun:
         started_at, has_returned = time.monotonic(), False
         try:
             history.raise_if_stopped()
-            with inside(
-                history, f"step {name!r}", f"{history.scope}:{name}", is_first_try=not (earlier or history.may_be_retry)
-            ):
+            with inside(history, f"step {name!r}", f"{history.scope}:{name}"):
                 value = await execution.run(self.function, self.policy.timeout, name)
             has_returned = True
             result = self._encode(value)
