@@ -1,9 +1,15 @@
 // The worker's own log: one warning for each failed attempt, and the last one as an error with its exception.
+// Also how a handler recognizes that attempt.
 
 import assert from 'node:assert/strict';
+import { AsyncLocalStorage } from 'node:async_hooks';
+import { execFile } from 'node:child_process';
+import { once } from 'node:events';
 import { after, before, describe, mock, test } from 'node:test';
+import { promisify } from 'node:util';
+import { Worker as Thread } from 'node:worker_threads';
 import { App, Client, NonRetryableError, TaskFailedError, Worker } from '@overwatch/client';
-import { LocalNode } from '@overwatch/client/testing';
+import { LocalNode, runTask } from '@overwatch/client/testing';
 import { aborted, defer, first, PATIENT_NODE, PATIENT_WORKER, proxy, stepsProtocol, until } from './support.mjs';
 
 const TWICE = { maxAttempts: 2, retry: { base: '10ms' } };
@@ -33,6 +39,15 @@ async function logOf(t, type, definition, handler, { payload, options, end = (x)
   const warnings = warn.mock.calls.map((call) => call.arguments[0]).filter((line) => line.includes(handle.id));
   assert.ok(errors.every(({ taskId }) => taskId === handle.id));
   return { errors, warnings, attempts: [warnings, errors].map((lines) => lines.map((line) => Number(/attempt (\d+)/.exec(line)[1])).sort()) };
+}
+
+const workerKey = async (name) => (await client.request('POST', '/access/keys', { name, role: 'worker' })).secret;
+
+/** Resolves with the address of `older-node.mjs`. */
+async function olderNode(t) {
+  const thread = new Thread('./older-node.mjs', { workerData: node.url });
+  defer(t, () => thread.terminate());
+  return (await once(thread, 'message'))[0];
 }
 
 describe('a failed attempt', { concurrency: true }, () => {
@@ -69,9 +84,51 @@ describe('a failed attempt', { concurrency: true }, () => {
     assert.deepEqual([warnings.length, errors.length], [1, 1]);
   });
 
-  test('counts as the last one if the key cannot read the task', async (t) => {
-    const { secret: key } = await client.request('POST', '/access/keys', { name: 'worker', role: 'worker' });
-    assert.deepEqual((await logOf(t, 'keyed', {}, assert.fail, { key })).attempts, [[], [1, 2]]);
+  test('has the right level without a read of the task', async (t) => {
+    const front = await proxy(t, node.url);
+    assert.deepEqual((await logOf(t, 'unread', {}, assert.fail, { url: front.url })).attempts, [[1], [2]]);
+    assert.deepEqual(front.served.filter(({ method }) => method === 'GET'), []);
+  });
+
+  test('at an older node has the right level, and counts as the last one if the key cannot read the task', async (t) => {
+    const url = await olderNode(t);
+    assert.deepEqual((await logOf(t, 'older', {}, assert.fail, { url })).attempts, [[1], [2]]);
+    assert.deepEqual((await logOf(t, 'keyed', {}, assert.fail, { url, key: await workerKey('older') })).attempts, [[], [1, 2]]);
+  });
+
+  test('of a saturated worker, whose event loop has claimed it, is logged like any other', async (t) => {
+    const errors = [];
+    const app = new App({ url: node.url, onError: (error) => errors.push(error) });
+    const task = app.task('saturated', { slots: 1 }, (_, { fails }) => assert.ok(!fails));
+    const handles = await Promise.all([false, false, true].map((fails) => task.submit({ fails })));
+    const worker = new Worker(app, PATIENT_WORKER);
+    defer(t, () => worker.stop({ now: true }));
+    await worker.start();
+    await assert.rejects(handles[2].result());
+    await worker.stop();
+    assert.deepEqual(errors.map(({ message }) => message.split(' failed')[0]), [`attempt 1 of task saturated (${handles[2].id})`]);
+  });
+
+  test('goes to onWarning or onError, in the asynchronous context that middleware gave the handler', async (t) => {
+    const [tenant, seen] = [new AsyncLocalStorage(), []];
+    const note = (level) => () => seen.push([level, tenant.getStore()]);
+    const app = new App({ url: node.url, onWarning: note('warning'), onError: note('error') });
+    app.use((ctx, next) => tenant.run(ctx.context.tenant, next));
+    const task = app.task('scoped', TWICE, assert.fail);
+    const worker = new Worker(app, PATIENT_WORKER);
+    defer(t, () => worker.stop({ now: true }));
+    await worker.start();
+    await assert.rejects((await task.submit({}, { context: { tenant: 'acme' } })).result());
+    await worker.stop();
+    assert.deepEqual(seen.sort(), [['error', 'acme'], ['warning', 'acme']]);
+  });
+
+  test('that ends the process of its worker is named in the log', async () => {
+    await client.declareTaskType('crashes');
+    const { id } = await client.submit('crashes');
+    const args = ['app.mjs', '--task-type', 'crashes', '--lease', '60s'];
+    const crashed = promisify(execFile)('node_modules/.bin/overwatch-worker', args, { env: { ...process.env, OVERWATCH_URL: node.url } });
+    await assert.rejects(crashed, { stderr: new RegExp(`attempt 1 of task crashes \\(${id}\\) is lost: the worker's process exits with code 1`) });
   });
 
   test('of a child process is logged by the worker, also if the child has crashed', async (t) => {
@@ -81,5 +138,39 @@ describe('a failed attempt', { concurrency: true }, () => {
       assert.deepEqual(attempts, [[1], [2]]);
       assert.match((errors[0].cause ?? errors[0]).stack, expected);
     }
+  });
+});
+
+describe('ctx.failedAttempts and ctx.maxAttempts', { concurrency: true }, () => {
+  const NODES = { new: async () => ({ key: await workerKey('counts') }), older: async (t) => ({ url: await olderNode(t) }) };
+  for (const [age, connect] of Object.entries(NODES)) {
+    test(`count failures but not suspensions at the ${age} node, also in a handler that is kept alive`, async (t) => {
+      const seen = [];
+      const handler = async (ctx) => {
+        await ctx.sleep('pause', '300ms');
+        assert.fail(seen.push([ctx.failedAttempts, ctx.maxAttempts]));
+      };
+      await logOf(t, `counts-${age}`, { keepAlive: true }, handler, await connect(t));
+      assert.deepEqual(seen, [[0, 2], [1, 2]]);
+    });
+  }
+
+  test('reach a child process', async (t) => {
+    for (const url of [node.url, await olderNode(t)]) {
+      const end = async (handle) => assert.deepEqual(await handle.result(), [0, 2]);
+      await logOf(t, 'isolated-counts', { process: true }, assert.fail, { url, end });
+    }
+  });
+
+  test('name the fix if an older node does not let the key read them', async (t) => {
+    const settings = { url: await olderNode(t), key: await workerKey('denied') };
+    const { errors } = await logOf(t, 'denied', {}, (ctx) => ctx.maxAttempts, settings);
+    assert.match(errors[0].cause.message, /upgrade.*or give the worker a key that can read tasks/);
+  });
+
+  test('follow the options of runTask', async () => {
+    const app = new App();
+    const task = app.task('tested', { maxAttempts: 3 }, (ctx) => [ctx.failedAttempts, ctx.maxAttempts]);
+    assert.deepEqual(await runTask(app, task.spec(), { attempt: 3 }), [2, 3]);
   });
 });

@@ -514,6 +514,35 @@ describe('worker', { concurrency: 6 }, () => {
     await assert.rejects(worker.start(), /already started/);
   });
 
+  test('an unknown option gets a warning that names it', () => {
+    const warnings = [];
+    const known = { url: node.url, onWarning: (message) => warnings.push(message) };
+    const app = new App({ ...known, name: 'shop', strict: true, defaults: {}, unset: undefined });
+    app.task('typo', { slot: 3, slots: 3, maxAttempts: 2, cron: '* * * * *' }, () => {});
+    new Worker(app, { slots: 1, autorun: false });
+    app.configure({ ...known, strict: false });
+    new Client({ ...known, connection: {} });
+    const expected = ['App: defaults', "task('typo'): slot", 'Worker: autorun', 'Client: strict', 'Client: connection'];
+    assert.deepEqual(warnings.map((message) => message.replace(/ has no option '(\w+)'; its options are .*/, ': $1')), expected);
+  });
+
+  test('a task type or schedule that comes too late for a worker gets a warning', async (t) => {
+    const warnings = [];
+    const app = createApp({ name: 'late', onWarning: (message) => warnings.push(message) });
+    const early = app.task('early', () => {});
+    const worker = new Worker(app, PATIENT_WORKER);
+    defer(t, () => worker.stop({ now: true }));
+    app.task('before-start', () => {});
+    await worker.start();
+    await start(t, app, { taskTypes: ['early'], schedules: false }); // it has chosen its types
+    app.task('after-start', () => {});
+    app.schedule('nightly', early.spec(), { interval: '1d' });
+    await worker.stop();
+    app.task('after-stop', () => {});
+    const expected = ["the task type 'before-start'", "the task type 'after-start'", "the schedule 'late.nightly'"];
+    assert.deepEqual(warnings.map((message) => message.split(' is defined too late')[0]), expected);
+  });
+
   test('bad options name the problem', () => {
     assert.throws(() => new Worker(new App()), /no task types/);
     assert.throws(() => new Worker(isolatedApp), /set the option module/);

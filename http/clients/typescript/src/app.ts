@@ -6,6 +6,7 @@ import { type Fields, mergeOptions, milliseconds } from './fields';
 import { TaskHandle } from './handle';
 import { type TaskHandler, withConversion } from './handlers';
 import { childId } from './ids';
+import { APP_OPTIONS, DEFINITION_OPTIONS, warnOfUnknownOptions } from './known-options';
 import { checkSchema, OUTPUT, prepareValue, type Schema, withInput } from './schemas';
 import type { ClientOptions, Duration, TaskOptions, TaskSpec, Timing } from './types';
 
@@ -95,7 +96,7 @@ interface Registration {
   keepAlive: boolean | undefined;
 }
 
-/** A set of task types, with a client to submit them. Define everything before a worker starts. */
+/** A set of task types, with a client to submit them. Define everything before a worker is created. */
 export class App {
   /** @internal */
   readonly types = new Map<string, Registration>();
@@ -105,6 +106,8 @@ export class App {
   readonly middleware: Middleware[] = [];
   /** @internal The body of each declared schedule, by its full name. */
   readonly schedules: Record<string, Fields> = {};
+  /** @internal The running workers, which cannot take up a later definition. */
+  readonly onDefinition = new Set<(kind: 'task type' | 'schedule', name: string) => void>();
   readonly name: string | undefined;
   readonly #submitHooks: ((spec: TaskSpec) => void)[] = [];
   readonly #strict: boolean;
@@ -118,7 +121,7 @@ export class App {
     }
     this.name = name;
     this.#strict = checkFlag('strict', options.strict) ?? strictByDefault();
-    this.configure(options);
+    this.#adopt(new Client(options, 'App', APP_OPTIONS));
   }
 
   get client(): Client {
@@ -127,7 +130,11 @@ export class App {
 
   /** Replaces all connection options, for example in a test. Existing handles and workers keep the old ones. */
   configure(options: ClientOptions): void {
-    this.#client = new Client(options);
+    this.#adopt(new Client(options));
+  }
+
+  #adopt(client: Client): void {
+    this.#client = client;
     this.#client.connection.ownTypes = this.types;
     this.#client.connection.submitHooks = this.#submitHooks;
     this.#client.connection.givesMessageIds = this.#strict;
@@ -165,6 +172,7 @@ export class App {
     const { slots, process = false, rollback, input, output, ...rest }: TaskDefinition & TaskSchemas<Schema, Schema> =
       definition;
     const { cron, interval, timeZone, missed, overlap, strict = this.#strict, keepAlive, ...own } = rest;
+    warnOfUnknownOptions(`task('${taskType}')`, definition, DEFINITION_OPTIONS, this.#client.connection.onWarning);
     checkFlag('strict', strict);
     checkFlag('keepAlive', keepAlive);
     if (slots !== undefined) checkSlots(slots);
@@ -175,6 +183,7 @@ export class App {
     if (Object.values(timing).some((value) => value !== undefined)) this.schedule(taskType, task.spec(), timing);
     const converting = handlers.map((each) => withConversion(each, input, output));
     this.types.set(taskType, { handlers: converting, rollback, slots, process, strict, keepAlive });
+    for (const notify of this.onDefinition) notify('task type', taskType);
     return task;
   }
 
@@ -190,6 +199,7 @@ export class App {
     const fullName = `${this.name}.${name}`;
     if (fullName in this.schedules) throw new TypeError(`the schedule '${name}' is already declared; rename one`);
     this.schedules[fullName] = scheduleBody(this.name, task, timing ?? {});
+    for (const notify of this.onDefinition) notify('schedule', fullName);
   }
 
   #createTask(taskType: string, defaults: TaskOptions, { input, output }: TaskSchemas<Schema, Schema>): Task<object, unknown> {

@@ -1,5 +1,6 @@
 // What a worker has to report about one attempt, as JSON text.
 
+import type { AttemptCounts } from './attempt-counts';
 import type { Context, DurableSteps, StopReason } from './context';
 import type { Problem } from './errors';
 import { encode } from './json';
@@ -12,8 +13,11 @@ const LOG_BYTES_PER_REPORT = 400_000;
 const LOG_BUFFER_BYTES = 16 << 20;
 
 /** What a handler is told about its attempt. `key` identifies the attempt within the worker. */
-export type Assignment = Omit<Context, 'signal' | 'progress' | 'log' | 'rollingBack' | 'payload' | keyof DurableSteps> & {
+export type Assignment = Omit<Context, 'signal' | 'progress' | 'log' | 'rollingBack' | 'payload' | keyof DurableSteps | keyof AttemptCounts> & {
   key: string;
+  /** A node before 0.7.0 sends neither. */
+  failedAttempts: number | undefined;
+  maxAttempts: number | undefined;
   /** A string is JSON that has not been parsed yet. */
   payload: Context['payload'] | string;
   /** Whether it may have stored steps; `undefined` if the node has no steps. */
@@ -41,7 +45,8 @@ export type Outcome = (
 export interface Failure extends Pick<Assignment, 'id' | 'name' | 'attempt'> {
   kind: 'exception' | 'timeout';
   message: string;
-  retryable: boolean;
+  /** Whether it fails or holds the task; `undefined` if only the task can tell. */
+  isLast: boolean | undefined;
   trace: string | undefined;
 }
 
@@ -57,10 +62,12 @@ export type Report =
 
 export type Named = { id: string; token: string };
 
-type Renamed = 'key' | 'taskType' | 'timeoutMs' | 'rollbackOf' | 'stepsProtocol' | 'canHold' | 'canSettle' | 'onExhausted';
+type Renamed = 'key' | 'taskType' | 'timeoutMs' | 'rollbackOf' | 'stepsProtocol' | 'canHold' | 'canSettle' | 'onExhausted' | keyof AttemptCounts;
 
 /** An attempt in the response to a claim. */
 export type Claimed = Omit<Assignment, Renamed> & {
+  failed_attempts?: number;
+  max_attempts?: number;
   can_hold?: boolean;
   can_settle?: boolean;
   on_exhausted?: Assignment['onExhausted'];
@@ -80,9 +87,11 @@ export interface SyncReply {
 }
 
 /** What the supervisor needs of an attempt that the event loop has claimed, to renew it and to log its end. */
-export type Begun = Pick<Claimed, 'id' | 'token' | 'name' | 'attempt'>;
+export type Begun = Pick<Claimed, 'id' | 'token' | 'name' | 'attempt' | 'resumed' | 'failed_attempts' | 'max_attempts'>;
 
-export const begunOf = ({ id, token, name, attempt }: Claimed): Begun => ({ id, token, name, attempt });
+export function begunOf({ id, token, name, attempt, resumed, failed_attempts, max_attempts }: Claimed): Begun {
+  return { id, token, name, attempt, resumed, failed_attempts, max_attempts };
+}
 
 /** How the worker's log names an attempt. */
 export const titleOf = ({ id, name, attempt }: Pick<Assignment, 'id' | 'name' | 'attempt'>) => `attempt ${attempt} of task ${name} (${id})`;
@@ -101,6 +110,8 @@ export function assignmentOf(claimed: Claimed): Assignment {
     canHold: claimed.can_hold,
     canSettle: claimed.can_settle,
     onExhausted: claimed.on_exhausted,
+    failedAttempts: claimed.failed_attempts,
+    maxAttempts: claimed.max_attempts,
     id,
     token,
     attempt,
@@ -126,6 +137,12 @@ function errorOfResult(json: string): { message: string; retryable: false } | un
   return { message: isLarge ? 'the result exceeds 1 MiB; store it and return its location' : 'the result has invalid Unicode', retryable: false };
 }
 
+function isLastByCount({ failedAttempts, maxAttempts, resumed }: Assignment): boolean | undefined {
+  if (failedAttempts === undefined || maxAttempts === undefined) return undefined;
+  if (failedAttempts + 1 < maxAttempts) return false;
+  return resumed && failedAttempts ? undefined : true; // an entity's count begins anew if the attempt has taken a message
+}
+
 /** Flattens assignments for another thread: cloning objects costs much more than cloning their values. */
 export function packAssignments(assignments: readonly Assignment[]): unknown[] {
   const values: unknown[] = [];
@@ -133,6 +150,7 @@ export function packAssignments(assignments: readonly Assignment[]): unknown[] {
     values.push(x.id, x.token, x.attempt, x.taskType, x.name, x.subsystem, x.priority, x.timeoutMs, x.resumed);
     values.push(x.rollbackOf, x.payload, x.tags.length ? x.tags : undefined, x.parents.length ? x.parents : undefined);
     values.push(Object.keys(x.context).length ? x.context : undefined, x.stepsProtocol, x.canHold, x.canSettle, x.onExhausted);
+    values.push(x.failedAttempts, x.maxAttempts);
   }
   return values;
 }
@@ -163,6 +181,8 @@ export function unpackAssignments(values: readonly unknown[]): Assignment[] {
       canHold: next(),
       canSettle: next(),
       onExhausted: next(),
+      failedAttempts: next(),
+      maxAttempts: next(),
     });
   }
   return assignments;
@@ -215,7 +235,8 @@ export class Attempt {
     if (!error || this.lost || (this.handBack && !this.refused) || stopReason === 'cancelled') return undefined;
     const { id, name, attempt } = this.assignment;
     const { message, retryable, trace } = error;
-    return { id, name, attempt, kind: stopReason === 'timeout' || stopReason === 'deadline' ? 'timeout' : 'exception', message, retryable, trace };
+    const kind = stopReason === 'timeout' || stopReason === 'deadline' ? 'timeout' : 'exception';
+    return { id, name, attempt, kind, message, trace, isLast: !retryable || stopReason === 'deadline' || isLastByCount(this.assignment) };
   }
 
   end(outcome: Outcome): void {

@@ -3,6 +3,7 @@ import { openEvents } from './events';
 import { checkDuration, type Fields, fromApi, pathOf, taskFields, toApi } from './fields';
 import { cancel, TaskHandle } from './handle';
 import { newId } from './ids';
+import { CLIENT_OPTIONS, warnOfUnknownOptions } from './known-options';
 import { idOfOwnSubmit, noteReading } from './own-submits';
 import { outputOf } from './schemas';
 import type * as api from './types';
@@ -43,8 +44,12 @@ export class Client {
   /** @internal */
   readonly connection: Connection;
 
-  constructor(options: api.ClientOptions = {}) {
+  constructor(options?: api.ClientOptions);
+  /** @internal For an owner that has further options. */
+  constructor(options: api.ClientOptions, owner: string, known: object);
+  constructor(options: api.ClientOptions = {}, owner = 'Client', known: object = CLIENT_OPTIONS) {
     this.connection = new Connection(options);
+    warnOfUnknownOptions(owner, options, known, this.connection.onWarning);
   }
 
   /**

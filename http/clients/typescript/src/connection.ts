@@ -32,6 +32,7 @@ export class Connection {
   /** It has its own connections, so that waiting never holds up other requests. */
   readonly waits: TaskWaits;
   readonly onError: (error: unknown) => void;
+  readonly onWarning: (message: string) => void;
   /** Task types with a handler in this program. They are not typos, so they are declared if the cluster lacks them. */
   ownTypes: { has(taskType: string): boolean } = new Set();
   submitHooks: readonly ((spec: TaskSpec) => void)[] = [];
@@ -49,6 +50,7 @@ export class Connection {
     this.submitter = new Submitter(this.transport, declareOwn, options.overlapSubmits ?? false);
     this.waits = new TaskWaits(this.transport);
     this.onError = options.onError ?? ((error) => console.error('overwatch:', error));
+    this.onWarning = options.onWarning ?? ((message) => console.warn(`overwatch: ${message}`));
   }
 
   /** A getter, so that printing a client does not show the access key. */
@@ -58,8 +60,8 @@ export class Connection {
 
   /** Returns a connection of the same app with other settings. */
   withSettings(settings: Settings): Connection {
-    const { onError, ownTypes, submitHooks, givesMessageIds } = this;
-    return Object.assign(new Connection({ onError }, settings), { ownTypes, submitHooks, givesMessageIds });
+    const { onError, onWarning, ownTypes, submitHooks, givesMessageIds } = this;
+    return Object.assign(new Connection({ onError, onWarning }, settings), { ownTypes, submitHooks, givesMessageIds });
   }
 
   /** Returns the body of `POST /tasks`, after the submit hooks and with the running task as its origin. */

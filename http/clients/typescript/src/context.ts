@@ -228,6 +228,14 @@ export interface Context extends DurableSteps {
   readonly id: string;
   /** The number of this attempt, from 1. A task that wakes up starts a new attempt. */
   readonly attempt: number;
+  /**
+   * The earlier attempts that count against `maxAttempts`. Lost, suspended and handed back ones do not, so this attempt is
+   * the last if `failedAttempts + 1 >= maxAttempts`. With a node before 0.7.0, the first use of either property in an
+   * attempt blocks for one request, and throws if the worker's key cannot read tasks.
+   */
+  readonly failedAttempts: number;
+  /** The task's limit of failed attempts. */
+  readonly maxAttempts: number;
   /** The attempt's fencing token, an opaque string. */
   readonly token: string;
   readonly taskType: string;

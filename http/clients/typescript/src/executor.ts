@@ -4,11 +4,13 @@ import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { App } from './app';
 import type { Assignment, Command, Outcome, Report } from './attempt';
+import { CountsReader } from './attempt-counts';
 import type { Connection } from './connection';
 import { AttemptStoppedError, describe, describeFully, RetryAfterError, type StopReason } from './context';
 import { NonRetryableError } from './errors';
+import type { Thrown } from './failure-log';
 import { isError } from './realms';
-import { Run } from './run';
+import { Run, type RunHost } from './run';
 import { noteUnsettledCalls, watchForStalls } from './step-stalls';
 import { StepWriter } from './step-writer';
 import { WaitingRuns } from './waiting-runs';
@@ -18,16 +20,25 @@ export class Executor {
   readonly #waiting = new WaitingRuns();
   readonly #stallTimer = watchForStalls(this.#running);
   readonly #steps: StepWriter;
+  readonly #counts: CountsReader;
+  readonly #host: RunHost;
 
   /** `poll` delivers the commands that wait for the event loop. `thrown` gets the errors of failed attempts, by key. */
   constructor(
     private readonly app: App,
     connection: Connection,
     private readonly report: (report: Report) => void,
-    private readonly poll?: () => void,
-    private readonly thrown?: Map<string, unknown>,
+    poll = () => {},
+    private readonly thrown?: Map<string, Thrown>,
   ) {
     this.#steps = new StepWriter(connection);
+    this.#counts = new CountsReader(connection.settings);
+    this.#host = { poll, readCounts: this.#counts.read };
+  }
+
+  /** Those that run and have not been stopped. */
+  get assignments(): Assignment[] {
+    return [...this.#running.values()].filter((run) => !run.stopped).map((run) => run.steps.records.assignment);
   }
 
   get idle(): boolean {
@@ -58,11 +69,12 @@ export class Executor {
   stopAll(reason: StopReason): void {
     for (const run of this.#running.values()) run.stop(reason);
     this.#waiting.clear();
+    this.#counts.close();
     clearInterval(this.#stallTimer);
   }
 
   #newRun(assignment: Assignment): Run {
-    return new Run(assignment, this.report, this.#steps, this.poll);
+    return new Run(assignment, this.report, this.#steps, this.#host);
   }
 
   async #continue(assignment: Assignment, waiting: Run): Promise<void> {
@@ -81,7 +93,7 @@ export class Executor {
     } catch (error) {
       if (!run.steps.suspended) outcome = failureOf(run, error);
       else outcome = run.drain.hasPostponed ? { released: true } : { suspended: true };
-      if ('message' in outcome) this.thrown?.set(key, error);
+      if ('message' in outcome) this.thrown?.set(key, { error, scope: run.failureScope });
       if (run.steps.suspended && run.canContinue) this.#waiting.keep(run);
     }
     outcome.seconds = (performance.now() - startedAt) / 1000;

@@ -162,7 +162,7 @@ export class TaskHandle<Result = unknown> {
     if (existing && id === undefined && !hasWarnedOfRepeat) {
       hasWarnedOfRepeat = true;
       const fix = 'to send equal data twice, give each signal a messageId or set strict: true on the app';
-      console.warn(`overwatch: task ${this.id} already has the signal '${name}' with this data, so it is ignored; ${fix}`);
+      this.#connection.onWarning(`task ${this.id} already has the signal '${name}' with this data, so it is ignored; ${fix}`);
     }
     return { existing } as SignalReceipt;
   }

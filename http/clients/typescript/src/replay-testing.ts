@@ -55,7 +55,7 @@ export async function replayTask(app: App, source: TaskHandle | ExportedTask): P
   const store: StepStore = { send: async () => ({ steps: steps as StoredStep[] }), encodeTask: refuse, withTypes: refuse };
   const { id, name, task_type: taskType, subsystem, priority, tags, context, payload } = task;
   const fields = { id, name, taskType, subsystem, priority, tags, context, payload, parents: [] };
-  const attempt = { key: id, attempt: 1, token: '', timeoutMs: 1_800_000, resumed: true, rollbackOf: undefined };
+  const attempt = { key: id, attempt: 1, failedAttempts: 0, maxAttempts: 1, token: '', timeoutMs: 1_800_000, resumed: true, rollbackOf: undefined };
   const run = new Run({ ...fields, ...attempt, stepsProtocol: 2, canSettle: true }, () => {}, store);
   return run.findDifferences(app, task.status === 'failed' ? 'failed' : 'open');
 }

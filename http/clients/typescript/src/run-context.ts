@@ -1,19 +1,21 @@
 // The `ctx` of a handler. It has only public members, and middleware may replace any of them.
 
 import type { Assignment } from './attempt';
+import type { AttemptCounts } from './attempt-counts';
 import type { Context, DurableSteps } from './context';
 import type { StepCalls } from './step-calls';
 
 /** The attempt behind a context. */
 export interface ContextHost {
   readonly signal: AbortSignal;
+  readonly counts: AttemptCounts;
   readonly steps: { readonly calls: StepCalls; readonly replaying: boolean };
   readonly append: Context['log'];
   readonly progress: Context['progress'];
   revealStop(): void;
 }
 
-type Computed = keyof DurableSteps | 'signal';
+type Computed = keyof DurableSteps | keyof AttemptCounts | 'signal';
 
 export type RunContext = { -readonly [Name in keyof Context]: Context[Name] };
 
@@ -29,6 +31,8 @@ const COMPUTED: Record<Computed, (host: ContextHost) => unknown> = {
     host.revealStop();
     return host.signal;
   },
+  failedAttempts: (host) => host.counts.failedAttempts,
+  maxAttempts: (host) => host.counts.maxAttempts,
   replaying: (host) => host.steps.replaying,
   step: call('step'),
   sleep: call('sleep'),

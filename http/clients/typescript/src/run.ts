@@ -1,8 +1,10 @@
 // One attempt in this process: its log, and the calls of its middleware, handler and rollback.
 
+import { AsyncResource } from 'node:async_hooks';
 import { format } from 'node:util';
 import type { App, Rollback } from './app';
 import type { Assignment, Report } from './attempt';
+import type { AttemptCounts } from './attempt-counts';
 import { AttemptStoppedError, describe, type StopReason, SuspendedError } from './context';
 import { scopes } from './current';
 import { NonRetryableError } from './errors';
@@ -37,6 +39,16 @@ function captureConsole(): void {
   }
 }
 
+/** What an attempt needs of its worker. */
+export interface RunHost {
+  /** Delivers a stop that waits for the event loop. */
+  poll(): void;
+  /** For a claim without counts. */
+  readCounts(taskId: string): AttemptCounts;
+}
+
+const NO_WORKER: RunHost = { poll() {}, readCounts: () => ({ failedAttempts: 0, maxAttempts: 1 }) };
+
 export class Run implements StepHost, ContextHost {
   readonly ctx: RunContext;
   readonly steps: Steps;
@@ -44,6 +56,9 @@ export class Run implements StepHost, ContextHost {
   ended = false;
   /** Whether this attempt has held one of its task's limits. */
   holdsLimit = false;
+  /** Once the handler has failed: the asynchronous context that middleware gave it. */
+  failureScope: AsyncResource | undefined;
+  #app: App | undefined;
   /** Replaces the run of the handler, for a replay in a test. */
   #rehearse: ((handler: () => unknown) => Promise<unknown>) | undefined;
   #controller: AbortController | undefined; // created on demand: it costs more than the rest of a short attempt
@@ -56,12 +71,11 @@ export class Run implements StepHost, ContextHost {
   /** It is parsed last, so that the payloads of a large claim do not all survive a garbage collection. */
   #unparsedPayload: string | undefined;
 
-  /** `poll` delivers a stop that waits for the event loop. */
   constructor(
     assignment: Assignment,
     private readonly report: (report: Report) => void,
     store: StepStore,
-    private readonly poll: () => void = () => {},
+    private readonly worker = NO_WORKER,
   ) {
     this.steps = new Steps(this, assignment, store);
     this.ctx = createContext(this, assignment);
@@ -69,9 +83,15 @@ export class Run implements StepHost, ContextHost {
   }
 
   get signal(): AbortSignal {
-    this.poll();
+    this.worker.poll();
     this.#controller ??= new AbortController();
     return this.#controller.signal;
+  }
+
+  get counts(): AttemptCounts {
+    const { assignment } = this.steps.records;
+    if (assignment.maxAttempts === undefined) Object.assign(assignment, this.worker.readCounts(assignment.id));
+    return assignment as AttemptCounts;
   }
 
   get stopped(): boolean {
@@ -123,7 +143,7 @@ export class Run implements StepHost, ContextHost {
     if (this.ended || this.#rehearse || advised.has(`${topic} ${taskType}`)) return;
     advised.add(`${topic} ${taskType}`);
     this.append(message, { level: 'warning' });
-    scopes.exit(() => console.warn(`overwatch: task type '${taskType}': ${message}`));
+    scopes.exit(() => this.#app?.client.connection.onWarning(`task type '${taskType}': ${message}`));
   }
 
   /** Whether its handler waits and can go on. What that has set up, such as a login, gets no older than in one attempt. */
@@ -144,6 +164,7 @@ export class Run implements StepHost, ContextHost {
 
   /** Resolves with the result as JSON. Rejects with `SuspendedError` if the task suspends. */
   execute(app: App): Promise<string> {
+    this.#app = app;
     if (!installed) {
       installed = true;
       captureConsole();
@@ -187,7 +208,7 @@ export class Run implements StepHost, ContextHost {
   }
 
   throwIfStopped(): void {
-    this.poll();
+    this.worker.poll();
     if (this.stopped) this.revealStop();
     this.#controller?.signal.throwIfAborted();
   }
@@ -221,14 +242,19 @@ export class Run implements StepHost, ContextHost {
   }
 
   async #runHandler(execute: () => unknown): Promise<unknown> {
-    const result = await this.steps.runHandler(execute);
-    this.poll();
-    if (this.discardsResult) this.throwIfStopped();
-    return result;
+    try {
+      const result = await this.steps.runHandler(execute);
+      this.worker.poll();
+      if (this.discardsResult) this.throwIfStopped();
+      return result;
+    } catch (error) {
+      if (!this.steps.suspended) this.failureScope = new AsyncResource('overwatch.Failure');
+      throw error;
+    }
   }
 
   async #undo(error: unknown): Promise<void> {
-    this.poll();
+    this.worker.poll();
     if (this.#stale || !this.#rollback) return;
     try {
       await this.#rollback(this.ctx, error);

@@ -29,7 +29,7 @@ const START_MS = 60_000;
 const STOP_MS = 30_000;
 
 export interface RunOptions {
-  /** Default: 1. */
+  /** The earlier ones count as failed. Default: 1. */
   attempt?: number;
   parents?: readonly Parent[];
   /** Aborting it stops the attempt as a cancel does. */
@@ -76,6 +76,7 @@ async function runToJson(app: App, spec: TaskSpec, options: RunOptions): Promise
   const { taskType, id = randomUUID(), name = taskType, subsystem = 'core', priority = 'normal' } = spec;
   const { tags = [], context = {} } = spec;
   const fields = { id, attempt, taskType, name, subsystem, priority, tags, context, parents };
+  const counts = { failedAttempts: attempt - 1, maxAttempts: spec.maxAttempts ?? spec.retry?.maxAttempts ?? 1 };
   const report = (message: Report) => {
     if (message.kind === 'progress') onProgress?.({ percent: message.percent, message: message.message });
     if (message.kind === 'log') for (const entry of message.entries) onLog?.(decode(entry) as never);
@@ -95,7 +96,7 @@ async function runToJson(app: App, spec: TaskSpec, options: RunOptions): Promise
   for (let generation = 0; ; generation++) {
     const store = new MemorySteps(surroundings);
     const claim = { key: id, token: `1.${attempt}`, timeoutMs: 1_800_000, resumed: true, stepsProtocol: 2, canSettle: true, onExhausted: spec.onExhausted };
-    const assignment = { ...fields, ...claim, payload: structuredClone(surroundings.payload) };
+    const assignment = { ...fields, ...claim, ...counts, payload: structuredClone(surroundings.payload) };
     const run = new Run({ ...assignment, rollbackOf: undefined }, report, store);
     const unlink = forwardAbort(signal, { abort: () => run.stop('cancelled') });
     const rollBack = () => new Run({ ...assignment, rollbackOf: id }, report, store).execute(app);

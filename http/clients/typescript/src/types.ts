@@ -33,6 +33,8 @@ export interface ClientOptions {
    * `TaskFailedError` for the last attempt of a task, whose `cause` is the handler's error. Default: `console.error`.
    */
   onError?: (error: unknown) => void;
+  /** Receives the library's warnings, such as a failed attempt that is retried, or an unknown option. Default: `console.warn`. */
+  onWarning?: (message: string) => void;
 }
 
 /** The options of a task, with the meanings and defaults of `POST /tasks`. */
@@ -524,4 +526,6 @@ export interface Stats {
   byStatus: Record<TaskStatus, number>;
   byType: Record<string, number>;
   byPriority: Record<Priority, number>;
+  /** The stored tasks by type, status and priority. */
+  counts?: { taskType: string; status: TaskStatus; priority: Priority; count: number }[];
 }

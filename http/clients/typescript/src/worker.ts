@@ -8,8 +8,10 @@ import { unpackAssignments } from './attempt';
 import type { Client } from './client';
 import { errorFromProblem, NotFoundError, OverwatchError, UnavailableError } from './errors';
 import { Executor, moduleUrl } from './executor';
+import { logLossesAtExit } from './exit-log';
 import { FailureLog } from './failure-log';
 import { milliseconds } from './fields';
+import { WORKER_OPTIONS, warnOfUnknownOptions } from './known-options';
 import { OutcomeSender } from './outcome-sender';
 import { supervisorFile } from './own-files';
 import { CHILD_MARK } from './processes';
@@ -58,6 +60,8 @@ export class Worker {
   readonly #client: Client;
   readonly #config: Omit<SupervisorConfig, 'port' | 'results'>;
   readonly #onError: (error: unknown) => void;
+  /** Whether it is meant to run every task type, and to keep every schedule, of the app. */
+  readonly #wantsAll: { 'task type': boolean; schedule: boolean };
   #port: MessagePort | undefined;
   #sender: OutcomeSender | undefined;
   #started = false;
@@ -67,6 +71,7 @@ export class Worker {
 
   constructor(app: App, options: WorkerOptions = {}) {
     const { concurrency, slots = concurrency ?? 10, taskTypes = [...app.types.keys()], subsystems = [], labels, memoryMb, module } = options;
+    warnOfUnknownOptions('Worker', options, WORKER_OPTIONS, app.client.connection.onWarning);
     if (concurrency !== undefined) checkSlots(concurrency, 'concurrency');
     checkSlots(slots);
     const { prefetch = 0 } = options;
@@ -95,6 +100,7 @@ export class Worker {
     this.#app = app;
     this.#client = app.client;
     this.#onError = app.client.connection.onError;
+    this.#wantsAll = { 'task type': !options.taskTypes, schedule: options.schedules !== false };
     this.#config = {
       settings: app.client.connection.settings,
       identity: { name, types, subsystems, lease, labels, resources, prefetch: prefetch || undefined, concurrency: sharedBound },
@@ -139,6 +145,9 @@ export class Worker {
       transferList: [port2],
       execArgv: [],
     });
+    const endExitLog = logLossesAtExit({ running: () => executor.assignments, warn: this.#client.connection.onWarning });
+    for (const taskType of this.#app.types.keys()) if (!Object.hasOwn(identity.types, taskType)) this.#warnOfLate('task type', taskType);
+    this.#app.onDefinition.add(this.#warnOfLate);
     await new Promise<void>((resolve) => {
       receive = (message) => {
         if (message.kind === 'started') resolve();
@@ -155,6 +164,8 @@ export class Worker {
         this.#onError(error);
       });
       this.#stopped = new Promise((exited) => thread.on('exit', exited)).then(() => {
+        endExitLog();
+        this.#app.onDefinition.delete(this.#warnOfLate);
         sender.stopClaiming();
         poll();
         port.close();
@@ -173,6 +184,12 @@ export class Worker {
       throw error;
     }
   }
+
+  readonly #warnOfLate = (kind: 'task type' | 'schedule', name: string): void => {
+    if (!this.#wantsAll[kind]) return;
+    const fix = 'define it before the worker is created, or start another worker';
+    this.#client.connection.onWarning(`the ${kind} '${name}' is defined too late for the worker ${this.#config.identity.name}; ${fix}`);
+  };
 
   /** Leaves a matching schedule alone, so that a restart neither shifts nor resumes it. */
   async #scheduleRule(taskType: string, interval: Duration): Promise<void> {
