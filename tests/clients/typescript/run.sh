@@ -56,7 +56,9 @@ install_tools() {
   need_node 20.9.0 # for Next.js
   install_packages "$here/tools" "$PWD"
   cp -a "$1/project/node_modules/@overwatch" node_modules
-  cp "$here"/tools/*.cjs .
+  cp "$here"/tools/*.{cjs,ts} .
+  awk '/^```/ { inside = /ts$/; next } inside' "$here/../../../docs/migrating.md" >nest.ts
+  compile "$1" --experimentalDecorators --emitDecoratorMetadata nest.ts
 }
 
 run_suite() {
@@ -67,7 +69,7 @@ run_suite() {
   enter_temporary_project
   cp -a "$1/project/." .
   [[ $2 != tools ]] || install_tools "$1"
-  cp "$here"/*.mjs "$here/../step_cases.json" "$here/../../../docs/typescript.md" .
+  cp "$here"/*.mjs "$here/../step_cases.json" "$here"/../../../docs/{typescript,migrating}.md .
   if [[ -f $here/../scenario/$2.test.mjs ]]; then
     NGINX_BINARY=$(PATH=$PATH:/usr/sbin command -v nginx) || skip "nginx is not installed"
     export NGINX_BINARY PYTHONPATH=$package/../python

@@ -6,10 +6,13 @@ import { once } from 'node:events';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { after, before, test } from 'node:test';
 import { promisify } from 'node:util';
+import { NestFactory } from '@nestjs/core';
 import { Client } from '@overwatch/client';
 import { LocalNode } from '@overwatch/client/testing';
 import { buildSync } from 'esbuild';
-import { defer, PATIENT_NODE, stepsProtocol, until } from './support.mjs';
+import { AppModule, History, Queues } from './nest.js';
+import { Pages } from './pages.js';
+import { defer, PATIENT_NODE, proxy, stepsProtocol, until } from './support.mjs';
 
 let node;
 let client;
@@ -97,3 +100,20 @@ test('a worker whose bundle includes the library names the fix', async () => {
 });
 
 test('Jest runs steps', () => run('node_modules/.bin/jest', ['--runInBand', '--no-cache', '--no-watchman', '--testMatch', '**/*.spec.cjs']));
+
+test('the NestJS recipe boots while the node is down, saves every edit, and stops its worker', async (t) => {
+  const front = await proxy(t, node.url);
+  front.reply = () => [503, {}];
+  process.env.OVERWATCH_URL = front.url;
+  const nest = await NestFactory.createApplicationContext(AppModule, { logger: ['fatal'], abortOnError: false }).finally(() => {
+    process.env.OVERWATCH_URL = node.url;
+  });
+  defer(t, () => nest.close());
+  front.reply = () => false;
+  for (const pageId of ['home', 'home']) await (await nest.get(History).onEdit(pageId)).result();
+  assert.deepEqual(nest.get(Pages).saved, ['home', 'home']);
+  await until(() => front.served.some(({ url }) => url.endsWith('/task-types/audit')));
+  await nest.get(Queues).app.client.submit('audit');
+  await nest.close();
+  assert.ok(front.served.some(({ method }) => method === 'DELETE'));
+});
