@@ -12,8 +12,8 @@
 #   tests/run.sh --tsan          only the tests of actors and threads under ThreadSanitizer
 #   tests/run.sh --tidy          only clang-tidy over all sources
 #   tests/run.sh --all           all of the above, with more seeds and files in the largest tests
-#   tests/run.sh --release       builds the packages; runs the whole-node tests and kill -9 rounds on their binary, and
-#                                the simulations and other random tests with new seeds
+#   tests/run.sh --release       builds the packages; runs the whole-node tests, the kill -9 rounds and the whole rehearsal
+#                                on their binary, and the simulations and other random tests with new seeds
 #   tests/run.sh --release FILE  the same with an existing overwatch package (.deb) or binary
 #   tests/run.sh --release --previous BINARY   also upgrades a cluster of the previous release, node by node, runs that
 #                                release's library tests and examples against the new libraries and node, and compares
@@ -186,6 +186,9 @@ run_release() (
   say "the wheel and the npm package"
   "$root/tests/clients/typescript/run.sh" pack "$work/typescript"
   python3 -B "$root/tests/package/wrapped_test.py" "${tarball:-$node}" "$work/typescript"
+  say "the rehearsal of routine operations"
+  python3 -B "$root/tests/rehearsal/rehearsal.py" "$node" "$work/typescript" one_node three_nodes \
+    ${previous_file:+--previous "$previous_file"}
   say "new model seeds"
   "$root/tests/release/new_model_seeds.sh" "$root/.build/once/tests"
   finish_job simulation-seeds

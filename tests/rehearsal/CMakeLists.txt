@@ -1,0 +1,8 @@
+# The scenarios one_node and three_nodes run only with `tests/run.sh --release`.
+find_package(Python3 REQUIRED COMPONENTS Interpreter)
+add_test(NAME rehearsal.ledger COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/ledger_test.py)
+add_test(NAME rehearsal.short COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/rehearsal.py
+  $<TARGET_FILE:overwatch> ${PROJECT_BINARY_DIR}/tests/clients/typescript/npm short)
+set_tests_properties(rehearsal.short PROPERTIES LABELS "process;npm" SKIP_RETURN_CODE 77 TIMEOUT 900 COST 100
+  FIXTURES_REQUIRED typescript_tarball RESOURCE_LOCK loaded_cluster)
+add_custom_target(rehearsal_node ALL DEPENDS overwatch)
