@@ -41,6 +41,9 @@ constexpr uint64_t merged_level_zero_bytes = 4ULL << 20;
 constexpr uint64_t small_output_bytes = 64 << 10;
 
 /// Decides whether an entry of an SST file can be dropped on its own, without merging the file with newer ones.
+///
+/// The entry must not be newer than `oldest_view`. Whatever hides it there is then a change that the view contains, so
+/// no later reader needs the entry, and neither does a restart once that change is durable.
 struct liveness {
   const rocks_database* database = nullptr;
   rocksdb::ColumnFamilyHandle* family = nullptr;
@@ -53,15 +56,16 @@ struct liveness {
   /// True if no reader needs the entry.
   bool is_dead(const rocksdb::Slice& key, const rocksdb::Slice& value) const {
     if (!has_shared_values())
-      return is_hidden(key, value, oldest_view) && is_hidden(key, value, nullptr);
+      return is_hidden(key, value);
     const auto number = shared_value_number(key.ToStringView());
     return number < first_offered && (value.empty() || !is_value_used(*database, number, oldest_view));
   }
 
-  bool is_hidden(const rocksdb::Slice& key, const rocksdb::Slice& value, const rocksdb::Snapshot* view) const {
+  // RocksDB's persisted tier leaves out the memtables once the state has been written, which every start does.
+  bool is_hidden(const rocksdb::Slice& key, const rocksdb::Slice& value) const {
     rocksdb::ReadOptions options;
     options.read_tier = counts_memtables ? rocksdb::kReadAllTier : rocksdb::kPersistedTier;
-    options.snapshot = view;
+    options.snapshot = oldest_view;
     options.fill_cache = false;
     rocksdb::PinnableSlice current;
     const auto status = database->db->Get(options, family, key, &current);
@@ -192,6 +196,7 @@ struct rewrite_unit {
   liveness entries;
   int level = 0;
   std::vector<std::string> paths;
+  rocksdb::SequenceNumber newest_entry = 0;
   uint64_t file_bytes = 0;
   uint64_t live_bytes = 0; // before compression
   uint64_t dead_bytes = 0; // likewise
@@ -261,6 +266,7 @@ bool measure_file(const std::string& path, rewrite_unit& unit, const std::functi
   return true;
 }
 
+// Leaves out the units with entries that are newer than the view. RocksDB would filter those too, whatever the view.
 void add_rewrite_units(const liveness& entries, std::vector<rewrite_unit>& out) {
   rocksdb::ColumnFamilyMetaData family;
   entries.database->db->GetColumnFamilyMetaData(entries.family, &family);
@@ -272,9 +278,14 @@ void add_rewrite_units(const liveness& entries, std::vector<rewrite_unit>& out) 
         out.push_back({entries, level.level, {}});
       out.back().paths.push_back(file.db_path + file.name);
       out.back().file_bytes += file.size;
+      out.back().newest_entry = std::max(out.back().newest_entry, file.largest_seqno);
       previous_end = &file.largestkey;
     }
   }
+  const auto is_newer = [&](const rewrite_unit& x) {
+    return x.newest_entry > entries.oldest_view->GetSequenceNumber();
+  };
+  out.erase(std::remove_if(out.begin(), out.end(), is_newer), out.end());
 }
 
 // False if a compaction has replaced the files.
