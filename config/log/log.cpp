@@ -2,6 +2,7 @@
 
 #include "config/fs/thread_name.hpp"
 #include "config/log/log_format.hpp"
+#include "config/log/log_gaps.hpp"
 #include "config/log/log_journal.hpp"
 #include "config/settings/settings.hpp"
 #include "config/text/strings.hpp"
@@ -32,10 +33,10 @@ enum class line_format : uint8_t { json, text, coloured_text, journal };
 
 /// The running log. Members are destroyed in reverse order; the pool writes what waits first.
 struct running_log {
-  std::shared_ptr<spdlog::logger> logger;
-  std::shared_ptr<spdlog::details::thread_pool> pool;
   line_format format;
   bool marks_level = false; ///< for the journal, which is given lines although it takes fields
+  std::shared_ptr<spdlog::logger> logger;
+  std::shared_ptr<spdlog::details::thread_pool> pool;
 };
 
 std::shared_ptr<running_log> current; // accessed with std::atomic_* only
@@ -107,12 +108,19 @@ void start_logging(const settings& values) {
   auto log = std::make_shared<running_log>();
   log->pool =
     std::make_shared<spdlog::details::thread_pool>(log_limits::queue_lines, 1, [] { name_this_thread("node-log"); });
+  log->format = format;
+  log->marks_level = !to_file && standard_error_leads_to_journal();
+  sink = report_log_gaps(std::move(sink), *log->pool, [&own = *log](uint64_t dropped) {
+    return render(own, {std::chrono::system_clock::now(),
+                        severity::warning,
+                        "log",
+                        "dropped lines of this log, because its destination was too slow",
+                        {{"dropped", dropped}}});
+  });
   log->logger =
     std::make_shared<spdlog::async_logger>("overwatch", sink, log->pool, spdlog::async_overflow_policy::overrun_oldest);
   log->logger->set_level(spdlog::level::trace);
   log->logger->flush_on(spdlog::level::trace); // by the pool's thread: a kill loses only what is queued
-  log->format = format;
-  log->marks_level = !to_file && standard_error_leads_to_journal();
   set_log_level(parse_severity(values.log.level).value_or(severity::info));
   std::atomic_store(&current, std::move(log));
   if (!failure.empty())

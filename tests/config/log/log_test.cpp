@@ -13,6 +13,7 @@
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
+#include <sstream>
 #include <thread>
 
 using namespace overwatch;
@@ -112,15 +113,24 @@ TEST_F(LogTest, AStoppedReaderBlocksNobodyAndLinesAreCounted) {
     thread.join();
   EXPECT_GT(dropped_log_lines(), before);
   // Reading on lets the log end; what is still queued is the newest.
-  std::thread drain{[reader] {
+  std::string text;
+  std::thread drain{[reader, &text] {
     fcntl(reader, F_SETFL, 0);
     char buffer[65536];
-    while (read(reader, buffer, sizeof buffer) > 0) {
-    }
+    for (ssize_t size = 0; (size = read(reader, buffer, sizeof buffer)) > 0;)
+      text.append(buffer, static_cast<size_t>(size));
   }};
   stop_logging();
   drain.join();
   close(reader);
+  // Each line is either there or counted in a report.
+  int64_t accounted = 0;
+  std::istringstream lines{text};
+  for (std::string line; std::getline(lines, line);) {
+    const auto record = boost::json::parse(line).as_object();
+    accounted += record.contains("dropped") ? record.at("dropped").as_int64() : 1;
+  }
+  EXPECT_EQ(accounted, static_cast<int64_t>(8 * log_limits::queue_lines));
 }
 
 TEST_F(LogTest, AFileThatCannotBeOpenedLeavesStandardError) {
