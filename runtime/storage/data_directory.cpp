@@ -119,7 +119,7 @@ caf::expected<std::optional<uint32_t>> read_storage_version(const fs::path& dire
   return std::optional<uint32_t>{};
 }
 
-caf::expected<std::unique_ptr<data_directory>> data_directory::claim(const std::string& path,
+caf::expected<std::unique_ptr<data_directory>> data_directory::claim(const std::string& path, uint32_t format,
                                                                      const create_function& create) {
   auto directory = fs::absolute(path).lexically_normal();
   std::error_code failed;
@@ -144,6 +144,7 @@ caf::expected<std::unique_ptr<data_directory>> data_directory::claim(const std::
   if (!version)
     return version.error();
   result->format_ = version->value_or(0);
+  result->written_format_ = format;
   if (auto error = *version ? caf::error{} : result->make_store(create))
     return error;
   if (auto error = result->adopt_new_store()) // also if a crash has interrupted an earlier start just before this step
@@ -186,11 +187,11 @@ caf::error data_directory::adopt_new_store() const {
 }
 
 caf::error data_directory::raise_format() {
-  if (format_ == newest_format)
+  if (format_ == written_format_)
     return caf::none;
-  if (auto error = write_format(path_, newest_format))
+  if (auto error = write_format(path_, written_format_))
     return error;
-  format_ = newest_format;
+  format_ = written_format_;
   return caf::none;
 }
 

@@ -30,9 +30,10 @@ public:
   /// Makes a complete, closed database in the directory that it is given.
   using create_function = std::function<caf::error(const std::string& path)>;
 
-  /// Creates (mode 0700) or claims the directory. A store is made with `create` when there is none. Errors are those of
-  /// open_rocks_store.
-  static caf::expected<std::unique_ptr<data_directory>> claim(const std::string& path, const create_function& create);
+  /// Creates (mode 0700) or claims the directory. A store is made with `create` when there is none. `format` is what
+  /// a reader of this process's writes must know. Errors are those of open_rocks_store.
+  static caf::expected<std::unique_ptr<data_directory>> claim(const std::string& path, uint32_t format,
+                                                              const create_function& create);
 
   data_directory(const data_directory&) = delete;
   data_directory& operator=(const data_directory&) = delete;
@@ -49,7 +50,7 @@ public:
   /// Writes our process id into `node.pid`, for the node that comes second.
   void announce();
 
-  /// Makes `FORMAT` state `newest_format`, durably, unless it does. Not thread-safe.
+  /// Makes `FORMAT` state the format that `claim` got, durably, unless it does. Not thread-safe.
   caf::error raise_format();
 
   /// Moves the store into a new data directory inside this one, whose path it returns, and makes an empty one with
@@ -66,8 +67,9 @@ private:
   caf::error adopt_new_store() const;
 
   std::filesystem::path path_;
-  owned_fd lock_;       // descriptor of node.pid
-  uint32_t format_ = 0; // as in FORMAT; 0: there is none
+  owned_fd lock_;               // descriptor of node.pid
+  uint32_t format_ = 0;         // as in FORMAT; 0: there is none
+  uint32_t written_format_ = 0; // of this process
   bool announced_ = false;
 };
 

@@ -98,7 +98,7 @@ data_directory::create_function store_creator(const std::string& directory, cons
 
 caf::expected<std::string> set_store_aside(const std::string& directory, const rocks_store_options& options) {
   const auto create = store_creator(directory, make_rocks_settings(options));
-  auto claimed = data_directory::claim(directory, create);
+  auto claimed = data_directory::claim(directory, options.format, create);
   if (!claimed)
     return claimed.error();
   disk_reserve reserve{(*claimed)->database_path(), 0};
@@ -110,7 +110,7 @@ caf::expected<std::string> set_store_aside(const std::string& directory, const r
 caf::expected<std::unique_ptr<rocks_store>> open_rocks_store(const std::string& directory,
                                                              const rocks_store_options& options) {
   auto settings = make_rocks_settings(options);
-  auto claimed = data_directory::claim(directory, store_creator(directory, settings));
+  auto claimed = data_directory::claim(directory, options.format, store_creator(directory, settings));
   if (!claimed)
     return claimed.error();
   // Looked for before the database is opened for writing: that would already drop, move and delete files.

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "actors/seams/store.hpp"
+#include "actors/state/format.hpp"
 #include "runtime/storage/rocks_reader.hpp"
 #include "runtime/storage/value_sweep.hpp"
 
@@ -34,6 +35,7 @@ struct rocks_store_options {
   /// If the disk is too full to open the store, it is opened for reading. The first write that finds space reopens it,
   /// so until then only the thread that writes may use it.
   bool opens_when_full = false;
+  uint32_t format = newest_format; ///< the oldest one that correctly reads what its owner writes; `FORMAT` states it
 };
 
 /// A node's store in RocksDB: one column family per key space.

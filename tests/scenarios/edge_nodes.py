@@ -155,6 +155,8 @@ class VanTest(Scenario):
         self.assertLess(times[0], cut)
         self.assertEqual(times, list(range(times[0], times[-1] + 1, 10)))
         self.assertLessEqual(max(point["count"] for point in points), 11, "samples were stored twice")
+        # The previous image of the machine must still open this store.
+        self.assertEqual((van.home / "data/node.edge/FORMAT").read_text(), "overwatch-store 1\n")
 
 
 class FleetTest(Scenario):
