@@ -1,6 +1,7 @@
 #include "messages/task_fields.hpp"
 
 #include "messages/compensation.hpp"
+#include "messages/earlier_failures.hpp"
 #include "messages/edge.hpp"
 #include "messages/fields/tables.hpp"
 #include "messages/flow_control.hpp"
@@ -274,6 +275,7 @@ std::vector<task_row> make_task_rows() {
     {"may_owe", may_owe.number, type::binary, retries},
     {"signal_successor", signal_successor.number},
     {"has_kept_locks", has_kept_locks.number},
+    {"earlier_failures", earlier_failures.number},
 
     // The state machine removes these itself, from storage format 13 on.
     {"replaced_by", 120, type::binary, carried},

@@ -5,6 +5,7 @@
 #include "actors/state/keys.hpp"
 #include "actors/state/stored_gate.hpp"
 #include "messages/codec.hpp"
+#include "messages/earlier_failures.hpp"
 #include "messages/gate.hpp"
 #include "messages/settlement.hpp"
 #include "messages/worker.hpp"
@@ -77,11 +78,14 @@ attempts::taken_slots::iterator attempts::free_slot(taken_slots::iterator x) {
   return handed_over_.erase(x);
 }
 
-// Tells the handler which step writes the cluster accepts. A `noop` task has no steps, and is spared the copy.
-std::shared_ptr<const task_spec> attempts::spec_for_attempt(std::shared_ptr<const task_spec> spec, uint32_t format) {
-  if (format < replay_format || spec->task_type == "noop")
-    return spec;
-  auto copy = std::make_shared<task_spec>(*spec);
+// Tells the handler which step writes the cluster accepts, and how often the task has failed. A `noop` task needs
+// neither, and is spared the copy.
+std::shared_ptr<const task_spec> attempts::spec_for_attempt(const task_change& start, uint32_t format) {
+  if (format < replay_format || start.spec->task_type == "noop")
+    return start.spec;
+  auto copy = std::make_shared<task_spec>(*start.spec);
+  if (start.state.fence.attempt > 1)
+    copy->further.set(earlier_failures, start.state.failures);
   copy->further.set(has_step_extensions, true);
   if (format >= held_format)
     copy->further.set(accepts_step_reports, true);
@@ -107,10 +111,9 @@ attempts::outcomes attempts::begin(const task_change& change, uint32_t format) {
     return {sent_back(running, "the edge node disconnected before the attempt started")};
   if (!slot.pool)
     return {lost_attempt(running, "the pool failed before the attempt started")};
-  running.mark = talk_.assign(*slot.pool, {{spec_for_attempt(change.spec, format), change.payload},
-                                           change.state.fence,
-                                           *change.state.started_at,
-                                           change.parents});
+  running.mark = talk_.assign(
+    *slot.pool,
+    {{spec_for_attempt(change, format), change.payload}, change.state.fence, *change.state.started_at, change.parents});
   return {};
 }
 

@@ -184,7 +184,7 @@ private:
 
   static attempt_key key_of(const task_id& id, const fencing_token& x) { return {id, x.epoch, x.attempt}; }
 
-  static std::shared_ptr<const task_spec> spec_for_attempt(std::shared_ptr<const task_spec> spec, uint32_t format);
+  static std::shared_ptr<const task_spec> spec_for_attempt(const task_change& start, uint32_t format);
   outcomes begin(const task_change& change, uint32_t format);
   void hand_over(const task_id& id);
   taken_slots::iterator free_slot(taken_slots::iterator x);

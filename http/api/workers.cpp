@@ -6,6 +6,7 @@
 #include "http/auth/sessions.hpp"
 #include "http/json/task_json.hpp"
 #include "http/api/worker_reports.hpp"
+#include "messages/earlier_failures.hpp"
 #include "messages/settlement.hpp"
 
 #include <boost/json/monotonic_resource.hpp>
@@ -182,6 +183,8 @@ void append_claimed(std::string& out, const claimed_attempt& x) {
     .integer("steps_protocol", spec.further.get(has_step_extensions) ? 2 : 1)
     .boolean("can_hold", spec.further.get(accepts_step_reports).has_value())
     .boolean("can_settle", spec.further.get(accepts_settlement).has_value());
+  if (const auto failures = spec.further.get(earlier_failures); failures || x.fence.attempt == 1)
+    json.integer("failed_attempts", failures.value_or(0)).integer("max_attempts", spec.retry.max_attempts);
   if (holds_when_exhausted(spec))
     json.text("on_exhausted", name_of(exhaustion_policy::hold));
   json.close();
