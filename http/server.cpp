@@ -87,6 +87,8 @@ public:
     return {};
   }
 
+  void end_keep_alive() { loop_->end_keep_alive(); }
+
   void stop() {
     if (!loop_ || std::exchange(stopped_, true))
       return;
@@ -99,6 +101,7 @@ public:
   }
 
   uint16_t port() const { return port_; }
+  caf::actor_id sender() const { return bridge_.sender(); }
 
 private:
   http::dispatch_hooks compat_hooks() {
@@ -154,6 +157,10 @@ caf::expected<std::unique_ptr<http_server>> http_server::start(caf::actor_system
 }
 
 uint16_t http_server::port() const { return state_->port(); }
+
+caf::actor_id http_server::sender() const { return state_->sender(); }
+
+void http_server::end_keep_alive() { state_->end_keep_alive(); }
 
 void http_server::stop() { state_->stop(); }
 

@@ -47,6 +47,13 @@ public:
   /// Where it listens: the first one.
   uint16_t port() const;
 
+  /// The actor that sends the requests of all HTTP clients to the gateway.
+  caf::actor_id sender() const;
+
+  /// Closes idle connections, and from now on each other one after its response. Clients behind a load balancer then
+  /// reach another node. Requests are still served.
+  void end_keep_alive();
+
   /// Ends waiting requests with 503 and event streams; returns when all threads are gone, in 3 s at most.
   void stop();
 

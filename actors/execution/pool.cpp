@@ -396,6 +396,7 @@ pool_state::interface::behavior_type pool(pool_state::pointer self, pool_options
     [=](const workers_request&) { return self->state.workers(); },
     [=](caf::flush_atom) { self->state.take_place(); },
     [=](caf::tick_atom, uint64_t generation) { self->state.tick(generation); },
+    [=](const outliving_attempts& x) { self->state.exempt_from_drain(x.ids); },
   };
 }
 

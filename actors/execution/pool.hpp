@@ -58,6 +58,7 @@ public:
   void join(const leader_in_sight& what);
   void take_leases(const lease_grant& x);
   caf::result<drain_reply> drain(const drain_request& x);
+  void exempt_from_drain(const std::vector<task_id>& ids) { drain_.exempt.insert(ids.begin(), ids.end()); }
   pool_status status() const;
   workers_reply workers() const;
   void tick(uint64_t generation);
@@ -170,6 +171,7 @@ private:
     std::optional<caf::typed_response_promise<drain_reply>> promise;
     time_point until;
     std::optional<time_point> settled_by; // when it ends also with outcomes that are not settled
+    std::set<task_id> exempt;             // their attempts outlive the node
     drain_reply reply;
   } drain_;
 };

@@ -40,10 +40,17 @@ struct pool_options {
   std::function<timestamp()> clock = now;
 };
 
+/// Before a drain: the attempts of these tasks outlive the node, so the pool neither stops them nor waits for them.
+struct outliving_attempts {
+  std::vector<task_id> ids;
+};
+
 using pool_interface = pool_actor::extend<
   // The configuration has changed: `pool_options::slots` and `follows_node_limit`.
-  caf::reacts_to<caf::put_atom, uint32_t, bool>>;
+  caf::reacts_to<caf::put_atom, uint32_t, bool>, caf::reacts_to<outliving_attempts>>;
 
 pool_interface spawn_pool(caf::actor_system& system, pool_options options, journal_actor journal);
 
 } // namespace overwatch
+
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::outliving_attempts)

@@ -160,7 +160,8 @@ void pool_state::tick(uint64_t generation) {
   watch_leaders(time);
   if (drain_.promise && time >= drain_.until)
     for (auto& [id, x] : running_)
-      ask_to_stop(x, cancellation::cause::shutdown);
+      if (drain_.exempt.count(id) == 0)
+        ask_to_stop(x, cancellation::cause::shutdown);
   outcomes_.queue_overdue(time, options_.resend_after);
   send_outcomes();
   start_waiting();
@@ -192,7 +193,9 @@ caf::result<drain_reply> pool_state::drain(const drain_request& x) {
 
 // Over when nothing runs, and what has ended is in the log, or can not get there.
 void pool_state::finish_drain() {
-  if (!drain_.promise || !drain_.promise->pending() || !running_.empty() || !waiting_.empty() || !capturing_.empty())
+  const auto is_exempt = [this](const auto& x) { return drain_.exempt.count(x.first) > 0; };
+  if (!drain_.promise || !drain_.promise->pending() || !std::all_of(running_.begin(), running_.end(), is_exempt) ||
+      !waiting_.empty() || !capturing_.empty())
     return;
   auto time = self_->clock().now();
   if (!drain_.settled_by)

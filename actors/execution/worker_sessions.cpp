@@ -261,6 +261,7 @@ void worker_sessions_state::retire(const pool_actor& pool) {
   self_->request(pool, retirement_limit, drain_request{}).then(leave, [](const caf::error&) {});
 }
 
+// The attempts of a worker in another process continue, and their leases decide as after a crash of this node.
 caf::result<drain_reply> worker_sessions_state::drain(const drain_request& x) {
   draining_ = true;
   struct sum {
@@ -277,9 +278,14 @@ caf::result<drain_reply> worker_sessions_state::drain(const drain_request& x) {
   for (auto& [id, session] : sessions_) {
     drop_claims(session, refuse_stopping());
     give_back_all(session);
+    std::map<std::string, outliving_attempts> outliving; // by task type
+    if (!ends_with_node(session.what))
+      for (const auto& which : session.attempts)
+        outliving[attempts_.at(which).context->task().task_type].ids.push_back(which.id);
     for (auto& [type, served] : session.services) {
       if (!served.pool)
         continue;
+      self_->send(caf::actor_cast<pool_interface>(served.pool), std::move(outliving[type]));
       ++all->missing;
       self_->request(served.pool, x.limit + retirement_limit, x)
         .then(

@@ -249,8 +249,6 @@ void worker_sessions_state::keep_ticking() {
     self_->delayed_send(self_, options_.tick_interval, caf::tick_atom::value);
 }
 
-// A worker that ignores a shutdown may have failed over. Reported as lost, its attempt goes on if the scheduler has
-// renewed it.
 void worker_sessions_state::watch_attempts(session& x, time_point time) {
   for (auto i = x.attempts.begin(); i != x.attempts.end();) {
     auto which = *i++;

@@ -35,6 +35,7 @@ struct host_links {
   journal_actor journal;
   membership_actor membership;
   std::vector<replica_actor> replicas; ///< of all partitions; empty while the node is in no cluster
+  member_id member = 0;                ///< this node in their groups
   std::string waiting_for;             ///< why there is no replica yet
   generator_actor generator;
   gate_manager_actor gates;

@@ -12,8 +12,6 @@
 namespace overwatch {
 
 failure task_intake::cannot_take(size_t tasks, size_t bytes) const {
-  if (gateway_.leaving)
-    return {ec::not_leader, {}, "this node is stopping; use another node, or try again after the restart"};
   if (!gateway_.links.scheduler)
     return node_not_ready();
   if (gateway_.disk.state != disk_state::ok)

@@ -19,6 +19,7 @@ constexpr size_t max_moves = 16;                                 // per interval
 constexpr auto low_disk_pause = std::chrono::seconds{20};        // before a node with a low disk is tried again
 constexpr auto transfer_timeout = std::chrono::seconds{5};
 constexpr auto settle_timeout = std::chrono::seconds{5}; // the log does not move while the disk is full
+constexpr auto pause_before_transfer = std::chrono::seconds{1};
 constexpr auto flush_timeout = std::chrono::seconds{30};
 
 /// Supervises the Raft groups and the actors that decide on their state. The singletons restart alone; any other
@@ -112,6 +113,7 @@ class replica_host_role final : public supervisor {
 
   void start_partitions() {
     shipper_ = watch("state_shipper", spawn_state_shipper(system(), setup_->threads, setup_->db, setup_->shipper));
+    own_.member = identity_->member;
     while (partitions_.size() < identity_->partitions)
       start_scheduler();
     for (auto& one : partitions_)
@@ -332,13 +334,26 @@ class replica_host_role final : public supervisor {
       hand_over();
   }
 
-  // Leadership moves to other nodes first, so that no client waits for an election.
+  // The schedulers start nothing and refuse writes. `then` is called when those that they have accepted are applied.
+  void settle(std::chrono::seconds limit, const std::function<void()>& then) {
+    for (const auto& one : own_.schedulers)
+      self_->send(one, caf::leave_atom::value);
+    ask_each<scheduler_status>(own_.schedulers, limit, settle_request{}, [then](const auto&) { then(); });
+  }
+
+  // Leadership moves to other nodes first, so that no client waits for an election. A write that is still in progress
+  // during the transfer would have an unknown outcome.
   void hand_over() {
+    if (leads_any() && std::any_of(peers_.begin(), peers_.end(), [](const auto& x) { return x.second.up; }))
+      settle(pause_before_transfer, [this] { transfer_leaderships(); });
+    else
+      serve_without_starts();
+  }
+
+  void transfer_leaderships() {
     handing_over_until_ = self_->clock().now() + transfer_timeout;
-    if (!leads_any() || std::none_of(peers_.begin(), peers_.end(), [](const auto& x) { return x.second.up; })) {
+    if (!leads_any())
       end_hand_over();
-      return;
-    }
     for (partition_id number = 0; number < partitions_.size(); ++number)
       if (partitions_[number].leader.here)
         self_->request(own_.replicas[number], transfer_timeout, transfer_request{number, {}})
@@ -351,18 +366,24 @@ class replica_host_role final : public supervisor {
     self_->delayed_send(self_, transfer_timeout, caf::tick_atom::value);
   }
 
-  // Attempts that have started reach their pools before the drain, so that the pools can requeue them.
   void end_hand_over() {
-    if (!std::exchange(handing_over_until_, std::nullopt))
-      return;
-    for (const auto& one : own_.schedulers)
-      self_->send(one, caf::leave_atom::value);
-    ask_each<scheduler_status>(own_.schedulers, settle_timeout, settle_request{}, [this](const auto&) { step_done(); });
+    if (std::exchange(handing_over_until_, std::nullopt))
+      serve_without_starts();
+  }
+
+  // Attempts that have started reach their pools before the drain, so that the pools can requeue them. Those that run
+  // during the drain may write steps, keys and tasks, and would fail if that was refused.
+  void serve_without_starts() {
+    settle(settle_timeout, [this] {
+      for (const auto& one : partitions_)
+        self_->send(one.scheduler, caf::open_atom::value);
+      step_done();
+    });
   }
 
   // The outcomes of the drained pools are in the log before the state is written for the last time.
   void drain(milliseconds /*limit*/) override {
-    ask_each<scheduler_status>(own_.schedulers, flush_timeout, settle_request{}, [this](const auto&) {
+    settle(flush_timeout, [this] {
       ask_each<uint64_t>(own_.replicas, flush_timeout, flush_request{}, [this](const auto&) { step_done(); });
     });
   }

@@ -206,7 +206,7 @@ caf::result<propose_reply> scheduler_state::propose(propose_request& x) {
 // A new cluster has the newest format only some moments after its begin: what needs it waits, and is refused when a
 // node does not know it.
 void scheduler_state::enter(propose_request&& x, propose_promise promise) {
-  if (!lead_ || leaving_) {
+  if (!lead_ || refuses_writes_) {
     promise.deliver(
       make_error(ec::not_leader, leaving_ ? "this node is stopping; use another node, or try again after the restart"
                                           : "this node is not ready yet; try again in a moment"));
@@ -1162,6 +1162,7 @@ scheduler_state::interface::behavior_type scheduler(scheduler_state::pointer sel
     [=](caf::redirect_atom, const caf::strong_actor_ptr& hub) {
       self->state.set_events(caf::actor_cast<event_hub_actor>(hub));
     },
+    [=](caf::open_atom) { self->state.accept_writes(); },
   };
 }
 

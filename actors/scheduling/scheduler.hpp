@@ -55,7 +55,8 @@ public:
   void progress(progress_batch& x);
   void set_disk(const disk_report& x);
   void cancel_running();
-  void leave() { leaving_ = true; }
+  void leave() { leaving_ = refuses_writes_ = true; }
+  void accept_writes() { refuses_writes_ = false; }
   void send_gathered();
   void time_comes(uint64_t alarm);
   void parents_due(uint64_t alarm);
@@ -138,7 +139,8 @@ private:
   std::optional<leadership> lead_; // none: another node leads
   std::map<std::string, std::string> settings_;
   uint32_t format_ = first_format;
-  bool leaving_ = false;
+  bool leaving_ = false;        // the node stops, so nothing starts
+  bool refuses_writes_ = false; // while it transfers its leadership, and just before it closes
   disk_state disk_ = disk_state::ok;
 
   // They go on over leaderships, so that what comes late is told from what is new.

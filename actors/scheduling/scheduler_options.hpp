@@ -30,7 +30,10 @@ struct scheduler_options {
   std::function<timestamp()> clock = now;
 };
 
-using scheduler_interface = scheduler_actor::extend<caf::reacts_to<caf::redirect_atom, caf::strong_actor_ptr>>;
+using scheduler_interface =
+  scheduler_actor::extend<caf::reacts_to<caf::redirect_atom, caf::strong_actor_ptr>,
+                          // After a `leave_atom`: accept writes again until the next one, but still start nothing.
+                          caf::reacts_to<caf::open_atom>>;
 
 scheduler_interface spawn_scheduler(caf::actor_system& system, scheduler_options options, event_hub_actor events);
 

@@ -165,6 +165,9 @@ public:
     line_.ask_for(std::move(request), std::move(then));
   }
 
+  /// The actor that sends all requests to the gateway.
+  caf::actor_id sender() const { return line_.carrier_.id(); }
+
   /// For what goes on after the answer.
   const gateway_line& line() const { return line_; }
 

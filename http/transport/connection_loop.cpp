@@ -62,6 +62,13 @@ public:
 
   std::shared_ptr<connection_thread> thread() const { return calls_; }
 
+  void end_keep_alive() {
+    mailbox_->put([this] {
+      keeps_connections_ = false;
+      end_each([](const held& x) { return x.at == stage::request && x.is_reused && x.inbox.empty(); });
+    });
+  }
+
   void stop(milliseconds farewell) {
     if (thread_.joinable()) {
       mailbox_->put([this, farewell] { take_leave(farewell); });
@@ -79,6 +86,8 @@ private:
     if (options_.log)
       options_.log(log_level::error, "http: a response failed: " + reason);
   }
+
+  bool keeps_connections() const override { return keeps_connections_; }
 
   void watch(int fd, uint32_t events) { control(EPOLL_CTL_ADD, fd, events); }
 
@@ -380,7 +389,7 @@ private:
     waiting_request client;
     client.head_only = request->head.fields().method() == "HEAD";
     if (!request->head.error() && request->body.complete()) {
-      client.keep = request->head.fields().keeps_alive() && !stopping_;
+      client.keep = request->head.fields().keeps_alive();
       client.drained = x->inbox.empty();
     }
     auto record = request->recorder(*answer);
@@ -433,6 +442,7 @@ private:
     next->watched = x.watched;
     next->interest = x.interest;
     next->at = stage::request;
+    next->is_reused = true;
     next->deadline = clock::now() + idle_limit;
     auto previous = std::exchange(clients_.at(next->connection.fd()), next);
     previous->forget();
@@ -529,13 +539,18 @@ private:
 
   void take_leave(milliseconds farewell) {
     stopping_ = true;
+    keeps_connections_ = false;
     stop_at_ = clock::now() + farewell;
     listeners_.clear();
-    std::vector<held_ptr> silent;
+    end_each([](const held& x) { return !is_answering(x); });
+  }
+
+  void end_each(bool (*is_chosen)(const held&)) {
+    std::vector<held_ptr> chosen;
     for (const auto& [fd, x] : clients_)
-      if (!is_answering(*x))
-        silent.push_back(x);
-    for (const auto& x : silent)
+      if (is_chosen(*x))
+        chosen.push_back(x);
+    for (const auto& x : chosen)
       end(*x);
   }
 
@@ -555,6 +570,7 @@ private:
   std::array<char, channel::record_bytes> buffer_{}; // for one read
   size_t answering_ = 0;                             // clients in the stages `working` and `answer`
   bool full_ = false;                                // no file descriptors are left
+  bool keeps_connections_ = true;
   bool stopping_ = false;
   clock::time_point stop_at_;
 };
@@ -569,6 +585,8 @@ connection_loop::~connection_loop() { stop(milliseconds{0}); }
 void connection_loop::start() { state_->start(); }
 
 std::shared_ptr<connection_thread> connection_loop::thread() const { return state_->thread(); }
+
+void connection_loop::end_keep_alive() { state_->end_keep_alive(); }
 
 void connection_loop::stop(milliseconds farewell) { state_->stop(farewell); }
 

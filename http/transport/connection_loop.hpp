@@ -44,6 +44,10 @@ public:
   /// Its thread, which may be asked for things before it starts, too.
   std::shared_ptr<connection_thread> thread() const;
 
+  /// Closes the connections that are idle between two requests, and from now on each other one after its response.
+  /// New connections are still served.
+  void end_keep_alive();
+
   /// Takes no connections any more, waits up to `farewell` until all who wait for an answer have got one, and ends.
   void stop(milliseconds farewell);
 

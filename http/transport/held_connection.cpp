@@ -16,7 +16,8 @@ constexpr std::string_view start_of_every_response = "HTTP/1.1 ";
 void held_connection::answer(response x) {
   if (!is_open())
     return;
-  keep_ = keep_ && !x.close;
+  // After a 503, a client behind a load balancer needs a new connection to reach another node.
+  keep_ = keep_ && !x.close && x.status != 503 && owner_.keeps_connections();
   x.headers.insert(0, answer_.headers);
   last_ = true;
   add_head(text_of(x, keep_, head_only_));

@@ -28,6 +28,7 @@ public:
   virtual ~connection_holder() = default;
   virtual void flush(held_connection& x) = 0; ///< it has something to send
   virtual void end(held_connection& x) = 0;
+  virtual bool keeps_connections() const = 0;         ///< false: each response ends its connection
   virtual void failed(const std::string& reason) = 0; ///< an answer could not be made
 };
 
@@ -110,8 +111,9 @@ public:
   clock::time_point active_at = clock::now(); ///< when the client last sent or took something
   clock::time_point deadline = never;         ///< for the client to do its part
   clock::time_point remind_at = never;
-  bool watched = false;  ///< the system tells of `interest`
-  uint32_t interest = 0; ///< events of epoll
+  bool is_reused = false; ///< it has carried an earlier request
+  bool watched = false;   ///< the system tells of `interest`
+  uint32_t interest = 0;  ///< events of epoll
 
 private:
   bool is_open() const { return connection.fd() >= 0 && at == stage::answer && !last_; }

@@ -75,25 +75,17 @@ TEST_F(StopTest, ShortCommandMayEndWithinTheDrainTimeout) {
   EXPECT_EQ(lines_in(record()), 1u);
 }
 
-TEST_F(StopTest, NewWorkIsRefusedWhileItStops) {
+TEST_F(StopTest, NewWorkIsStoredButNotStartedWhileItStops) {
   use_command("echo run >>" + record() + "; exec sleep 30");
   options_.more_config = "node { drain-timeout = 3s }";
   start();
   submit_running();
   ::kill(node_->pid(), SIGTERM);
-  auto refused = false;
-  EXPECT_TRUE(support::eventually([&] {
-    try {
-      auto answer = client_->post("/tasks", R"({"name":"late","task_type":"noop"})");
-      refused = answer.status == 503;
-      EXPECT_TRUE(answer.status == 503 || answer.status == 200) << answer.status;
-      return refused;
-    } catch (const support::http_error&) {
-      return true; // gone
-    }
-  }));
-  EXPECT_TRUE(refused);
+  EXPECT_TRUE(support::eventually(
+    [&] { return client_->post("/workers", R"({"name":"late","types":{"mail":1}})").status == 503; }));
+  client_->submit(command_task("long"));
   node_->stop();
+  EXPECT_EQ(lines_in(record()), 1u);
 }
 
 TEST_F(StopTest, TakenPortIsNamed) {

@@ -714,7 +714,7 @@ TEST_F(WorkerSessionsTest, RegistrationNamesTheFieldThatIsWrong) {
   EXPECT_EQ(fault.field, "/subsystems/1");
 }
 
-TEST_F(WorkerSessionsTest, NodeThatStopsSendsClaimsAway) {
+TEST_F(WorkerSessionsTest, NodeThatStopsSendsClaimsAwayAndLeavesAttemptsAlone) {
   auto worker = attach();
   auto id = submit_resize();
   auto attempt = claim_one(worker);
@@ -724,6 +724,18 @@ TEST_F(WorkerSessionsTest, NodeThatStopsSendsClaimsAway) {
   failure fault;
   pending.receive([](claim_reply&) { ADD_FAILURE(); }, [&](caf::error& error) { fault = describe(error); });
   EXPECT_EQ(fault.code, ec::unavailable);
+  EXPECT_EQ(receive_reply<drain_reply>(drained).requeued, 0u);
+  advance(2s);
+  EXPECT_TRUE(beat(worker, {attempt}).stops.empty());
+  EXPECT_FALSE(finish(worker, done(attempt)));
+  EXPECT_EQ(status_of(id), task_status::completed);
+}
+
+TEST_F(WorkerSessionsTest, NodeThatStopsEndsTheAttemptsOfItsOwnPrograms) {
+  auto worker = attach(2, caf::actor_cast<caf::strong_actor_ptr>(self_));
+  auto id = submit_resize();
+  auto attempt = claim_one(worker);
+  auto drained = self_->request(sessions, caf::infinite, drain_request{1s});
   advance(2s);
   EXPECT_EQ(beat(worker, {attempt}).stops.at(0).reason, stop_reason::shutdown);
   auto how = done(attempt);

@@ -195,7 +195,7 @@ TEST_F(GatewayTest, LowDiskRefusesNewTasksAndEndsTheOthers) {
   EXPECT_EQ(status_of(id), task_status::completed);
 }
 
-TEST_F(GatewayTest, NodeThatStartsOrStopsRefusesTasks) {
+TEST_F(GatewayTest, NodeThatStartsRefusesTasksAndOneThatStopsIsNotReady) {
   auto alone = keep(system_.spawn(gateway, gateway_settings));
   failure fault;
   ask<submit_reply>(alone, submit_request{{task("early")}}, &fault);
@@ -207,7 +207,7 @@ TEST_F(GatewayTest, NodeThatStartsOrStopsRefusesTasks) {
   EXPECT_TRUE(ask<node_status>(gateway_handle, status_request{}).ready);
   caf::anon_send(gateway_handle, caf::leave_atom::value);
   settle();
-  EXPECT_EQ(refused_submit({task("late")}).code, ec::not_leader);
+  EXPECT_FALSE(ask<node_status>(gateway_handle, status_request{}).ready);
   EXPECT_TRUE(ask<node_status>(gateway_handle, status_request{}).stopping);
 }
 

@@ -13,6 +13,7 @@ class idle_holder : public connection_holder {
 public:
   void flush(held_connection&) override {}
   void end(held_connection&) override {}
+  bool keeps_connections() const override { return true; }
   void failed(const std::string&) override {}
 };
 

@@ -1,0 +1,133 @@
+#!/usr/bin/env python3
+"""graceful_stop_test.py OVERWATCH: what a worker without a library, a client and a rule see of a node's restart."""
+
+import contextlib
+import http.client
+import json
+import os
+import signal
+import sys
+import unittest
+from pathlib import Path
+from urllib.parse import urlsplit
+
+BINARY = os.environ["OVERWATCH_BINARY"] = sys.argv.pop(1)
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "clients" / "python"))
+
+from support import WAIT, LocalNode, TestCase, eventually, overwatch
+
+NOOP = {"name": "n", "task_type": "noop"}
+
+
+class GracefulStopTest(TestCase):
+    """The node's own command `hold` runs until the file `go` exists, which keeps a stopping node in its drain."""
+
+    def setUp(self):
+        self.home = self.directory()
+        script = f"touch {self.home}/held; until test -e {self.home}/go; do sleep 0.1; done"
+        config = self.home / "conf"
+        config.write_text(f'commands {{ hold {{ argv = ["/bin/sh", "-c", "{script}"] }} }}\n')
+        options = f"--config-file={config}", f"--http={self.reserve_address()}", "--node-drain-timeout=10m"
+        self.node = self.enter(LocalNode(*options, data_dir=self.home / "data"))
+        self.addCleanup((self.home / "go").touch)
+        self.call = overwatch.Client(self.node.url, timeout=WAIT).request
+
+    def connect(self):
+        return self.enter(contextlib.closing(http.client.HTTPConnection(urlsplit(self.node.url).netloc, timeout=WAIT)))
+
+    def send(self, method, path, body=None, connection=None):
+        """One request without retries."""
+        connection = connection or self.connect()
+        connection.request(method, f"/api/overwatch{path}", body and json.dumps(body))
+        response = connection.getresponse()
+        response.read()
+        return response
+
+    def begin_stop(self):
+        self.call("POST", "/tasks", {"name": "hold", "task_type": "user_task", "payload": {"command": "hold"}})
+        eventually((self.home / "held").exists)
+        os.kill(int((self.home / "data/node.pid").read_text()), signal.SIGTERM)
+        eventually(lambda: self.send("POST", "/workers", {"name": "late", "types": {"mail": 1}}).status == 503)
+
+    def claim(self, **options):
+        worker = self.call("POST", "/workers", {"name": "plain", "types": {"mail": 1}, "lease": WAIT})["id"]
+        self.call("POST", "/tasks", {"name": "m", "task_type": "mail", **options})
+        return worker, self.claim_next(worker)
+
+    def claim_next(self, worker):
+        return eventually(lambda: self.call("POST", f"/workers/{worker}/claim", {"wait": "5s"})["attempts"])[0]
+
+    def finish(self, worker, attempt, **outcome):
+        body = {"attempts": [{"id": attempt["id"], "token": attempt["token"], **outcome}]}
+        self.assertIsNone(self.call("POST", f"/workers/{worker}/finish", body)["attempts"][0]["error"])
+
+    def test_an_attempt_of_a_worker_outlives_the_restart_and_does_not_delay_it(self):
+        worker, attempt = self.claim()
+        os.kill(int((self.home / "data/node.pid").read_text()), signal.SIGTERM)
+        eventually(lambda: not (self.home / "data/node.pid").read_text())
+        self.node.stop()
+        self.node.start()
+        beat = {"attempts": [{"id": attempt["id"], "token": attempt["token"]}]}
+        self.assertEqual(self.call("POST", f"/workers/{worker}/heartbeat", beat)["stop"], [])
+        self.finish(worker, attempt, result={"sent": 1})
+        task = self.call("GET", f"/tasks/{attempt['id']}")
+        self.assertEqual((task["status"], task["attempt"]), ("completed", 1))
+
+    def test_a_stopping_node_stores_what_running_attempts_write_but_starts_nothing(self):
+        worker, attempt = self.claim()
+        self.begin_stop()
+        self.assertEqual(self.send("GET", "/health/ready").status, 503)
+        write = {"id": attempt["id"], "token": attempt["token"], "steps": [{"kind": "run", "name": "charge"}]}
+        self.assertIsNone(self.call("POST", "/workers/steps", {"attempts": [write]})["attempts"][0]["error"])
+        self.assertLess(self.send("PUT", "/keys/balance", 30).status, 300)
+        receipt = self.call("POST", "/tasks", NOOP)["id"]
+        self.finish(worker, attempt)
+        self.assertEqual(self.call("GET", f"/tasks/{receipt}")["status"], "queued")
+        (self.home / "go").touch()
+        self.node.stop()
+        self.node.start()
+        self.assertEqual(self.call("GET", "/keys/balance")["value"], "30")
+        eventually(lambda: self.call("GET", f"/tasks/{receipt}")["status"] == "completed")
+
+    def test_a_stopping_node_ends_its_connections(self):
+        idle = self.connect()
+        self.assertEqual(self.send("GET", "/health/live", connection=idle).getheader("Connection"), "keep-alive")
+        self.begin_stop()
+        self.assertEqual(idle.sock.recv(1), b"")
+        self.assertEqual(self.send("GET", "/health/live").getheader("Connection"), "close")
+
+    def test_a_claim_has_the_failures_and_their_limit(self):
+        worker, first = self.claim(retry={"max_attempts": 3, "base": 0})
+        self.finish(worker, first, status="released")
+        second = self.claim_next(worker)
+        self.finish(worker, second, status="failed", message="no")
+        attempts = first, second, self.claim_next(worker)
+        counts = [(x["attempt"], x["failed_attempts"], x["max_attempts"]) for x in attempts]
+        self.assertEqual(counts, [(1, 0, 3), (2, 0, 3), (3, 1, 3)])
+
+    def test_events_that_wait_for_a_rule_are_evaluated_once_after_the_restart(self):
+        # Events of tasks that a rule created fire another rule only 60 times a minute, so the others wait.
+        for name, cause, made in ("first", "order", "link"), ("second", "link", "ticket"):
+            rule = {
+                "on": ["task_completed"],
+                "condition": f'event ~= nil and event.task_name == "{cause}"',
+                "make": f'return {{name = "{made}", task_type = "noop", description = event.task_id}}',
+            }
+            self.call("PUT", f"/rules/{name}", rule)
+        orders = 66
+        self.call("POST", "/tasks/batch", [{**NOOP, "name": "order"}] * orders)
+        eventually(lambda: self.call("GET", "/rules/second")["fired"] >= 60)
+        self.node.stop()
+        self.node.start()
+        rule = eventually(lambda: (x := self.call("GET", "/rules/second"))["waiting_events"] == 0 and x)
+        self.assertEqual(rule["lost_events"], 0)
+
+        def causes():
+            return [x["description"] for x in self.call("GET", "/tasks", limit=1000) if x["name"] == "ticket"]
+
+        eventually(lambda: len(causes()) >= orders)
+        self.assertEqual((len(causes()), len(set(causes()))), (orders, orders))
+
+
+if __name__ == "__main__":
+    unittest.main()
