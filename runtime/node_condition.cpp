@@ -1,5 +1,7 @@
 #include "runtime/node_condition.hpp"
 
+#include "messages/votes.hpp"
+
 #include <caf/scoped_actor.hpp>
 
 #include <algorithm>
@@ -37,7 +39,7 @@ node_looks::readiness judge_readiness(const node_status& status, const cluster_s
     return {true, status.problem};
   const auto lacks_leader =
     std::any_of(cluster.partitions.begin(), cluster.partitions.end(), [](const auto& x) { return x.leader.empty(); });
-  const auto waits = !cluster.waiting_for.empty() || (cluster.nodes.size() > 1 && lacks_leader);
+  const auto waits = !cluster.waiting_for.empty() || (cluster.nodes.size() > 1 && lacks_leader) || is_learner(cluster);
   if (waits && passed >= others_limit)
     return {true, "listening; waiting for other nodes: " +
                     (cluster.waiting_for.empty() ? status.problem : cluster.waiting_for)};

@@ -3,6 +3,7 @@
 #include "actors/state/edge_documents.hpp"
 #include "messages/codec.hpp"
 #include "messages/reply_handler.hpp"
+#include "messages/votes.hpp"
 
 #include <caf/actor_system.hpp>
 #include <caf/event_based_actor.hpp>
@@ -48,9 +49,8 @@ private:
 
   void ask_leader() {
     ask(options_.router, cluster_request{static_cast<partition_id>(partition_)}, [this](const cluster_status& x) {
-      const auto is_own_vote = [this](const group_member& y) { return y.id == options_.member && y.voter; };
       for (const auto& group : x.partitions)
-        if (std::any_of(group.members.begin(), group.members.end(), is_own_vote))
+        if (votes_in(group, options_.member))
           needed_ = group.committed;
       needed_ ? check_replica() : retry();
     });

@@ -5,6 +5,7 @@
 #include "actors/events/runnable_metrics.hpp"
 #include "actors/events/worker_metrics.hpp"
 #include "actors/front/gateway_requests.hpp"
+#include "messages/votes.hpp"
 
 #include <algorithm>
 
@@ -60,9 +61,9 @@ caf::result<node_status> node_answers::status() {
       status.problem = "the disk is nearly full; new tasks are rejected";
     gateway_.ask(
       gateway_.links.journal, journal_stats_request{},
-      [promise, status](const journal_stats& journal) mutable {
+      [this, promise, status](const journal_stats& journal) mutable {
         status.disk_free_bytes = journal.disk.free_bytes;
-        promise.deliver(std::move(status));
+        check_votes(std::move(status), promise);
       },
       promise);
   };
@@ -75,6 +76,25 @@ caf::result<node_status> node_answers::status() {
     },
     promise);
   return promise;
+}
+
+// A rolling restart stops the next node when this one is ready, so this one must count in every majority by then.
+void node_answers::check_votes(node_status status, caf::typed_response_promise<node_status> promise) {
+  if (!status.ready || votes_everywhere_) {
+    promise.deliver(std::move(status));
+    return;
+  }
+  const auto& links = gateway_.links;
+  gather<group_status>(links.replicas, group_request{},
+                       [this, promise, status, member = links.member,
+                        partitions = links.replicas.size()](std::vector<group_status>& groups) mutable {
+                         const auto votes = [member](const group_status& x) { return x.leads || votes_in(x, member); };
+                         status.ready = groups.size() == partitions && std::all_of(groups.begin(), groups.end(), votes);
+                         votes_everywhere_ = status.ready && partitions > 0;
+                         if (!status.ready)
+                           status.problem = "the node is catching up with the cluster, and does not vote yet";
+                         promise.deliver(std::move(status));
+                       });
 }
 
 caf::result<command_servers_reply> node_answers::command_servers(const command_servers_request& x) const {

@@ -19,9 +19,11 @@ public:
 private:
   template <class Reply, class Actors, class Request>
   void gather(const Actors& actors, const Request& x, std::function<void(std::vector<Reply>&)> done);
+  void check_votes(node_status status, caf::typed_response_promise<node_status> promise);
   void with_attached(pools_reply reply, caf::typed_response_promise<pools_reply> promise);
 
   gateway_context& gateway_;
+  bool votes_everywhere_ = false; // a voter never becomes a learner again
 };
 
 } // namespace overwatch

@@ -1,4 +1,5 @@
 #include "messages/error_code.hpp"
+#include "messages/votes.hpp"
 #include "runtime/monitoring/monitors/kinds.hpp"
 #include "runtime/monitoring/monitors/metrics.hpp"
 #include "runtime/monitoring/monitors/own_certificates.hpp"
@@ -87,7 +88,7 @@ private:
     probe_finding result;
     result.resource_id = status.node;
     auto is_expected = status.stopping || now() - status.started_at < time_to_start;
-    if (!status.ready && !is_expected)
+    if (!status.ready && !is_expected && !(is_learner(cluster) && status.disk == disk_state::ok))
       result.problem = status.problem.empty() ? status.node + " is not ready" : status.problem;
     uint64_t lag = 0;
     double leaderless = 0;
