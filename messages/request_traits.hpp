@@ -36,15 +36,21 @@ struct has_level : std::false_type {};
 template <class Request>
 struct has_level<Request, std::void_t<decltype(std::declval<Request>().level)>> : std::true_type {};
 
-/// Whether a client may send the request again after it got no response.
+/// Whether the request is known to change nothing.
 template <class Request>
-bool is_idempotent(const Request&) {
+bool is_read(const Request&) {
   return only_reads<Request>::value || has_level<Request>::value ||
          is_any_of<Request, log_request, get_snapshot_request, status_request, pools_request, workers_request,
-                   subsystems_request, cluster_request, event_request, metrics_request, import_request, cancel_request,
-                   write_steps_request, signal_request, heartbeat_request, finish_request, leave_request>;
+                   subsystems_request, cluster_request, event_request, metrics_request>;
 }
-inline bool is_idempotent(const settings_request& x) { return x.set.empty(); }
+inline bool is_read(const settings_request& x) { return x.set.empty(); }
+
+/// Whether a client may send the request again after it got no response.
+template <class Request>
+bool is_idempotent(const Request& x) {
+  return is_read(x) || is_any_of<Request, import_request, cancel_request, write_steps_request, signal_request,
+                                 heartbeat_request, finish_request, leave_request>;
+}
 
 /// How long the request may wait on purpose.
 template <class Request>

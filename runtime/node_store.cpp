@@ -6,6 +6,9 @@
 #include "config/log/log.hpp"
 #include "config/settings/cluster_nodes.hpp"
 #include "runtime/store_contents.hpp"
+#include "runtime/unused_mark.hpp"
+
+#include <filesystem>
 
 namespace overwatch {
 
@@ -26,13 +29,27 @@ bool has_only_run_alone(const store& db, const settings& config) {
 
 caf::expected<std::unique_ptr<rocks_store>> open_node_store(const settings& config) {
   const rocks_store_options options{config.storage.cache_mb, config.storage.write_buffer_mb};
+  std::error_code unknown;
+  const auto is_new = !std::filesystem::exists(config.node.data_dir + "/FORMAT", unknown) && !unknown;
   auto db = open_rocks_store(config.node.data_dir, options);
-  if (!db || config.cluster.nodes.size() < 2 || !has_only_run_alone(**db, config) || !describe_user_data(**db).empty())
+  if (!db)
     return db;
+  unused_mark mark{config.node.data_dir};
+  if (config.cluster.nodes.size() < 2) {
+    if (is_new)
+      mark.set();
+    return db;
+  }
+  // An earlier release may have run on the store meanwhile, and would have left the mark.
+  if (!mark.is_set() || !has_only_run_alone(**db, config) || !describe_user_data(**db).empty()) {
+    mark.clear();
+    return db;
+  }
   db->reset();
   const auto aside = set_store_aside(config.node.data_dir, options);
   if (!aside)
     return aside.error();
+  mark.clear();
   log_line(severity::info, "node", "the store holds no user data, so it was set aside to join the configured cluster",
            {{"former_store", *aside}});
   return open_rocks_store(config.node.data_dir, options);

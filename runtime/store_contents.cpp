@@ -165,7 +165,7 @@ std::string store_contents::describe() {
     due_ = time + description_lifetime;
     next_ = std::async(std::launch::async, [&db = db_] {
       auto text = describe_user_data(db);
-      return text.empty() ? "no user data" : text;
+      return text.empty() ? "no tasks or definitions" : text;
     });
   }
   return latest_;

@@ -17,6 +17,8 @@ public:
       rows_.emplace(request, std::move(row));
     }
     others_ = others_.or_else(part.others);
+    if (part.on_change)
+      on_change_ = std::move(part.on_change);
   }
 
   using behavior_impl::invoke;
@@ -29,9 +31,9 @@ public:
     auto& row = *found->second;
     if (row.modifies() && content.shared()) {
       auto copy = caf::message::copy(content);
-      row.run(visitor, copy.content());
+      row.run(visitor, copy.content(), on_change_);
     } else {
-      row.run(visitor, content);
+      row.run(visitor, content, on_change_);
     }
     return caf::match_case::match;
   }
@@ -39,6 +41,7 @@ public:
 private:
   std::unordered_map<std::type_index, std::unique_ptr<table_row>> rows_;
   caf::message_handler others_;
+  std::function<void()> on_change_;
 };
 
 } // namespace

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "actors/front/request_checks.hpp"
+#include "messages/request_traits.hpp"
 
 #include <caf/behavior.hpp>
 #include <caf/deduce_mpi.hpp>
@@ -8,6 +9,7 @@
 #include <caf/message_handler.hpp>
 #include <caf/result.hpp>
 
+#include <functional>
 #include <memory>
 #include <type_traits>
 #include <typeinfo>
@@ -28,7 +30,10 @@ public:
 
   const std::type_info& request() const { return request_; }
   bool modifies() const { return modifies_; } ///< the request, which therefore must not be shared
-  virtual void run(caf::detail::invoke_result_visitor& visitor, caf::type_erased_tuple& content) = 0;
+
+  /// `on_change` may be empty; see `handler_list`.
+  virtual void run(caf::detail::invoke_result_visitor& visitor, caf::type_erased_tuple& content,
+                   const std::function<void()>& on_change) = 0;
 
 private:
   const std::type_info& request_;
@@ -44,12 +49,15 @@ class handler_row final : public table_row {
 public:
   explicit handler_row(Handler handler) : table_row{typeid(request_type), is_mutable}, handler_{std::move(handler)} {}
 
-  void run(caf::detail::invoke_result_visitor& visitor, caf::type_erased_tuple& content) override {
+  void run(caf::detail::invoke_result_visitor& visitor, caf::type_erased_tuple& content,
+           const std::function<void()>& on_change) override {
     if (const failure fault = check_request(content.get_as<request_type>(0))) {
       auto error = make_error(fault);
       visitor(error);
       return;
     }
+    if (on_change && !is_read(content.get_as<request_type>(0)))
+      on_change();
     auto result = handler_(request_in(content));
     visitor.visit(result);
   }
@@ -69,6 +77,7 @@ private:
 struct handler_list {
   std::vector<std::unique_ptr<table_row>> rows;
   caf::message_handler others;
+  std::function<void()> on_change; ///< called before a row of any part handles a valid request that is not a read
 
   void add(table_row* row); ///< takes ownership
 };
@@ -91,6 +100,13 @@ template <class... Handlers>
 typed_handlers<caf::deduce_mpi_t<Handlers>...> handle_others(Handlers... handlers) {
   typed_handlers<caf::deduce_mpi_t<Handlers>...> list;
   list.others.assign(std::move(handlers)...);
+  return list;
+}
+
+/// A part without handlers that only sets `on_change`.
+inline typed_handlers<> observe_changes(std::function<void()> on_change) {
+  typed_handlers<> list;
+  list.on_change = std::move(on_change);
   return list;
 }
 

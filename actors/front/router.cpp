@@ -49,6 +49,9 @@ caf::result<actors_reply> router_state::actors(const actors_request& x) {
 
 router_state::interface::behavior_type router(router_state::pointer self, router_options options) {
   auto& state = self->state;
+  std::function<void()> on_change;
+  if (options.on_change)
+    on_change = [self, observer = options.on_change] { observer(self->current_sender()); };
   state.set_up(self, std::move(options));
   auto to_task = [&state](auto& x, auto reply) {
     return state.to_task<typename decltype(reply)::type>(x, effect_of(x), patience_of(x));
@@ -63,6 +66,7 @@ router_state::interface::behavior_type router(router_state::pointer self, router
   auto to_worker = [&state](auto& x, auto reply) { return state.to_worker<typename decltype(reply)::type>(x); };
   auto here = [&state](auto& x, auto reply) { return state.here<typename decltype(reply)::type>(x); };
   return behavior_of<router_state::interface::behavior_type>(
+    observe_changes(std::move(on_change)),
     handle_requests(
       [&state](submit_request& x) { return state.submit(x); }, [&state](import_request& x) { return state.import(x); },
       [&state](get_request& x) { return state.get(x); }, [&state](log_request& x) { return state.log(x); },

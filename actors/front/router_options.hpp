@@ -17,6 +17,9 @@ struct router_options {
   size_t max_requests = 10'000;     ///< on their way to other nodes, or waiting for a leader
   uint64_t seed = 1;                ///< of the task ids
   std::function<timestamp()> clock = now;
+  /// Gets the sender of each valid request that is not a read, before the request is passed on. It may be empty, and
+  /// must not block.
+  std::function<void(const caf::strong_actor_ptr&)> on_change;
 };
 
 using router_interface = partition_gateway_actor::extend<

@@ -4,6 +4,7 @@
 import contextlib
 import os
 import re
+import shutil
 import signal
 import subprocess
 import sys
@@ -11,6 +12,7 @@ import unittest
 import urllib.request
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
+from unittest import mock
 
 BINARY = os.environ["OVERWATCH_BINARY"] = sys.argv.pop(1)
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "clients" / "python"))
@@ -42,11 +44,9 @@ class JoiningTest(TestCase):
 
     @contextlib.contextmanager
     def alone(self, name):
-        """Runs a node as the package does, until a task of a built-in rule has stored its report."""
+        """Runs a node as the package does, until a built-in rule has created a task."""
         with LocalNode("--generation-interval=1s", data_dir=self.data / name) as node:
-            [check] = eventually(lambda: call(node, "GET", "/tasks", task_type="system_health"))
-            call(node, "POST", f"/tasks/{check['id']}/run-now")
-            eventually(lambda: call(node, "GET", "/keys")["keys"])
+            eventually(lambda: call(node, "GET", "/tasks", task_type="system_health"))
             yield node
 
     def start_cluster(self, names=NAMES):
@@ -93,6 +93,54 @@ class JoiningTest(TestCase):
         self.await_voters(nodes)
         self.assertEqual([call(node, "GET", "/keys/balance")["value"] for node in nodes], ["30"] * 3)
         self.assertEqual(self.stores_set_aside(), ["a", "c"])
+
+    def is_set_aside_when_it_joins(self, name):
+        members = f"{name}={self.peers['a']},other={self.peers['b']}"
+        command = [BINARY, "start", f"--name={name}", f"--data-dir={self.data / name}", "--http=127.0.0.1:0"]
+        command += [f"--caf={self.peers['a']}", f"--cluster-nodes={members}"]
+        with subprocess.Popen(command, stderr=subprocess.PIPE, text=True) as node:
+            is_listening = any('"listening"' in line for line in node.stderr)
+            node.kill()
+        self.assertTrue(is_listening)
+        return name in self.stores_set_aside()
+
+    def test_any_change_of_a_user_keeps_the_store(self):
+        changes = {
+            "report": ("PUT", "/keys/machines/lathe/owner", {"value": "workshop"}),
+            "limit": ("PATCH", "/limits/rate:mail", {"limit": 5, "per": "1m"}),
+            "rule": ("PUT", "/rules/Performance%20Monitor", {"cooldown": "3h"}),
+            "value": ("POST", "/monitors/values", {"resource_id": "orders", "name": "waiting", "value": 5}),
+        }
+        for name, change in changes.items():
+            with self.subTest(name):
+                with self.alone(name) as node:
+                    call(node, *change)
+                self.assertFalse(self.is_set_aside_when_it_joins(name))
+
+    def test_reading_and_the_nodes_own_work_leave_a_store_unused(self):
+        libraries = list(Path("/usr/lib").glob("*/faketime/libfaketimeMT.so.1"))
+        if not libraries:
+            self.skipTest("libfaketime is not installed")
+        with self.alone("a"):
+            pass
+        later = {"LD_PRELOAD": str(libraries[0]), "FAKETIME": "+6m", "FAKETIME_DONT_FAKE_MONOTONIC": "1"}
+        with mock.patch.dict(os.environ, later), self.alone("a") as node:
+            eventually(lambda: call(node, "GET", "/keys")["keys"])  # the report of a built-in task
+            for path in "/status", "/cluster", "/workers", "/rules", "/monitors", "/alerts", "/settings", "/stats":
+                call(node, "GET", path)
+            metrics(node)
+            run(node, "doctor")
+        self.assertTrue(self.is_set_aside_when_it_joins("a"))
+
+    def test_a_member_with_a_new_disk_is_ready_only_once_it_votes(self):
+        a, _, c = nodes = self.start_cluster()
+        self.await_voters(nodes)
+        former = {x["id"] for x in call(a, "GET", "/cluster")["partitions"][0]["members"]}
+        c.stop()
+        shutil.rmtree(self.data / "c")
+        c.start()
+        members = call(c, "GET", "/cluster")["partitions"][0]["members"]
+        self.assertEqual([x["role"] for x in members if x["id"] not in former], ["voter"])
 
     def test_two_nodes_with_data_keep_serving_and_show_the_same_sentence(self):
         with self.alone("a") as node:
