@@ -27,6 +27,8 @@
 #include "runtime/node_parts.hpp"
 #include "runtime/node_signals.hpp"
 #include "runtime/node_store.hpp"
+#include "runtime/rule_events_file.hpp"
+#include "runtime/unused_mark.hpp"
 #include "runtime/cluster/caf_connector.hpp"
 #include "runtime/cluster/caf_network.hpp"
 #include "runtime/tasks/executor/internal_workers.hpp"
@@ -270,7 +272,7 @@ void serve(const node_signals& signals, configuration& config, supervised_node& 
     config.offer();
   for (int received = 0;;)
     if (signals.wait(received) == node_signals::wish::end) {
-      log_line(severity::info, "node", "stopping: waiting for running tasks; unfinished ones are requeued",
+      log_line(severity::info, "node", "stopping: waiting for the node's own tasks; unfinished ones are requeued",
                {{"signal", received}});
       return;
     } else if (config.can_reread()) {
@@ -300,6 +302,8 @@ int run_node(const load_result& loaded, bool daemon, const handler_registry& own
   reset_temporary_directory(config);
   const auto scrubber = start_scrubber(**db);
   store_contents contents{**db};
+  unused_mark unused{config.node.data_dir};
+  const auto unread = std::make_shared<unread_events_slot>();
   auto system = std::make_unique<system_config>(config);
   caf::actor_system actors{*system};
   const node_parts parts{**db,
@@ -313,6 +317,7 @@ int run_node(const load_result& loaded, bool daemon, const handler_registry& own
     return fail_start(describe(refusal));
   auto options = make_fixed_setup(config, own, parts);
   options.identity = *identity;
+  options.events.unread = unread;
   options.membership.emplace().store_problem = [&scrubber] { return describe_damage(*scrubber); };
   options.membership->contents = [&contents] { return contents.describe(); };
   options.limit_is_default = has_default_limit(loaded);
@@ -335,6 +340,8 @@ int run_node(const load_result& loaded, bool daemon, const handler_registry& own
   routing.node = options.node;
   routing.request_timeout = milliseconds{config.http.request_timeout} * 19 / 20; // between HTTP's and the gateway's
   routing.seed = random_seed();
+  if (unused.is_set())
+    routing.on_change = [&unused, own = actors.node()](const auto& sender) { unused.note_change(sender, own); };
   options.start_router(actors, routing);
   const auto public_front = options.front();
   const auto own_gateway = options.first_gateway;
@@ -387,6 +394,8 @@ int run_node(const load_result& loaded, bool daemon, const handler_registry& own
     if (config.caf.port > 0)
       contents.describe(); // so that the first handshake has it
     parts.receivers->set_api_port(server->port());
+    unused.set_http_sender(server->sender());
+    unread->put(take_rule_events(config.node.data_dir, identity->cluster));
     options.series = open_series(**db, {random_seed(), config.node.data_dir + "/node.series",
                                         [](const std::string& x) { log_line(severity::warning, "series", x); }});
     top = start_root(actors, options);
@@ -412,8 +421,11 @@ int run_node(const load_result& loaded, bool daemon, const handler_registry& own
     init.watch(look_at_node(actors, public_front, address));
     serve(signals, configured, init, [&] { retry_deliveries_after_reload(actors, public_front); });
   }
-  if (top)
+  if (top) {
+    server->end_keep_alive();
     stop_root(actors, top, configured.current(), init);
+    save_rule_events(config.node.data_dir, read_identity(**db).value_or(*identity).cluster, unread->take());
+  }
   options = {}; // it holds actors that end with their last handle
   services.reset();
   init.let_go();

@@ -23,17 +23,25 @@ bool wanted(const event_request& request, const event& x) {
 
 } // namespace
 
+event_hub_state::~event_hub_state() {
+  if (options_.unread)
+    options_.unread->put(rules_.unread(events_));
+}
+
 void event_hub_state::set_up(pointer self, event_hub_options options) {
   self_ = self;
   options_ = std::move(options);
   rules_ = rule_readers{options_.max_rule_events, options_.max_rule_bytes};
   events_ = event_ring{options_.max_events, options_.max_bytes, [this](event&& x) { rules_.hold(std::move(x)); }};
+  if (options_.unread)
+    rules_.inherit(options_.unread->take());
 }
 
 // -- what happens --------------------------------------------------------------
 
 void event_hub_state::begin(const applied_position& x) {
   events_.begin(x.partition, x.index);
+  rules_.begin(x.partition, x.index);
   for (auto& one : readers_) {
     events_.complete(*one.request.after);
     events_.complete(one.from);

@@ -20,6 +20,8 @@ public:
   static inline const char* name = "event_hub";
   using pointer = event_hub_actor::stateful_pointer<event_hub_state>;
 
+  ~event_hub_state();
+
   void set_up(pointer self, event_hub_options options);
   void begin(const applied_position& x);
   void add(const applied_entry& entry);

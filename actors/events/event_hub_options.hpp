@@ -4,6 +4,8 @@
 
 namespace overwatch {
 
+class unread_events_slot;
+
 struct event_hub_options {
   std::string node;                    ///< its name
   size_t max_events = 16'384;          ///< kept for readers that come back
@@ -18,6 +20,7 @@ struct event_hub_options {
   uint32_t max_batches = 32; ///< to one node within `interest_interval`; what is more is dropped and counted
   milliseconds interest_interval{1'000}; ///< a hub with readers tells the others this often that it has some
   milliseconds interest_lasts{3'000};    ///< and counts as having some for this long; its readers count for as long
+  std::shared_ptr<unread_events_slot> unread{}; ///< null: the events that rules have not evaluated end with the hub
 };
 
 event_hub_actor spawn_event_hub(caf::actor_system& system, event_hub_options options);

@@ -47,6 +47,36 @@ rule_readers::named_reader& rule_readers::set(const std::string& rule, const std
   return named;
 }
 
+unread_events rule_readers::unread(const event_ring& ring) const {
+  unread_events result;
+  for (const auto& [rule, x] : readers_)
+    result.rules[rule] = {x.kinds, x.cursor};
+  const auto add = [&](const event& x) {
+    if (is_unread(x))
+      result.events.push_back(x);
+  };
+  for (const auto& [partition, events] : inherited_)
+    std::for_each(events.begin(), events.end(), add);
+  std::for_each(held_.begin(), held_.end(), add);
+  for (auto number = ring.first(); number != ring.end(); ++number)
+    add(ring.at(number));
+  return result;
+}
+
+void rule_readers::inherit(unread_events x) {
+  for (const auto& [rule, reading] : x.rules)
+    set(rule, reading.kinds, reading.cursor);
+  for (auto& one : x.events)
+    inherited_[one.cursor.partition].push_back(std::move(one));
+}
+
+void rule_readers::begin(partition_id partition, uint64_t index) {
+  if (auto inherited = inherited_.extract(partition))
+    for (auto& x : inherited.mapped())
+      if (x.cursor.index <= index)
+        hold(std::move(x));
+}
+
 void rule_readers::follow(const std::string& rule, const std::string* document) {
   if (rule_document x; document != nullptr && decode(*document, x) && x.cursor)
     set(rule, x.record.definition.on, *x.cursor);

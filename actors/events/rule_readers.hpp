@@ -1,6 +1,7 @@
 #pragma once
 
 #include "actors/events/event_ring.hpp"
+#include "actors/events/unread_events.hpp"
 #include "actors/interfaces/actors.hpp"
 
 #include <deque>
@@ -16,6 +17,15 @@ class rule_readers {
 public:
   rule_readers() = default;
   rule_readers(size_t max_events, size_t max_bytes) : max_events_{max_events}, max_bytes_{max_bytes} {}
+
+  /// What the next hub needs in order to continue.
+  unread_events unread(const event_ring& ring) const;
+
+  /// Continues where an earlier hub has ended. The events of a partition count from its `begin` on.
+  void inherit(unread_events x);
+
+  /// The events of the partition's entries after `index` will be added to the ring, even if they were inherited too.
+  void begin(partition_id partition, uint64_t index);
 
   /// Takes a rule's stored document; null: the rule was removed.
   void follow(const std::string& rule, const std::string* document);
@@ -48,6 +58,7 @@ private:
   std::map<std::string, reader> readers_;
   std::deque<event> held_; // older than all events in the ring
   size_t bytes_ = 0;
+  std::map<partition_id, std::vector<event>> inherited_; // of the partitions that have not begun
 };
 
 } // namespace overwatch

@@ -52,6 +52,29 @@ TEST(RuleReadersTest, UnreadEventsOutliveTheRingOnANodeThatOnlyFollowsTheRule) {
   EXPECT_EQ(reply.cursor.lost, 0U);
 }
 
+TEST(RuleReadersTest, TheNextHubHasEachUnreadEventOnceAlthoughEntriesAreAppliedAgain) {
+  reading_node before;
+  const auto start = before.read({}).cursor;
+  before.follow(start);
+  before.add(8);
+  auto cursor = before.read(start).cursor;
+  cursor.pass({0, 1, 0});
+  before.follow(cursor);
+  before.add(2); // the rule has not counted these
+  unread_events saved;
+  ASSERT_TRUE(decode(encode(before.readers.unread(before.ring)), saved));
+
+  reading_node after;
+  after.readers.inherit(saved);
+  after.ring.begin(0, after.applied = 7);
+  after.readers.begin(0, 7);
+  after.add(3);
+  const auto reply = after.read(cursor);
+  EXPECT_EQ(reply.events.at(0).cursor.index, 2U);
+  EXPECT_EQ(reply.cursor.waiting, 9U);
+  EXPECT_EQ(reply.cursor.lost, 0U);
+}
+
 TEST(RuleReadersTest, EachEventBeyondTheLimitIsCountedOnce) {
   reading_node x;
   auto cursor = x.read(x.read({}).cursor).cursor;
