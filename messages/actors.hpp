@@ -72,6 +72,8 @@ using task_requests = caf::typed_actor<
   // Changes an unfinished task; approves it; undoes a completed one.
   caf::replies_to<patch_request>::with<task_record>, caf::replies_to<approve_request>::with<task_record>,
   caf::replies_to<rollback_request>::with<task_record>,
+  // Gives up the restore or the compensation that it owes.
+  caf::replies_to<give_up_undo_request>::with<task_record>,
   // Ends its delay or backoff.
   caf::replies_to<run_now_request>::with<task_record>,
   // Says how a task goes on that no worker runs.

@@ -16,9 +16,10 @@ inline bool is_machine_task(std::string_view task_type) {
 /// The exclusive name of maintenance tasks. They compact the store, which must not slow down two servers at once.
 inline constexpr std::string_view maintenance_lock = "overwatch:maintenance";
 
-inline void place_on_machine(task_spec& x, const std::string& node) {
+/// An edge node has no replica of the store, and would hold the lock for as long as it is offline.
+inline void place_on_machine(task_spec& x, const std::string& node, bool is_server = true) {
   x.placement = {node, {}};
-  if (x.task_type == "maintenance")
+  if (is_server && x.task_type == "maintenance")
     x.resources.exclusive.emplace_back(maintenance_lock);
 }
 

@@ -13,13 +13,17 @@ namespace overwatch {
 inline constexpr uint32_t settlement_protocol = 11;
 
 enum class owed_kind : uint8_t {
-  undo,  ///< of a step
-  defer, ///< a cleanup
-  hook,  ///< the rollback callback, which has not run or has failed
-  child, ///< it has steps with undos, which have not run
-  signal ///< no wait delivered it
+  undo,   ///< of a step
+  defer,  ///< a cleanup
+  hook,   ///< the rollback callback, which has not run or has failed
+  child,  ///< it has steps with undos, which have not run
+  signal, ///< no wait delivered it
+  // These two are never stored in `unsettled`, which released programs read; see `messages/owed_undo.hpp`.
+  restore,
+  compensation
 };
-inline constexpr std::array<std::string_view, 5> owed_kind_names{"undo", "defer", "hook", "child", "signal"};
+inline constexpr std::array<std::string_view, 7> owed_kind_names{"undo",   "defer",   "hook",        "child",
+                                                                 "signal", "restore", "compensation"};
 inline std::string_view name_of(owed_kind x) { return owed_kind_names.at(static_cast<size_t>(x)); }
 
 struct owed_item {

@@ -6,6 +6,7 @@
 #include "messages/fields/tables.hpp"
 #include "messages/flow_control.hpp"
 #include "messages/held_tasks.hpp"
+#include "messages/owed_undo.hpp"
 #include "messages/retry.hpp"
 #include "messages/settlement.hpp"
 #include "messages/task_history.hpp"
@@ -272,6 +273,9 @@ std::vector<task_row> make_task_rows() {
     {"succession_of_key", succession_of_key.number},
     {"unsettled", unsettled.number},
     {"accepts_settlement", accepts_settlement.number},
+    {"undo_owed", undo_owed.number},
+    {"kept_for_workflow", kept_for_workflow.number},
+    {"later_changes", later_changes.number},
     {"may_owe", may_owe.number, type::binary, retries},
     {"signal_successor", signal_successor.number},
     {"has_kept_locks", has_kept_locks.number},

@@ -20,6 +20,7 @@
 #include "messages/metric.hpp"
 #include "messages/monitor.hpp"
 #include "messages/node_commands.hpp"
+#include "messages/owed_undo.hpp"
 #include "messages/receiver.hpp"
 #include "messages/published_values.hpp"
 #include "messages/replication_lag.hpp"
@@ -37,7 +38,8 @@
 #include "messages/worker.hpp"
 #include "messages/workflow.hpp"
 
-/// The types that may cross between nodes. Append only: a number is part of the protocol.
+/// The types that may cross between programs and nodes. CAF sends a type's name, so a released name never changes. The
+/// numbers only have to be unique in a program: Overwatch uses those below `first_program_type_id`. This block is full.
 CAF_BEGIN_TYPE_ID_BLOCK(overwatch, first_custom_type_id)
 OVERWATCH_MESSAGE(overwatch, overwatch::submit_request)
 OVERWATCH_MESSAGE(overwatch, overwatch::submit_reply)
@@ -241,6 +243,11 @@ OVERWATCH_MESSAGE(overwatch, overwatch::actors_request)
 OVERWATCH_MESSAGE(overwatch, overwatch::actors_reply)
 CAF_END_TYPE_ID_BLOCK(overwatch)
 
+/// The public types since 0.7.0. The gap leaves room for programs that begin their own ids right after the first block.
+CAF_BEGIN_TYPE_ID_BLOCK(overwatch_second, 2200)
+OVERWATCH_MESSAGE(overwatch_second, overwatch::give_up_undo_request)
+CAF_END_TYPE_ID_BLOCK(overwatch_second)
+
 namespace caf {
 
 class actor_system_config;
@@ -249,7 +256,10 @@ class actor_system_config;
 
 namespace overwatch {
 
-/// Makes the types of this block known to an actor system. To be called before the system is made.
+/// Where a program's own block of type ids should begin.
+inline constexpr caf::type_id_t first_program_type_id = 10'000;
+
+/// Makes the types of both blocks known to an actor system. To be called before the system is made.
 void add_messages(caf::actor_system_config& config);
 
 } // namespace overwatch

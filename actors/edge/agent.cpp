@@ -206,10 +206,23 @@ void edge_agent_state::conclude(attempt_outcome x) {
     finish(x, reply);
     settle();
   };
+  const auto failed = [restored](const caf::error& why) { restored({describe(why), false, {}}); };
+  // An attempt from before a restart has no snapshot if it had not begun, or if the snapshots were lost since.
+  const auto may_be_lost = x.kind == violation::lost && !x.requeue && !held->what.task.spec->snapshot.files.empty();
+  const auto check_absence = [restored, started_at = held->what.started_at](const snapshots_since& since) {
+    const failure lost{ec::not_found, {}, "the snapshot no longer exists on this node"};
+    restored({since.time > started_at ? lost : failure{}, false, {}});
+  };
   self_->request(options_.snapshotter, local_restore_timeout, restore_request{x.id})
-    .then(restored, [restored](const caf::error& why) {
-      restored({describe(why), false, {}});
-    });
+    .then(
+      [this, restored, failed, check_absence, may_be_lost](const restore_reply& reply) {
+        if (reply.found || reply.error || !may_be_lost)
+          restored(reply);
+        else
+          self_->request(options_.snapshotter, local_restore_timeout, snapshots_since_request{})
+            .then(check_absence, failed);
+      },
+      failed);
 }
 
 void edge_agent_state::finish(const attempt_outcome& x, const std::optional<restore_reply>& restored) {

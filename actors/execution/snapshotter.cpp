@@ -228,7 +228,10 @@ void snapshotter_state::set_up(pointer self, std::shared_ptr<file_snapshots> fil
   files_ = std::move(files);
   options_ = std::make_shared<const snapshotter_options>(std::move(options));
   auto operation = std::make_shared<snapshot_operation>();
-  operation->run = [files = files_] { files->remove_leftovers(); };
+  operation->run = [files = files_, time = options_->clock()] {
+    files->exists_since(time);
+    files->remove_leftovers();
+  };
   add({lane::brief, false, {}, std::make_shared<std::atomic<bool>>(false), std::move(operation)});
   tick();
 }
@@ -358,6 +361,13 @@ caf::result<stored_snapshots> snapshotter_state::list() {
                                [files = files_](const stop_check&, failure&) { return run_list(*files); });
 }
 
+caf::result<snapshots_since> snapshotter_state::since() {
+  return ask<snapshots_since>(lane::brief, false, {},
+                              [files = files_, options = options_](const stop_check&, failure&) {
+                                return snapshots_since{files->exists_since(options->clock())};
+                              });
+}
+
 // When the clock was corrected, schedulers say anew until when a snapshot is kept: they know since when. So nothing is
 // dropped right after that, and at the start nothing whose time was over long ago.
 void snapshotter_state::tick() {
@@ -381,6 +391,7 @@ snapshotter_actor::behavior_type snapshotter(snapshotter_state::pointer self, st
     [=](const release_snapshot& x) { self->state.release(x); },
     [=](const describe_snapshot& x) { return self->state.describe_files(x); },
     [=](const stored_snapshots_request&) { return self->state.list(); },
+    [=](const snapshots_since_request&) { return self->state.since(); },
     [=](caf::tick_atom) { self->state.tick(); },
   };
 }

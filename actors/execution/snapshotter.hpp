@@ -46,6 +46,7 @@ public:
   void release(const release_snapshot& x);
   caf::result<snapshot_files> describe_files(const describe_snapshot& x);
   caf::result<stored_snapshots> list();
+  caf::result<snapshots_since> since();
   void tick();
 
 private:

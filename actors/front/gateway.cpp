@@ -139,6 +139,7 @@ gateway_state::interface::behavior_type gateway(gateway_state::pointer self, gat
       },
       [&state](const approve_request& x) { return state.partition.approve(x); },
       [&state](const rollback_request& x) { return state.partition.roll_back(x); },
+      [&state](const give_up_undo_request& x) { return state.partition.change(x, x.id); },
       [&state](const run_now_request& x) { return state.partition.change(x, x.id); },
       [&state](drive_request& x) { return state.driving.drive(x); },
       [&state](write_steps_request& x) { return state.steps.write(x); },

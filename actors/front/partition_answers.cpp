@@ -153,7 +153,7 @@ caf::result<snapshot_record> partition_answers::snapshot(const get_snapshot_requ
           auto& result = keys;
           result.stored = true;
           result.attempt = files.attempt;
-          result.kept_until = files.keep_until;
+          result.kept_until = files.keep_until == until_released ? std::nullopt : files.keep_until;
           result.entries = files.total_entries;
           result.bytes = files.total_bytes;
           result.truncated = files.truncated;

@@ -29,6 +29,7 @@ failure check_request(const delayed_retry_request& x);
 failure check_request(const patch_request& x);
 failure check_request(const approve_request& x);
 failure check_request(const rollback_request& x);
+failure check_request(const give_up_undo_request& x);
 failure check_request(const drive_request& x);
 failure check_request(const write_steps_request& x);
 failure check_request(const signal_request& x);

@@ -242,6 +242,8 @@ failure check_request(const rollback_request& x) {
     .text("/reason", x.reason, task_limits::message_bytes);
 }
 
+failure check_request(const give_up_undo_request& x) { return check_request(rollback_request{x.id, x.by, x.reason}); }
+
 failure check_request(const approve_request& x) {
   return field_checker{}
     .require(!x.by.empty(), "/by", "must name who makes the request, in 1 to 256 bytes")

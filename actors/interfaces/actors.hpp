@@ -220,6 +220,7 @@ using snapshotter_actor =
                    caf::replies_to<describe_snapshot>::with<snapshot_files>,
                    // For the garbage collection of a new leader.
                    caf::replies_to<stored_snapshots_request>::with<stored_snapshots>,
+                   caf::replies_to<snapshots_since_request>::with<snapshots_since>,
                    // Internal: drop captures that were kept for long enough.
                    caf::reacts_to<caf::tick_atom>>;
 

@@ -464,6 +464,25 @@ typename Inspector::result_type inspect(Inspector& f, release_snapshot& x) {
   return f(x.id, x.keep_until);
 }
 
+/// The `keep_until` of a capture that is needed until a further release; in the year 2200.
+inline constexpr timestamp until_released{std::chrono::hours{24 * 365 * 230}};
+
+/// Between nodes only to a server, and from `owed_undo_format` on.
+struct snapshots_since_request {};
+template <class Inspector>
+typename Inspector::result_type inspect(Inspector& f, snapshots_since_request& /*x*/) {
+  return in_envelope(f, {});
+}
+
+/// See `file_snapshots::exists_since`.
+struct snapshots_since {
+  timestamp time;
+};
+template <class Inspector>
+typename Inspector::result_type inspect(Inspector& f, snapshots_since& x) {
+  return in_envelope(f, {}, x.time);
+}
+
 /// Answered with `not_found` when the task has no capture here.
 struct describe_snapshot {
   task_id id;

@@ -40,7 +40,8 @@ namespace overwatch {
 /// 10: the requests of version 0.4.0, each of which names this number as its `since_protocol`.
 /// 11: the requests of version 0.5.0, likewise.
 /// 12: the requests of version 0.6.0, likewise; `hello::contents`; `bounded_offer`.
-inline constexpr uint32_t protocol_version = 12;
+/// 13: the requests of version 0.7.0, likewise.
+inline constexpr uint32_t protocol_version = 13;
 inline constexpr uint32_t contents_protocol = 12;
 inline constexpr uint32_t concurrency_protocol = 12;
 inline constexpr uint32_t oldest_protocol = 10;
@@ -211,7 +212,7 @@ typename Inspector::result_type inspect(Inspector& f, peers_reply& x) {
 
 } // namespace overwatch
 
-/// The types that cross between nodes of a cluster. Append only: a number is part of the protocol.
+/// The types that cross between nodes of a cluster. A released name never changes; see `messages/type_ids.hpp`.
 CAF_BEGIN_TYPE_ID_BLOCK(overwatch_nodes, first_custom_type_id + 200)
 OVERWATCH_MESSAGE(overwatch_nodes, overwatch::node_handles)
 OVERWATCH_MESSAGE(overwatch_nodes, overwatch::hello)
@@ -272,6 +273,8 @@ OVERWATCH_MESSAGE(overwatch_nodes, overwatch::edge_run_request)
 OVERWATCH_MESSAGE(overwatch_nodes, overwatch::edge_watch_request)
 OVERWATCH_MESSAGE(overwatch_nodes, overwatch::edge_slots_request)
 OVERWATCH_MESSAGE(overwatch_nodes, overwatch::bounded_offer)
+OVERWATCH_MESSAGE(overwatch_nodes, overwatch::snapshots_since_request)
+OVERWATCH_MESSAGE(overwatch_nodes, overwatch::snapshots_since)
 CAF_END_TYPE_ID_BLOCK(overwatch_nodes)
 
 namespace overwatch {

@@ -257,12 +257,16 @@ void recover(replica_pointer self, const log_maker& make_log) {
   tick_when_due(self);
 }
 
-// Retention spares a task that can still be rolled back. The state's own time stands still while the partition is idle.
+// Retention spares a task that owes an undo or can still be rolled back. The state's own time stands still while the
+// partition is idle.
 void exclude_kept_snapshots(replica_pointer self, std::vector<task_id>& ids) {
   const auto& state = self->state;
   const auto time = state.options.clock();
   auto is_kept = [&](const task_id& id) {
-    const auto task = state.machine->tasks().peek(id).value_or(task_entry{}).state;
+    const auto entry = state.machine->tasks().peek(id);
+    if (!entry || owed_undo_of(*entry->spec))
+      return entry.has_value();
+    const auto& task = entry->state;
     return task.snapshot_until && task.finished_at &&
            state.machine->clock().age(*task.finished_at, time) < *task.snapshot_until - *task.finished_at;
   };
@@ -385,7 +389,7 @@ replica_interface::behavior_type replica(replica_pointer self, replica_options o
     },
     [=](const task_statuses_request& x) { return self->state.machine->tasks().statuses_of(x.ids); },
     [=](const wait_request& x) { return wait_for(self, x); },
-    [=](const type_health_request&) { return self->state.machine->type_health(); },
+    [=](const type_health_request&) { return self->state.machine->type_health(self->state.options.clock()); },
     [=](const stats_request&) { return self->state.machine->stats(); },
     [=](const runnable_request&) { return count_runnable(self); },
     [=](const flush_request&) -> caf::result<uint64_t> {

@@ -9,7 +9,7 @@ namespace overwatch {
 
 namespace {
 
-/// How long the snapshot of a task is kept whose rollback failed, so that it can be asked for again.
+/// How long the snapshot of a task is kept whose rollback failed, if it does not owe the restore.
 constexpr auto keep_after_failure = std::chrono::seconds{86'400};
 
 std::string describe_counts(const restore_counts& x) {
@@ -17,48 +17,94 @@ std::string describe_counts(const restore_counts& x) {
          std::to_string(x.removed) + " removed, " + std::to_string(x.unchanged) + " unchanged";
 }
 
-/// Until when the snapshot of a completed task is kept, by the clock as it is now.
-std::optional<timestamp> kept_until(const task_state& x, const clock_record& clock, timestamp time) {
-  if (!x.snapshot_until || !x.finished_at)
+/// Until when the snapshot of a finished task is kept, by the clock as it is now.
+std::optional<timestamp> kept_until(const task_spec& spec, const task_state& x, const clock_record& clock,
+                                    timestamp time) {
+  if (needs_snapshot(spec))
+    return until_released;
+  if (!x.finished_at)
     return x.snapshot_until;
-  return time - clock.age(*x.finished_at, time) + (*x.snapshot_until - *x.finished_at);
+  const auto finished_at = clock.was_corrected() ? time - clock.age(*x.finished_at, time) : *x.finished_at;
+  if (x.snapshot_until)
+    return finished_at + (*x.snapshot_until - *x.finished_at);
+  if (x.rollback == rollback_status::failed && !spec.further.get(undo_owed))
+    return finished_at + keep_after_failure;
+  return std::nullopt;
 }
 
 } // namespace
 
 // -- putting back --------------------------------------------------------------
 
-void captured_files::restore(const task_id& id, const std::string& node, done then) {
-  auto& x = restoring_[id] = {node, std::move(then), options_.steady_clock() + options_.restore_limit, 0};
-  if (links_.is_there(node))
+void captured_files::restore(const task_id& id, attempt of, done then) {
+  forget(id);
+  const auto give_up_at = of.is_overdue ? time_point::max() : options_.steady_clock() + options_.restore_limit;
+  auto& x = restoring_[id] = {std::move(of), std::move(then), give_up_at};
+  if (links_.is_there(x.node)) {
     ask(id, x);
+  } else if (x.is_overdue) {
+    x.holds_node = true;
+    links_.count_holds(x.node, 1);
+  }
+}
+
+void captured_files::forget(const task_id& id) {
+  if (const auto x = restoring_.extract(id); x && x.mapped().holds_node)
+    links_.count_holds(x.mapped().node, -1);
 }
 
 void captured_files::ask(const task_id& id, restoration& x) {
   auto number = x.request = ++last_request_;
   links_.restore(x.node, id, [this, id, number](caf::expected<restore_reply> reply) {
-    auto i = restoring_.find(id);
-    if (!reply && reply.error() == caf::sec::request_receiver_down && i != restoring_.end() &&
-        i->second.request == number)
-      i->second.request = 0; // it is asked again when the node is back
-    else if (!reply)
-      end(id, number, rollback_status::failed, "the snapshotter did not respond: " + describe(reply.error()).message);
+    if (!reply)
+      take_error(id, number, reply.error());
     else if (reply->error)
-      end(id, number, rollback_status::failed, reply->error.message);
+      end(id, number, result::failed, reply->error.message);
     else if (reply->found)
-      end(id, number, rollback_status::done, describe_counts(reply->counts));
+      end(id, number, result::restored, describe_counts(reply->counts));
     else
-      end(id, number, rollback_status::none, "no snapshot was captured: the handler did not start");
+      explain_absence(id, number);
   });
 }
 
-void captured_files::end(const task_id& id, uint64_t request, rollback_status status, std::string message) {
+// A node that has no snapshot either stopped before the capture was complete, or has lost its snapshots since.
+void captured_files::explain_absence(const task_id& id, uint64_t request) {
+  const auto* x = find(id);
+  if (x == nullptr || x->request != request)
+    return;
+  const auto decide = [this, id, request, node = x->node](bool is_lost) {
+    if (is_lost)
+      end(id, request, result::failed, "the snapshot no longer exists on node " + node);
+    else
+      end(id, request, result::not_captured, "no snapshot was captured: the handler did not start");
+  };
+  if (x->has_begun || !x->started_at || !links_.is_there(x->node)) {
+    decide(x->has_begun);
+    return;
+  }
+  links_.since(x->node, [this, id, request, decide, started_at = *x->started_at](caf::expected<timestamp> since) {
+    if (since)
+      decide(*since > started_at);
+    else
+      take_error(id, request, since.error());
+  });
+}
+
+void captured_files::take_error(const task_id& id, uint64_t request, const caf::error& why) {
+  const auto i = restoring_.find(id);
+  if (why == caf::sec::request_receiver_down && i != restoring_.end() && i->second.request == request)
+    i->second.request = 0; // it is asked again when the node is back
+  else
+    end(id, request, result::failed, "the snapshotter did not respond: " + describe(why).message);
+}
+
+void captured_files::end(const task_id& id, uint64_t request, result how, std::string message) {
   auto i = restoring_.find(id);
   if (i == restoring_.end() || i->second.request != request)
     return; // of a node that went away meanwhile
   auto then = std::move(i->second.then);
-  restoring_.erase(i);
-  then(status, std::move(message));
+  forget(id);
+  then(how, std::move(message));
 }
 
 void captured_files::put_off(const std::string& node) {
@@ -76,7 +122,7 @@ void captured_files::look() {
     else if (x.request == 0 && x.give_up_at <= time)
       late.push_back(id);
   for (const auto& id : late)
-    end(id, 0, rollback_status::failed,
+    end(id, 0, result::overdue,
         "node " + restoring_.at(id).node + ", which has the snapshot, did not reconnect within " +
           std::to_string(options_.restore_limit.count()) + " s");
 }
@@ -88,14 +134,9 @@ const captured_files::restoration* captured_files::find(const task_id& id) const
 
 // -- keeping and dropping ------------------------------------------------------
 
-void captured_files::release(const task_change& ended) {
-  const auto& state = ended.state;
-  if (!links_.is_there(state.node))
-    return;
-  auto until = state.snapshot_until;
-  if (state.rollback == rollback_status::failed)
-    until = options_.clock() + keep_after_failure;
-  links_.release(state.node, {ended.spec->id, until});
+void captured_files::release(const task_spec& spec, const task_state& state) {
+  if (links_.is_there(state.node))
+    links_.release(state.node, {spec.id, kept_until(spec, state, clock_, options_.clock())});
 }
 
 void captured_files::drop(const std::string& node, const task_id& id) {
@@ -110,18 +151,18 @@ void captured_files::collect(const std::string& node) {
     for (const auto& [id, keep_until] : stored.tasks) {
       // Each looks after those whose ids name its partition; the tasks may be in the control partition.
       auto named = id.partition() < options_.partitions ? id.partition() : control_partition;
-      if ((keep_until && !clock_.was_corrected()) || named != options_.partition)
+      const auto is_kept = keep_until && *keep_until != until_released;
+      if ((is_kept && !clock_.was_corrected()) || named != options_.partition)
         continue;
-      auto is_kept = keep_until.has_value();
       links_.look_up(id, [this, node, is_kept, id = id](const caf::expected<task_record>& task) {
         if (!task) {
           if (describe(task.error()).code == ec::not_found && !is_kept)
             drop(node, id);
           return;
         }
-        auto until = kept_until(task->state, clock_, options_.clock());
+        auto until = kept_until(task->spec, task->state, clock_, options_.clock());
         if (is_terminal(task->state.status) && task->state.rollback != rollback_status::running &&
-            (until || !is_kept) && links_.is_there(node)) // a failed one is kept for people
+            (until || !is_kept) && links_.is_there(node))
           links_.release(node, {id, until});
       });
     }

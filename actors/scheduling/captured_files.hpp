@@ -15,16 +15,32 @@ namespace overwatch {
 
 /// What becomes of the files that nodes captured before attempts: they are put back, kept for a while, or dropped.
 ///
-/// Owns: what is being put back. A node that is away is waited for.
+/// Owns: what is being put back. A node that is away is waited for. No snapshot is released while its task
+/// `needs_snapshot`.
 class captured_files {
 public:
   using time_point = std::chrono::steady_clock::time_point;
-  using done = std::function<void(rollback_status, std::string)>;
+
+  enum class result : uint8_t {
+    restored,
+    not_captured, ///< the handler never started, so nothing has changed
+    failed,       ///< also if the snapshot is lost
+    overdue,      ///< the node did not return within the limit
+  };
+  using done = std::function<void(result, std::string)>;
+
+  /// The attempt whose files are restored.
+  struct attempt {
+    std::string node;
+    std::optional<timestamp> started_at{}; ///< none: a missing snapshot is never taken as lost
+    bool has_begun = false;                ///< its handler is known to have run, so it had a snapshot
+    bool is_overdue = false; ///< no limit applies, and a node that returns starts no task before the restore
+  };
 
   struct options {
     partition_id partition = control_partition;
     uint32_t partitions = 1;
-    std::chrono::seconds restore_limit{600}; ///< for so long a node is waited for; then the rollback has failed
+    std::chrono::seconds restore_limit{600}; ///< for so long a node is waited for; then the restore is overdue
     std::function<timestamp()> clock = now;
     std::function<time_point()> steady_clock = std::chrono::steady_clock::now;
   };
@@ -37,14 +53,17 @@ public:
     std::function<void(const std::string& node, const release_snapshot&)> release;
     std::function<void(const std::string& node, std::function<void(const stored_snapshots&)>)> list;
     std::function<void(const task_id&, std::function<void(const caf::expected<task_record>&)>)> look_up;
+    /// Since when the node has kept snapshots; the epoch if it cannot be asked.
+    std::function<void(const std::string& node, std::function<void(caf::expected<timestamp>)>)> since;
+    std::function<void(const std::string& node, int change)> count_holds; ///< nothing starts there above 0
   };
 
   /// Something that is being put back.
-  struct restoration {
-    std::string node;
+  struct restoration : attempt {
     done then;
     time_point give_up_at;
     uint64_t request = 0; ///< on its way; 0: the node is away
+    bool holds_node = false;
   };
 
   /// `clock`: what the partition knows of it.
@@ -52,7 +71,10 @@ public:
     : options_{std::move(x)}, clock_{clock}, links_{std::move(to)} {}
 
   /// Puts the files of a task back on the node that ran it, once that is there.
-  void restore(const task_id& id, const std::string& node, done then);
+  void restore(const task_id& id, attempt of, done then);
+
+  /// Ends a restore without calling back.
+  void forget(const task_id& id);
 
   /// What a node was asked to restore when it went away is asked again: it finds what is left to be done.
   void put_off(const std::string& node);
@@ -65,8 +87,8 @@ public:
   const restoration* find(const task_id& id) const;
   bool empty() const { return restoring_.empty(); }
 
-  /// An attempt that had captured something has ended its task: the snapshot is dropped, or kept for a while.
-  void release(const task_change& ended);
+  /// Tells the node of a finished task for how long to keep its snapshot, or to drop it.
+  void release(const task_spec& spec, const task_state& state);
   void drop(const std::string& node, const task_id& id);
 
   /// Looks for snapshots whose tasks have ended or are gone: their release was lost in a crash. Those that are kept for
@@ -75,7 +97,9 @@ public:
 
 private:
   void ask(const task_id& id, restoration& x);
-  void end(const task_id& id, uint64_t request, rollback_status status, std::string message);
+  void explain_absence(const task_id& id, uint64_t request);
+  void take_error(const task_id& id, uint64_t request, const caf::error& why);
+  void end(const task_id& id, uint64_t request, result how, std::string message);
 
   options options_;
   const clock_record& clock_;

@@ -3,6 +3,7 @@
 #include "actors/state/edge_documents.hpp"
 #include "actors/state/gate_setting.hpp"
 #include "actors/state/shared_limit.hpp"
+#include "actors/state/scope_set.hpp"
 #include "actors/state/wait_reason.hpp"
 #include "messages/vehicle.hpp"
 
@@ -331,7 +332,7 @@ why_reply explain_wait(const task_record& record, const scheduler_view& by) {
       continue;
     auto name = reason.name;
     if (x.kind == wait_kind::snapshot)
-      name.erase(0, 1); // says whether it is a path or a key
+      name = describe_scope(name);
     reply.kind = x.kind;
     reply.data["name"] = name;
     reply.sentence = x.before + name + x.after;
@@ -425,6 +426,23 @@ why_reply explain_tenant(const task_record& record, const scheduler_view& by) {
           {{"fairness_key", key}}};
 }
 
+void explain_owed_undo(const task_record& record, const owed_undo& owed, why_reply& reply) {
+  const auto id = to_string(record.spec.id);
+  const auto is_automatic = owed.stage == owed_undo::phase::awaits_node;
+  reply.kind = is_automatic ? wait_kind::node : wait_kind::rollback;
+  if (!owed.node.empty())
+    reply.data["node"] = owed.node;
+  reply.sentence += std::string{" It still owes its "} + (owed.is_compensation ? "compensation" : "restore") +
+                    (owed.node.empty() ? "" : " on node " + owed.node) + ": " + record.state.rollback_message + ". ";
+  if (is_automatic)
+    reply.sentence += "The files are restored when that node returns.";
+  else if (owed.is_compensation)
+    reply.sentence += "Retry its compensating task if that has failed.";
+  else
+    reply.sentence += "`overwatch rollback " + id + "` tries it again.";
+  reply.sentence += " `overwatch rollback " + id + " --give-up` gives it up.";
+}
+
 why_reply explain_run(const task_record& record, const scheduler_view& by) {
   const auto& state = record.state;
   why_reply reply{record.spec.id, state.status, wait_kind::nothing, {}, {}};
@@ -440,7 +458,7 @@ why_reply explain_run(const task_record& record, const scheduler_view& by) {
     reply.data["node"] = restore->node;
     reply.data["seconds"] = seconds_until(restore->give_up_at);
     reply.sentence = "The task's " + attempt + " failed; its changes are rolled back when node " + restore->node +
-                     ", where it ran, reconnects. The rollback fails if the node stays unreachable for another " +
+                     ", where it ran, reconnects. The task fails if the node stays unreachable for another " +
                      reply.data["seconds"] + " s.";
   } else if (state.rollback == rollback_status::running) {
     reply.kind = wait_kind::rollback;
@@ -481,6 +499,8 @@ why_reply explain(const task_record& record, const scheduler_view& by) {
   if (is_terminal(state.status)) {
     why_reply reply{record.spec.id, state.status, wait_kind::nothing, {}, {}};
     reply.sentence = "The task has ended: " + std::string{name_of(state.status)} + ".";
+    if (const auto owed = owed_undo_of(record.spec))
+      explain_owed_undo(record, *owed, reply);
     return reply;
   }
   if (state.status == task_status::running)

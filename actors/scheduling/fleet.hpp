@@ -52,6 +52,7 @@ public:
       std::optional<task_id> reserved_for;
       bool draining = false; ///< nothing starts here
       std::optional<timestamp> drain_until;
+      int overdue_restores = 0;           ///< nothing starts here before they have run
       std::set<std::string> closed_gates; ///< by `gate_nodes_setting`
       aged_share aged;
     } work;

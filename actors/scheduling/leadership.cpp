@@ -10,10 +10,10 @@ leadership::leadership(uint64_t its_number, const role_report& role, replica_act
     waiting{x.waiting, x.partition}, talk{{x.partition, x.node, x.lease}, role.epoch, nodes, std::move(to.to_pools)},
     running{{x.adopt_timeout, x.max_lost}, nodes, talk, role.closed_gates}, driven{x.clock},
     starts{x.reserve_after, waiting.ready(), nodes, running}, files{{x.partition, role.partitions, x.restore_limit,
-                                                                     x.clock, std::move(to.steady_clock)},
+                                                                     x.clock, to.undos.steady_clock},
                                                                     times.clock(),
                                                                     std::move(to.files)},
-    undone{entries, files, std::move(to.look_up)}, parents{x.parents} {
+    undone{entries, files, x.restore_limit, std::move(to.undos)}, parents{x.parents} {
   waiting.expect(role);
   parents.expect();
 }

@@ -23,8 +23,7 @@ struct leadership {
     std::function<void()> wake; ///< something is to be proposed
     pool_talk::sender to_pools;
     captured_files::links files;
-    rollbacks::finder look_up;
-    std::function<std::chrono::steady_clock::time_point()> steady_clock;
+    rollbacks::links undos;
   };
 
   /// A timer of which only the newest is in force.

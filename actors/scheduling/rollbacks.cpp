@@ -8,13 +8,19 @@ namespace overwatch {
 
 namespace {
 
-propose_request begin_rollback(const task_id& id, std::string reason) {
+propose_request begin_rollback(const task_id& id, std::string reason, bool is_automatic = false) {
   propose_request x;
-  x.commands.emplace_back(rollback_command{id, rollback_status::running, std::move(reason)});
+  x.commands.emplace_back(rollback_command{id, rollback_status::running, std::move(reason), is_automatic});
   return x;
 }
 
 bool has_scope(const task_spec& x) { return !x.snapshot.files.empty() || !x.snapshot.keys.empty(); }
+
+// Empty if the task has no compensating task.
+std::string compensating_type_of(const task_record* x) {
+  const auto undo = x != nullptr ? x->spec.further.get(compensating_task) : std::nullopt;
+  return undo ? undo->spec->task_type : std::string{};
+}
 
 } // namespace
 
@@ -32,36 +38,57 @@ void rollbacks::ask(const rollback_request& x, answer done) {
                  });
 }
 
+// The rollback of a task that has not completed is otherwise that of its steps, which a rollback task undoes.
 void rollbacks::follow(const task_change& change) {
-  const auto& id = change.spec->id;
-  auto status = change.state.rollback;
-  if (status == rollback_status::running) {
-    undo(id);
+  const auto& spec = *change.spec;
+  const auto& state = change.state;
+  if (has_scope(spec) && (change.before == task_status::running || change.kind == change_kind::rollback)) {
+    ++freed_scopes_;
+    for (const auto& id : std::exchange(blocked_, {}))
+      begin_restore(id);
+  }
+  const auto is_completed = state.status == task_status::completed;
+  const auto is_rollback = change.kind == change_kind::rollback && is_terminal(state.status);
+  if (is_rollback && is_completed && state.rollback == rollback_status::running) {
+    undo(spec, state);
     return;
   }
-  if (status == rollback_status::done)
-    files_.drop(change.state.node, id);
-  member_ended(id, status == rollback_status::done);
-  if (auto waiting = waiting_.extract(id))
+  if (awaits_restore(spec) && (is_rollback || change.kind == change_kind::ended)) {
+    if (is_completed || restoring_.count(spec.id) == 0)
+      undo(spec, state);
+    if (!is_completed)
+      return;
+  } else if (is_rollback && (restoring_.erase(spec.id) > 0 || is_completed || spec.further.get(undo_owed))) {
+    files_.forget(spec.id);
+    if (!spec.snapshot.files.empty())
+      files_.release(spec, state);
+  } else {
+    return;
+  }
+  member_ended(spec.id, state.rollback == rollback_status::done);
+  if (auto waiting = waiting_.extract(spec.id))
     for (const auto& done : waiting.mapped())
       done({});
 }
 
-void rollbacks::undo(const task_id& id) {
-  look_up_(id, [this, id](const task_record* task) {
-    if (!task)
-      return; // the next leader does it
-    if (task->spec.snapshot.files.empty()) {
-      proposals_.add(rollback_command{id, rollback_status::done, "the KV keys in the snapshot scope were restored"});
-      return;
-    }
-    files_.restore(id, task->state.node, [this, id](rollback_status status, std::string message) {
-      if (status == rollback_status::none)
-        message = "the snapshot no longer exists";
-      auto done = status == rollback_status::done;
-      proposals_.add(rollback_command{id, done ? rollback_status::done : rollback_status::failed, std::move(message)});
-    });
-  });
+void rollbacks::undo(const task_spec& spec, const task_state& state) {
+  using result = captured_files::result;
+  const auto id = spec.id;
+  if (spec.snapshot.files.empty() && !awaits_restore(spec)) {
+    proposals_.add(rollback_command{id, rollback_status::done, "the KV keys in the snapshot scope were restored"});
+    return;
+  }
+  restoring_.insert(id);
+  const auto has_begun = state.status == task_status::completed || state.execution.has_value();
+  files_.restore(id, {state.node, state.started_at, has_begun, awaits_restore(spec)},
+                 [this, id](result how, std::string message) {
+                   const auto is_done = how == result::restored || how == result::not_captured;
+                   if (how == result::overdue && links_.undos_stay_owed())
+                     proposals_.add(overdue_undo_command{id, std::move(message)});
+                   else
+                     proposals_.add(rollback_command{id, is_done ? rollback_status::done : rollback_status::failed,
+                                                     std::move(message)});
+                 });
 }
 
 // -- workflows -----------------------------------------------------------------
@@ -76,10 +103,10 @@ void rollbacks::compensate(const workflow_record& workflow) {
   for (const auto& member : workflow.tasks) {
     if (member.rollback == rollback_status::running) { // the leader before had begun it: it goes on from there
       workflow_of_[member.id] = id;
-      ++x.undoing;
-      look_up_(member.id, [this](const task_record* task) { // it may have ended since `workflow` was read
-        if (task && has_compensating_task(task->spec))
-          run_compensating_task(task->spec.id);
+      await(x, member.id);
+      links_.look_up(member.id, [this](const task_record* task) { // it may have ended since `workflow` was read
+        if (const auto type = compensating_type_of(task); !type.empty())
+          run_compensating_task(task->spec.id, type);
       });
     } else if (member.status == task_status::completed && member.rollback != rollback_status::done) {
       completed.push_back(member.id);
@@ -87,13 +114,13 @@ void rollbacks::compensate(const workflow_record& workflow) {
   }
   x.missing = completed.size();
   for (const auto& member : completed)
-    look_up_(member, [this, id](const task_record* task) {
+    links_.look_up(member, [this, id](const task_record* task) {
       auto& known = workflows_[id];
       --known.missing;
-      auto by_task = task && has_compensating_task(task->spec);
-      if (by_task)
-        known.with_compensating_task.insert(task->spec.id);
-      if (by_task || (task && task->state.snapshot_until && has_scope(task->spec)))
+      const auto type = compensating_type_of(task);
+      if (!type.empty())
+        known.compensating_types[task->spec.id] = type;
+      if (!type.empty() || (task && task->state.snapshot_until && has_scope(task->spec)))
         known.tasks.emplace(*task->state.finished_at, task->spec.id);
       go_on(id);
     });
@@ -112,21 +139,66 @@ void rollbacks::go_on(const task_id& workflow) {
   }
   auto id = std::prev(x.tasks.end())->second;
   x.tasks.erase(std::prev(x.tasks.end()));
-  ++x.undoing;
+  await(x, id);
   workflow_of_[id] = workflow;
-  if (x.with_compensating_task.count(id) > 0) {
-    run_compensating_task(id);
-    return;
-  }
-  proposals_.add(begin_rollback(id, "the workflow failed"), [this, id](const caf::expected<propose_reply>& reply) {
-    if (reply && reply->results.front().error) // its scope is taken, or the time of its snapshot has passed
-      member_ended(id, false);
+  if (const auto type = x.compensating_types.find(id); type != x.compensating_types.end())
+    run_compensating_task(id, type->second);
+  else
+    begin_restore(id);
+}
+
+void rollbacks::await(compensation& x, const task_id& member) {
+  ++x.undoing;
+  x.current = member;
+  x.look_at = links_.steady_clock() + limit_;
+}
+
+void rollbacks::begin_restore(const task_id& id) {
+  const auto is_automatic = links_.undos_stay_owed();
+  proposals_.add(begin_rollback(id, "the workflow did not complete", is_automatic),
+                 [this, id, freed = freed_scopes_](const caf::expected<propose_reply>& reply) {
+                   if (!reply || !reply->results.front().error || workflow_of_.count(id) == 0)
+                     return;
+                   if (reply->results.front().error.field != busy_scope_field)
+                     member_ended(id, false);
+                   else if (freed != freed_scopes_)
+                     begin_restore(id);
+                   else
+                     blocked_.insert(id);
+                 });
+}
+
+void rollbacks::look() {
+  const auto time = links_.steady_clock();
+  for (auto& [id, x] : workflows_)
+    if (x.look_at <= time) {
+      x.look_at = time + limit_;
+      if (x.undoing > 0 && links_.undos_stay_owed())
+        check_overdue(x.current);
+    }
+}
+
+// A compensating task that runs, or waits for a time or an approval, is not overdue.
+void rollbacks::check_overdue(const task_id& member) {
+  const auto waited = " for more than " + std::to_string(limit_.count()) + " s";
+  links_.look_up(member, [this, member, waited](const task_record* step) {
+    if (step == nullptr || step->spec.further.get(undo_owed))
+      return;
+    if (blocked_.count(member) > 0)
+      proposals_.add(overdue_undo_command{member, "another task has held the scope of its snapshot" + waited});
+    else if (const auto undo = step->spec.further.get(compensated_by))
+      links_.look_up(*undo, [this, member, waited](const task_record* task) {
+        if (task != nullptr && task->state.status == task_status::queued)
+          proposals_.add(overdue_undo_command{member, "compensating task " + to_string(task->spec.id) +
+                                                        " has not started" + waited});
+      });
   });
 }
 
 // `follow` learns of its end, unless it has ended already.
-void rollbacks::run_compensating_task(const task_id& step) {
-  proposals_.add(propose_request{{compensate_command{step}}}, [this, step](const caf::expected<propose_reply>& reply) {
+void rollbacks::run_compensating_task(const task_id& step, const std::string& task_type) {
+  const compensate_command x{step, links_.undos_stay_owed() && links_.runs_on_nodes(task_type)};
+  proposals_.add(propose_request{{x}}, [this, step](const caf::expected<propose_reply>& reply) {
     if (!reply)
       return; // the next leader does it
     if (const auto& result = reply->results.front(); result.error || is_terminal(result.status))
@@ -136,6 +208,7 @@ void rollbacks::run_compensating_task(const task_id& step) {
 
 // If it was undone for a workflow, the next one follows.
 void rollbacks::member_ended(const task_id& id, bool done) {
+  blocked_.erase(id);
   auto of = workflow_of_.extract(id);
   if (!of)
     return;

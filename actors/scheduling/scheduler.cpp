@@ -11,6 +11,7 @@
 #include "actors/state/tenant_setting.hpp"
 #include "actors/state/wait_reason.hpp"
 #include "config/log/log.hpp"
+#include "messages/machine_tasks.hpp"
 #include "messages/task_rank.hpp"
 
 #include <caf/event_based_actor.hpp>
@@ -127,14 +128,21 @@ leadership::links scheduler_state::make_links() {
   to.to_pools = [this](const fleet::pool& pool, pool_message x) {
     std::visit([&](auto& message) { self_->send(pool.handle, std::move(message)); }, x);
   };
-  to.look_up = [this](const task_id& id, const rollbacks::found& then) {
+  to.undos.look_up = [this](const task_id& id, const rollbacks::found& then) {
     auto found = [this, then](task_record& task) {
       then(&task);
       arm_watch();
     };
     ask<task_record>(lead_->replica, page_timeout, get_request{id}, found, [then](const auto&) { then(nullptr); });
   };
-  to.steady_clock = [this] { return self_->clock().now(); };
+  to.undos.steady_clock = [this] { return self_->clock().now(); };
+  to.undos.undos_stay_owed = [this] { return format_ >= owed_undo_format; };
+  to.undos.runs_on_nodes = [this](const std::string& task_type) { // the pools may not have reported to a new leader yet
+    const auto& pools = fleet_.pools_of(task_type);
+    const auto is_own = [](const fleet::pool* x) { return x->kind == pool_kind::local || x->is_edge(); };
+    return task_type == "user_task" || is_machine_task(task_type) ||
+           (task_type != "noop" && std::any_of(pools.begin(), pools.end(), is_own));
+  };
 
   auto snapshotter_of = [this](const std::string& node) { return fleet_.find_node(node)->snapshotter; };
   to.files.is_there = [this](const std::string& node) {
@@ -145,6 +153,18 @@ leadership::links scheduler_state::make_links() {
     ask<restore_reply>(
       snapshotter_of(node), restore_timeout, restore_request{id}, [then](restore_reply& x) { then(std::move(x)); },
       [then](const caf::error& x) { then(x); });
+  };
+  to.files.since = [=](const std::string& node, const auto& then) {
+    if (format_ < owed_undo_format || fleet_.find_node(node)->is_edge)
+      then(timestamp{});
+    else
+      ask<snapshots_since>(
+        snapshotter_of(node), page_timeout, snapshots_since_request{}, [then](snapshots_since& x) { then(x.time); },
+        [then](const caf::error& x) { then(x); });
+  };
+  to.files.count_holds = [this](const std::string& node, int change) {
+    auto& holds = fleet_.at(node).work.overdue_restores;
+    holds = std::max(0, holds + change); // a removed edge node is forgotten with its count
   };
   to.files.release = [=](const std::string& node, const release_snapshot& x) { self_->send(snapshotter_of(node), x); };
   to.files.list = [=](const std::string& node, const auto& then) {
@@ -167,7 +187,7 @@ void scheduler_state::load_running(const role_report& x) {
   auto take = [this, workflows = x.workflows](running_page& page) {
     for (const auto& [task, state] : page.tasks)
       if (is_terminal(state.status))
-        lead_->undone.undo(task.spec->id);
+        lead_->undone.undo(*task.spec, state);
     lead_->running.load(page, self_->clock().now());
     for (const auto& id : lead_->running.ids())
       lead_->driven.watch(lead_->running.find(id)->spec, lead_->running.find(id)->state);
@@ -423,6 +443,9 @@ void scheduler_state::applied(const applied_entry& entry) {
   for (const auto& workflow : entry.workflows)
     if (workflow->compensation == compensation_status::running)
       lead_->undone.compensate(*workflow);
+  for (const auto& task : entry.unneeded_snapshots)
+    if (fleet_.captures(task.spec))
+      lead_->files.release(task.spec, task.state);
   let_go();
   set_alarm();
   for (const auto& id : entry.watched)
@@ -440,12 +463,10 @@ void scheduler_state::react(const task_change& change, uint64_t index) {
   if (const auto reason = wait_of(change.state); reason.cause == wait_cause::node)
     release_parked(reason.name); // it may have come back meanwhile
   lead_->driven.watch(change.spec, change.state);
-  // A rollback task, not this scheduler, undoes the steps of a task that did not complete.
-  if (change.kind == change_kind::rollback && change.state.status == task_status::completed)
-    lead_->undone.follow(change);
+  lead_->undone.follow(change);
   end_attempts(lead_->running.follow(change, format_));
   if (change.kind == change_kind::ended && change.before == task_status::running && fleet_.captures(*change.spec))
-    lead_->files.release(change);
+    lead_->files.release(*change.spec, change.state);
   auto may_have_files = change.state.snapshot_until || change.state.rollback == rollback_status::failed;
   if (change.kind == change_kind::removed && may_have_files && fleet_.captures(*change.spec))
     lead_->files.drop(change.state.node, change.spec->id);
@@ -795,8 +816,8 @@ void scheduler_state::remove_pool(const fleet::address& who) {
 // -- looking after them --------------------------------------------------------
 
 bool scheduler_state::must_watch() const {
-  return lead_->running.next_loss() || !lead_->files.empty() || lead_->demands.waits() || fleet_.must_drain() ||
-         lead_->talk.must_look();
+  return lead_->running.next_loss() || !lead_->files.empty() || lead_->undone.is_busy() || lead_->demands.waits() ||
+         fleet_.must_drain() || lead_->talk.must_look();
 }
 
 void scheduler_state::arm_watch() {
@@ -820,6 +841,7 @@ void scheduler_state::watch() {
   }
   lead_->running.stop_drained(options_.clock());
   lead_->files.look();
+  lead_->undone.look();
   lead_->demands.repeat(options_.demand_again, self_->clock().now());
   arm_watch();
   schedule_send();
@@ -1015,9 +1037,22 @@ void scheduler_state::end_attempt(attempt_outcome x) {
     return;
   }
   lead_->entries.add(rollback_command{x.id, rollback_status::running, {}});
-  lead_->files.restore(x.id, running.state.node, [this, x](rollback_status status, std::string message) {
-    if (lead_->running.find(x.id, x.fence)) // else somebody ended it meanwhile
-      finish_attempt(x, status, std::move(message));
+  // An edge node that has restarted does not know whether the handler had begun.
+  const auto has_files = !running.spec->snapshot.files.empty();
+  const auto is_lost = x.kind == violation::lost && !x.requeue;
+  const auto is_unsure = x.kind == violation::lost && offline_allowance_of(running.state.worker);
+  const captured_files::attempt of{running.state.node, has_files && is_lost ? running.state.started_at : std::nullopt,
+                                   has_files && x.started_at && !is_unsure};
+  lead_->files.restore(x.id, of, [this, x](captured_files::result how, std::string message) {
+    using result = captured_files::result;
+    if (!lead_->running.find(x.id, x.fence)) // somebody ended it meanwhile
+      return;
+    if (how == result::overdue && format_ >= owed_undo_format)
+      lead_->entries.add(overdue_undo_command{x.id, {}});
+    const auto status = how == result::restored       ? rollback_status::done
+                        : how == result::not_captured ? rollback_status::none
+                                                      : rollback_status::failed;
+    finish_attempt(x, status, std::move(message));
   });
   arm_watch();
 }

@@ -106,6 +106,10 @@ public:
   /// The complete captures whose names begin with `prefix`, by name.
   virtual std::vector<stored_snapshot> list(const std::string& prefix) = 0;
 
+  /// When the place of the captures was first used; the first call records `now`. If an attempt started before that,
+  /// its capture may have been lost with an earlier disk or directory.
+  virtual timestamp exists_since(timestamp /*now*/) { return {}; }
+
   /// Removes what crashes have left: parts of captures and of drops.
   virtual failure remove_leftovers() = 0;
 };

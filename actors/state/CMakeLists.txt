@@ -11,6 +11,7 @@ overwatch_library(actors_state LOOPS
     failure_index.cpp
     field_checker.cpp
     flow_table.cpp
+    kept_snapshots.cpp
     keys.cpp
     limit_queues.cpp
     limit_queues_lanes.cpp
@@ -22,6 +23,7 @@ overwatch_library(actors_state LOOPS
     outline_block.cpp
     outline_table.cpp
     output_table.cpp
+    owed_undos.cpp
     parked_counts.cpp
     parked_order.cpp
     partition_state.cpp

@@ -5,7 +5,7 @@
 #include "actors/state/keys.hpp"
 #include "actors/state/stored_gate.hpp"
 #include "messages/codec.hpp"
-#include "messages/settlement.hpp"
+#include "messages/owed_undo.hpp"
 #include "messages/task_rank.hpp"
 
 #include <algorithm>
@@ -27,13 +27,10 @@ std::string lock_keepers_prefix(partition_id partition) { return keys::prefix(pa
 } // namespace
 
 admission_control::admission_control(partition_context& context, task_table& tasks) : context_{context}, tasks_{tasks} {
-  for (const auto* spec : tasks.running()) {
+  for (const auto* spec : tasks.running())
     usage_.hold(*spec);
-    scopes_.hold(scopes_of(spec->snapshot));
-  }
   for (const auto& id : context.ids_with(keys::prefix(context.partition, 'x')))
-    if (auto task = tasks.peek(id))
-      scopes_.hold(scopes_of(task->spec->snapshot));
+    rolling_back_.insert(id);
   for (const auto& id : context.ids_with(lock_keepers_prefix(context.partition)))
     if (const auto task = tasks.peek(id))
       for (const auto& reason : locks_of(*task->spec))
@@ -288,9 +285,8 @@ wait_reason admission_control::blocked_outside_limits(const task_entry& x) {
   if (auto reason = blocked_by_tenant(x))
     return reason;
   if (has_scope(spec) && !scopes_.empty())
-    for (const auto& scope : scopes_of(spec.snapshot))
-      if (const auto* other = scopes_.overlap(scope))
-        return {wait_cause::snapshot, *other};
+    if (const auto* other = held_scope_among(scopes_for(spec, spec.placement.node)))
+      return {wait_cause::snapshot, *other};
   return {};
 }
 
@@ -303,9 +299,11 @@ wait_reason admission_control::blocked_by(const task_entry& x) {
 }
 
 // The scheduler proposes a start in the entry of its submit without knowing who else waits for the task's limits.
-wait_reason admission_control::blocked_from_start(const task_entry& x) {
+wait_reason admission_control::blocked_from_start(const task_entry& x, const std::string& node) {
   if (auto reason = blocked_by(x))
     return reason;
+  if (const auto* other = has_scope(*x.spec) ? held_scope_among(scopes_for(*x.spec, node)) : nullptr)
+    return {wait_cause::snapshot, *other};
   const auto is_direct = context_.format >= direct_start_format && x.created_in == context_.totals.applied;
   return is_direct && queues_.has(*x.spec) ? wait_reason::from_text(queues_.contested_limit(*x.spec)) : wait_reason{};
 }
@@ -317,7 +315,7 @@ void admission_control::start(const task_entry& x) {
   older_positions_.start(x);
   usage_.start(spec);
   if (has_scope(spec))
-    scopes_.hold(scopes_of(spec.snapshot));
+    scopes_.hold(scopes_for(spec, x.state.node));
   if (queues_.has(spec))
     queues_.leave(spec, true);
 }
@@ -327,11 +325,15 @@ void admission_control::free_reason(const wait_reason& reason, applied_entry& ou
     out.freed.push_back(std::move(key));
 }
 
-void admission_control::release(const task_spec& spec, applied_entry& out) {
+void admission_control::release(const task_entry& x, applied_entry& out) {
+  const auto& spec = *x.spec;
   usage_.release(spec);
   limits().release(spec, out);
-  if (has_scope(spec))
-    release_scopes(scopes_of(spec.snapshot), out);
+  if (!has_scope(spec))
+    return;
+  release_scopes(scopes_for(spec, x.state.node), out);
+  if (awaits_restore(spec))
+    hold_scopes(x);
 }
 
 void admission_control::begin_keeping(task_entry& x) {
@@ -353,6 +355,50 @@ void admission_control::end_keeping(task_entry& x) {
   }
   tasks_.edit_spec(x).further.take(has_kept_locks);
   context_.unwritten.erase(key_space::state, lock_keepers_prefix(context_.partition) + row_name(x.spec->id));
+}
+
+// -- the scopes of snapshots ---------------------------------------------------
+
+std::vector<std::string> admission_control::scopes_for(const task_spec& spec, const std::string& node) const {
+  return context_.format >= owed_undo_format ? scopes_on(spec, node) : scopes_of(spec.snapshot);
+}
+
+std::vector<std::string> admission_control::scopes_of_finished(const task_entry& x) const {
+  return awaits_restore(*x.spec) ? file_scopes_on(*x.spec, x.state.node) : scopes_for(*x.spec, x.state.node);
+}
+
+const std::string* admission_control::held_scope_among(const std::vector<std::string>& scopes) const {
+  for (const auto& scope : scopes)
+    if (const auto* other = scopes_.overlap(scope))
+      return other;
+  return nullptr;
+}
+
+void admission_control::load_scopes() {
+  scopes_ = {};
+  for (const auto* spec : tasks_.running())
+    if (has_scope(*spec))
+      scopes_.hold(scopes_for(*spec, tasks_.peek(spec->id).value_or(task_entry{}).state.node));
+  for (const auto& id : rolling_back_)
+    if (const auto task = tasks_.peek(id))
+      scopes_.hold(scopes_of_finished(*task));
+}
+
+void admission_control::reload_scopes(applied_entry& out) {
+  load_scopes();
+  for (const auto& [reason, count] : parked_.all())
+    if (wait_reason::from_text(reason).cause == wait_cause::snapshot)
+      out.freed.push_back(reason);
+}
+
+void admission_control::hold_scopes(const task_entry& x) {
+  rolling_back_.insert(x.spec->id);
+  scopes_.hold(scopes_of_finished(x));
+}
+
+void admission_control::release_scopes(const task_entry& x, applied_entry& out) {
+  rolling_back_.erase(x.spec->id);
+  release_scopes(scopes_of_finished(x), out);
 }
 
 void admission_control::release_scopes(const std::vector<std::string>& scopes, applied_entry& out) {

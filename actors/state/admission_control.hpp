@@ -20,7 +20,7 @@ public:
   wait_reason blocked_by(const task_entry& x);
 
   /// The same for a start that the scheduler has proposed.
-  wait_reason blocked_from_start(const task_entry& x);
+  wait_reason blocked_from_start(const task_entry& x, const std::string& node = {});
   const std::string* closed_gate(const task_entry& x) const; ///< the first that it requires, or null
 
   /// Queues or parks a task that is due and whose parents have ended. The caller touches it and reports the change.
@@ -60,8 +60,9 @@ public:
   limit_page list_limits(const limits_request& x) const;
 
   /// An attempt holds its names, keys and scopes from `start` to `release`.
+  /// Both go by the task's `state.node`. If its restore is overdue, its files there stay held after `release`.
   void start(const task_entry& x);
-  void release(const task_spec& spec, applied_entry& out);
+  void release(const task_entry& x, applied_entry& out);
 
   /// From `begin_keeping` to `end_keeping`, the task's locks outlast `release`, and its starts do not need them. Call
   /// the first only while an attempt holds them, and the second only while the task is not queued. Both are idempotent.
@@ -72,9 +73,15 @@ public:
   void wake_others(const task_spec& spec, applied_entry& out) { limits().pass_on(spec, out); }
 
   /// The rollback of a completed task holds only scopes.
-  const scope_set& scopes() const { return scopes_; }
-  void hold_scopes(const std::vector<std::string>& scopes) { scopes_.hold(scopes); }
-  void release_scopes(const std::vector<std::string>& scopes, applied_entry& out);
+  std::vector<std::string> scopes_for(const task_spec& spec, const std::string& node) const;
+  const std::string* held_scope_among(const std::vector<std::string>& scopes) const; ///< one that overlaps, or null
+  void load_scopes();                                                                ///< once the format is known
+  void reload_scopes(applied_entry& out); ///< when `owed_undo_format` takes effect
+
+  /// For a finished task. It holds all its scopes during a rollback, and only its files while it `awaits_restore`, so
+  /// call `release_scopes` before that changes.
+  void hold_scopes(const task_entry& x);
+  void release_scopes(const task_entry& x, applied_entry& out);
 
   /// `value` is the gate's document; null if it was removed.
   void set_gate(const std::string& name, const std::string* value, applied_entry& out);
@@ -90,6 +97,8 @@ public:
   void flushed(uint64_t number) { parked_order_.flushed(number); }
 
 private:
+  std::vector<std::string> scopes_of_finished(const task_entry& x) const;
+  void release_scopes(const std::vector<std::string>& scopes, applied_entry& out);
   uint64_t next_place(const task_spec& spec);
   void update_order(task_entry& x, queue_standing before);
   change_kind offer(task_entry& x);
@@ -115,6 +124,7 @@ private:
   std::set<std::string> paused_tenants_;
   std::set<std::string> resuming_tenants_; // a task had to wait behind their parked ones; empty between log entries
   scope_set scopes_;
+  std::set<task_id> rolling_back_; // the finished tasks that hold scopes
   std::multiset<std::string> kept_locks_;
 };
 

@@ -75,6 +75,7 @@ struct applied_entry {
   std::vector<std::pair<std::string, std::string>> settings; ///< that changed
   std::vector<document_change> documents;
   std::vector<std::shared_ptr<const workflow_record>> workflows; ///< whose status or compensation changed
+  std::vector<task_record> unneeded_snapshots; ///< tasks whose workflow has ended: only `keep_snapshot` counts now
   std::vector<rate_wait> rate_waits;
   std::vector<std::string> freed; ///< reasons for which parked tasks may try again; see `wait_reason.hpp`
   std::vector<task_id> watched;   ///< parents and children in other partitions whose end a task here needs to know

@@ -63,7 +63,12 @@ bool inspect(Inspector& f, approve_command& x) {
 }
 template <class Inspector>
 bool inspect(Inspector& f, rollback_command& x) {
-  return f(x.id, x.status, x.message);
+  const auto done = f(x.id, x.status, x.message);
+  return Inspector::reads_state && !x.is_automatic ? done : f(x.is_automatic); // the bytes of earlier releases
+}
+template <class Inspector>
+bool inspect(Inspector& f, overdue_undo_command& x) {
+  return f(x.id, x.message);
 }
 template <class Inspector>
 bool inspect(Inspector& f, cancel_workflow_command& x) {
@@ -217,6 +222,8 @@ bool decode_version_1(decoder& f, finish_command& x) {
   return done;
 }
 
+bool decode_version_1(decoder& f, rollback_command& x) { return f(x.id, x.status, x.message); }
+
 template <class Command>
 bool decode_version_1(decoder& f, Command& x) {
   return inspect(f, x);
@@ -322,6 +329,8 @@ bool uses_flow_control(const command& x) {
 } // namespace
 
 uint32_t needed_format(const command& x) {
+  if (std::holds_alternative<overdue_undo_command>(x) || std::holds_alternative<give_up_undo_request>(x))
+    return owed_undo_format;
   if (std::holds_alternative<run_now_request>(x))
     return run_now_format;
   if (const auto* setting = std::get_if<setting_command>(&x); setting && tenant_of_setting(setting->key))

@@ -9,6 +9,7 @@
 #include "messages/drive.hpp"
 #include "messages/flow_control.hpp"
 #include "messages/incident_actions.hpp"
+#include "messages/owed_undo.hpp"
 #include "messages/requests.hpp"
 #include "messages/steps.hpp"
 #include "messages/task.hpp"
@@ -152,6 +153,16 @@ struct rollback_command {
   task_id id;
   rollback_status status = rollback_status::running;
   std::string message;
+  bool is_automatic = false; ///< its workflow begins it, so it must not erase later changes; from `owed_undo_format` on
+};
+
+/// The field of the error with which an automatic rollback is refused while another task holds its scope.
+inline constexpr std::string_view busy_scope_field = "/snapshot";
+
+/// The restore or the compensation of a task has not happened within `snapshots.restore-limit`.
+struct overdue_undo_command {
+  task_id id;
+  std::string message;
 };
 
 /// Stores a whole workflow. The ids of all its tasks and of their parents are set.
@@ -232,7 +243,8 @@ using command =
                rollback_command, workflow_command, cancel_workflow_command, compensated_command, forget_command,
                mirror_command, parents_ended_command, clock_command, move_times_command, drive_command, import_command,
                output_command, series_command, write_steps_request, signal_request, retry_command,
-               retry_workflow_command, compensate_command, park_command, change_limit_request, run_now_request>;
+               retry_workflow_command, compensate_command, park_command, change_limit_request, run_now_request,
+               overdue_undo_command, give_up_undo_request>;
 
 /// The format that all members must know before it is proposed.
 uint32_t needed_format(const command& x);

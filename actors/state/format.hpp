@@ -54,7 +54,8 @@ inline constexpr uint32_t direct_start_format = 13; ///< a limited task may star
 inline constexpr uint32_t expiry_format = 14;       ///< a start fails a task whose deadline has passed
 inline constexpr uint32_t arrival_format = 14;      ///< tasks are numbered by arrival, and turns follow from starts
 inline constexpr uint32_t entity_format = 14;       ///< entities keep their state; retries keep what was not undone
-inline constexpr uint32_t newest_format = 14;
+inline constexpr uint32_t owed_undo_format = 15;    ///< files are locked per node; an undo stays owed until it has run
+inline constexpr uint32_t newest_format = 15;
 
 inline constexpr std::string_view format_setting = "format";
 

@@ -26,6 +26,7 @@ void partition_state::settle_ended(applied_entry& out) {
     auto [id, status] = *ended;
     if (auto* task = tasks_.lookup(id)) {
       retries_.settle_links(*task, out);
+      undos_.task_ended(*task, out);
       const auto* replacement = workflows_.follow_replacement(*task);
       const auto& member = replacement != nullptr ? *replacement : *task;
       if (auto [workflow, cancels_others] = workflows_.member_ended(member, member.state.status); workflow != nullptr) {
@@ -67,8 +68,16 @@ command_result partition_state::run(const Command& x, applied_entry& out) {
     return lifecycle_.cancel(*task, x.reason, out);
   else if constexpr (is_one_of<Command, write_steps_request, signal_request>)
     return step_commands_.run(x, *task, out);
+  else if constexpr (is_one_of<Command, rollback_command, overdue_undo_command, give_up_undo_request>)
+    return undos_.run(x, *task, out);
   else
     return run(x, *task, out);
+}
+
+type_health_reply partition_state::type_health(timestamp now) const {
+  auto reply = lifecycle_.health().all();
+  undos_.add_to(reply, now);
+  return reply;
 }
 
 void partition_state::skip(uint64_t index) {
@@ -159,6 +168,10 @@ command_result partition_state::run(const remove_command& x, task_entry& task, a
     return refused(x.id, wrong_status(x.id, task.state.status, "cancel it before you delete it"));
   if (task.state.rollback == rollback_status::running || is_settling(*task.spec))
     return refused(x.id, wrong_status(x.id, task.state.status, "it is being rolled back: delete it afterwards"));
+  if (owed_undo_of(*task.spec))
+    return refused(x.id, wrong_status(x.id, task.state.status,
+                                      "it still owes a restore or a compensation: give that up first, with `overwatch "
+                                      "rollback --give-up`"));
   if (auto fault = check_not_needed(task))
     return refused(x.id, std::move(fault));
   tasks_.count(task, -1);
@@ -168,6 +181,7 @@ command_result partition_state::run(const remove_command& x, task_entry& task, a
   lifecycle_.forget_key(*task.spec);
   tasks_.touch(task);
   workflows_.member_removed(*task.spec);
+  undos_.task_removed(task);
   report_change(change_kind::removed, task, task.state.status, out);
   return accepted(x.id, task.state.status);
 }
@@ -180,8 +194,13 @@ command_result partition_state::run(const setting_command& x, applied_entry& out
     settings_[x.key] = x.value;
     context_.unwritten.put(key_space::state, keys::setting(context_.partition, x.key), x.value);
   }
-  if (x.key == format_setting && std::exchange(context_.format, format_of(settings_)) < kept_parents_format)
-    dependencies_.count_waiting_children();
+  if (x.key == format_setting) {
+    const auto before = std::exchange(context_.format, format_of(settings_));
+    if (before < kept_parents_format)
+      dependencies_.count_waiting_children();
+    if (before < owed_undo_format && context_.format >= owed_undo_format)
+      admission_.reload_scopes(out);
+  }
   if (const auto tenant = tenant_of_setting(x.key))
     admission_.set_tenant(*tenant, !x.value.empty(), out);
   out.settings.emplace_back(x.key, x.value);

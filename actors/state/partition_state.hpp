@@ -2,6 +2,7 @@
 
 #include "actors/state/step_commands.hpp"
 #include "actors/state/output_table.hpp"
+#include "actors/state/owed_undos.hpp"
 #include "actors/state/series_table.hpp"
 #include "actors/state/task_lifecycle.hpp"
 #include "actors/state/task_retries.hpp"
@@ -50,7 +51,7 @@ public:
   caf::expected<step_page> steps(const steps_request& x) const { return step_commands_.page(x); }
   caf::expected<values_reply> values(const values_request& x) const { return step_commands_.values(x); }
   stats_reply stats() const;
-  type_health_reply type_health() const { return lifecycle_.health().all(); }
+  type_health_reply type_health(timestamp now = {}) const; ///< an owed undo counts as unsettled at `now`
 
   /// Takes out the tasks that an unfinished child or workflow, an owed undo, a retry or a unique key still needs.
   void exclude_needed(std::vector<task_id>& ids);
@@ -88,7 +89,6 @@ private:
   // -- time
   std::optional<clock_step> step_of(const command_batch& batch) const;
   void follow_clock(const command_batch& batch, applied_entry& out);
-  bool keeps_snapshot(const task_state& x) const;
 
   // -- tasks
   failure begin_driven(task_entry& x, const std::string& driver, applied_entry& out);
@@ -116,7 +116,6 @@ private:
   command_result run(const patch_command& x, task_entry& task, applied_entry& out);
   command_result run(const run_now_request& x, task_entry& task, applied_entry& out);
   command_result run(const approve_command& x, task_entry& task, applied_entry& out);
-  command_result run(const rollback_command& x, task_entry& task, applied_entry& out);
   command_result run(const retry_command& x, applied_entry& out);
   command_result run(const workflow_command& x, applied_entry& out);
   command_result run(const cancel_workflow_command& x, applied_entry& out);
@@ -144,6 +143,7 @@ private:
   task_lifecycle lifecycle_{context_, tasks_, keys_, admission_, dependencies_, documents_, steps_};
   step_commands step_commands_{context_, tasks_, dependencies_, steps_, lifecycle_};
   task_retries retries_{context_, tasks_, keys_, dependencies_, workflows_, step_commands_};
+  owed_undos undos_{context_, tasks_, admission_, workflows_, lifecycle_};
   std::map<std::string, std::string> settings_;
   uint64_t submitted_at_flush_ = 0; // of the totals
   uint64_t ended_at_flush_ = 0;

@@ -60,9 +60,4 @@ command_result partition_state::run(const move_times_command& x, task_entry& tas
   return accepted(x.id, state.status);
 }
 
-bool partition_state::keeps_snapshot(const task_state& x) const {
-  return x.snapshot_until && x.finished_at &&
-         clock().age(*x.finished_at, context_.now()) < *x.snapshot_until - *x.finished_at;
-}
-
 } // namespace overwatch

@@ -41,48 +41,6 @@ command_result partition_state::run(const put_command& x, applied_entry& out) {
   return result;
 }
 
-// -- rollbacks -----------------------------------------------------------------
-
-command_result partition_state::run(const rollback_command& x, task_entry& task, applied_entry& out) {
-  auto& state = task.state;
-  auto runs = state.rollback == rollback_status::running;
-  auto begins = x.status == rollback_status::running;
-  if (state.status == task_status::running ? !begins : state.status != task_status::completed)
-    return refused(x.id, wrong_status(x.id, state.status, "only a completed task can be rolled back"));
-  if (begins == runs)
-    return refused(x.id, wrong_status(x.id, state.status,
-                                      runs ? "it is already being rolled back" : "its rollback has not started"));
-  if (state.status == task_status::completed) {
-    const auto spec = task.spec;
-    if (begins && !keeps_snapshot(state))
-      return refused(x.id, {ec::conflict, "/id",
-                            "no snapshot of task " + to_string(x.id) +
-                              " is kept: submit a task with keep_snapshot to allow a rollback"});
-    auto scopes = scopes_of(spec->snapshot);
-    for (const auto& scope : scopes)
-      if (const auto* other = begins ? admission_.scopes().overlap(scope) : nullptr)
-        return refused(x.id, {ec::conflict, "/id",
-                              "a running task has " + other->substr(1) +
-                                " in its snapshot, which overlaps: try again when it has ended"});
-    if (begins) {
-      admission_.hold_scopes(scopes);
-    } else {
-      if (x.status == rollback_status::done) {
-        lifecycle_.restore_keys(task, out);
-        task.drop_saved();
-        state.snapshot_until.reset();
-      }
-      admission_.release_scopes(scopes, out);
-    }
-  }
-  state.rollback = x.status;
-  state.rollback_message = x.message;
-  tasks_.touch(task);
-  workflows_.member_rolled_back(task);
-  report_change(change_kind::rollback, task, state.status, out);
-  return accepted(x.id, state.status);
-}
-
 // -- changes by clients --------------------------------------------------------
 
 command_result partition_state::run(const patch_command& x, task_entry& task, applied_entry& out) {

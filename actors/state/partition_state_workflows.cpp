@@ -2,6 +2,7 @@
 #include "actors/state/partition_state.hpp"
 #include "actors/state/task_template.hpp"
 #include "messages/compensation.hpp"
+#include "messages/worker.hpp"
 
 #include <algorithm>
 #include <set>
@@ -91,6 +92,10 @@ command_result partition_state::run(const compensate_command& x, task_entry& ste
       spec->context.insert(pair);
   if (context_.format >= queue_format && spec->fairness_key.empty())
     spec->fairness_key = of->fairness_key;
+  // A worker only happens to be attached to a node, so its effects are not there.
+  const auto ran_on_node = !is_driven(step.state) && !failover_terms_of(step.state.worker);
+  if (x.runs_on_node && ran_on_node && spec->placement.node.empty() && spec->placement.labels.empty())
+    spec->placement.node = step.state.node;
   spec->further.set(compensates, x.id);
   auto result = lifecycle_.add_task({std::move(spec), undo->payload}, false, out);
   workflows_.begin_compensation(x.id, result.id);

@@ -39,12 +39,14 @@ typename Inspector::result_type inspect(Inspector& f, retry_workflow_command& x)
 /// Submits the compensating task of a workflow's step, unless it exists. The result's status is `running` until that
 /// task has ended, then `completed` or `failed`.
 struct compensate_command {
-  task_id id; ///< of the step
+  task_id id;                ///< of the step
+  bool runs_on_node = false; ///< nodes run the compensating task's type themselves; from `owed_undo_format` on
 };
 
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, compensate_command& x) {
-  return f(x.id);
+  auto done = f(x.id);
+  return Inspector::reads_state && !x.runs_on_node ? done : f(x.runs_on_node); // the bytes of earlier releases
 }
 
 } // namespace overwatch

@@ -12,6 +12,17 @@ namespace overwatch {
 /// slash, or `k` and a prefix of keys. Those that lie within another one of the same task are left out.
 std::vector<std::string> scopes_of(const snapshot_scope& x);
 
+/// The scopes that a task holds on `node`, from `owed_undo_format` on: its keys, and its paths there as `n`, the node
+/// and the path. A task without any placement also holds its paths as before, so two of them never overlap in time.
+/// An empty `node` stands for one that is not chosen yet.
+std::vector<std::string> scopes_on(const task_spec& x, const std::string& node);
+
+/// Only the paths on that node.
+std::vector<std::string> file_scopes_on(const task_spec& x, const std::string& node);
+
+/// For messages: the prefix of keys or the path, followed by its node if it has one.
+std::string describe_scope(const std::string& scope);
+
 /// Scopes that are held; none of them overlaps with another.
 class scope_set {
 public:

@@ -198,7 +198,7 @@ command_result task_lifecycle::run(const start_command& x, task_entry& task, app
     return refused(x.id, wrong_status(x.id, state.status, "gate " + *gate + " is closed"));
   }
   admission_.prepare_start(task);
-  if (auto reason = admission_.blocked_from_start(task)) {
+  if (auto reason = admission_.blocked_from_start(task, x.node)) {
     auto fault = wrong_status(x.id, state.status, "it is waiting for " + reason.text());
     admission_.park_queued(task, std::move(reason), out);
     return refused(x.id, std::move(fault));
@@ -219,6 +219,7 @@ failure task_lifecycle::begin_attempt(task_entry& x, std::string node, std::stri
   }
   auto& state = x.state;
   auto before = state.status;
+  state.node = std::move(node);
   admission_.start(x);
   tasks_.set_status(x, task_status::running);
   state.fence = {context_.totals.epoch, state.fence.attempt + 1};
@@ -226,7 +227,6 @@ failure task_lifecycle::begin_attempt(task_entry& x, std::string node, std::stri
   state.execution.reset();
   state.percent = 0;
   state.message.clear();
-  state.node = std::move(node);
   state.worker = std::move(worker);
   state.rollback = rollback_status::none;
   state.rollback_message.clear();
@@ -281,7 +281,7 @@ command_result task_lifecycle::run(const finish_command& x, task_entry& task, ap
   const auto keeps = context_.format >= settlement_format && (keeps_locks(*task.spec) || (wait && wait->keeps_locks));
   if (keeps)
     admission_.begin_keeping(task);
-  admission_.release(*task.spec, out);
+  admission_.release(task, out);
   if (!keeps)
     admission_.end_keeping(task);
   if (wait) {
@@ -462,7 +462,7 @@ void task_lifecycle::cancel_driven(task_entry& x, applied_entry& out) {
   finish_command how;
   how.kind = violation::exception; // restores its KV keys
   settle_rollback(x, how, out);
-  admission_.release(*x.spec, out);
+  admission_.release(x, out);
   x.state.execution = context_.clock().age(*x.state.started_at, context_.now());
   remember_attempt(x, task_status::cancelled, {}, 0);
   end(x, task_status::cancelled, out);
@@ -519,6 +519,10 @@ void task_lifecycle::restore_keys(task_entry& x, applied_entry& out) {
 // An attempt has ended: restores its KV keys, or keeps their snapshot. The command reports on its files.
 void task_lifecycle::settle_rollback(task_entry& x, const finish_command& how, applied_entry& out) {
   auto& state = x.state;
+  if (how.rollback != rollback_status::failed && x.spec->further.get(undo_owed)) // a new leader has reached the node
+    tasks_.edit_spec(x).further.take(undo_owed);
+  if (how.rollback == rollback_status::failed && context_.format >= owed_undo_format && !awaits_restore(*x.spec))
+    tasks_.edit_spec(x).further.set(undo_owed, {false, owed_undo::phase::open, state.node});
   const auto& scope = x.spec->snapshot;
   tasks_.touch(x);
   if (how.kind == violation::none && !how.requeue) {

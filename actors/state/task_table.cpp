@@ -7,6 +7,7 @@
 #include "actors/state/task_memory.hpp"
 #include "actors/state/wait_reason.hpp"
 #include "messages/codec.hpp"
+#include "messages/owed_undo.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -27,7 +28,8 @@ std::optional<timestamp> kept_from(const task_spec& spec, const task_state& stat
 }
 
 task_entry::stored_keys stored_as(const std::shared_ptr<const task_spec>& spec, const task_state& state) {
-  auto rolling_back = state.status == task_status::completed && state.rollback == rollback_status::running;
+  auto rolling_back = (state.status == task_status::completed && state.rollback == rollback_status::running) ||
+                      (is_terminal(state.status) && awaits_restore(*spec));
   return {spec,
           state.status,
           state.order,

@@ -4,6 +4,7 @@
 #include "actors/state/keys.hpp"
 #include "messages/codec.hpp"
 #include "messages/compensation.hpp"
+#include "messages/owed_undo.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -104,16 +105,34 @@ void workflow_table::finish_if_done(workflow_state& workflow, applied_entry& out
   record.status = status_of(record);
   auto is_ready = record.compensation == compensation_status::ready;
   auto is_cancelled = record.status == workflow_status::cancelled;
-  if (is_ready && (record.status == workflow_status::failed || (is_cancelled && has_compensating_tasks(record)))) {
+  const auto has_undos = is_ready && is_cancelled && (has_compensating_tasks(record) || has_kept_snapshots(record));
+  if (has_undos || (is_ready && record.status == workflow_status::failed)) {
     record.compensation = compensation_status::running; // the scheduler does it
   } else {
-    record.finished_at = context_.now();
     if (is_ready)
       record.compensation = compensation_status::off;
     workflow.compensation_skipped = is_ready && is_cancelled && context_.format >= retry_format;
-    keep_for_retry(record);
+    finish(record, out);
   }
   report(record, out);
+}
+
+void workflow_table::finish(workflow_record& record, applied_entry& out) {
+  record.finished_at = context_.now();
+  keep_for_retry(record);
+  if (context_.format < owed_undo_format)
+    return;
+  for (const auto& member : record.tasks)
+    if (auto* task = tasks_.lookup(member.id); task != nullptr && task->spec->further.get(kept_for_workflow)) {
+      tasks_.edit_spec(*task).further.take(kept_for_workflow);
+      out.unneeded_snapshots.push_back({*task->spec, task->state});
+    }
+}
+
+bool workflow_table::may_compensate(const task_id& id) {
+  const auto* workflow = lookup(id);
+  return workflow != nullptr && !workflow->record.finished_at &&
+         workflow->record.compensation == compensation_status::ready;
 }
 
 void workflow_table::member_rolled_back(const task_entry& x) {
@@ -123,6 +142,10 @@ void workflow_table::member_rolled_back(const task_entry& x) {
     return;
   member->rollback = x.state.rollback;
   touch(workflow->record.id);
+  auto& record = workflow->record;
+  if (context_.format >= owed_undo_format && record.compensation == compensation_status::failed &&
+      is_compensated(record))
+    record.compensation = compensation_status::done;
 }
 
 void workflow_table::member_removed(const task_spec& spec) {
@@ -147,6 +170,8 @@ void workflow_table::keep_for_retry(const workflow_record& record) {
 void workflow_table::begin_compensation(const task_id& step_id, const task_id& task) {
   auto& step = *tasks_.lookup(step_id); // the task's parent
   tasks_.edit_spec(step).further.set(compensated_by, task);
+  if (step.spec->further.get(undo_owed) && !owed_undo_of(*step.spec)) // it was given up, and is wanted again
+    tasks_.edit_spec(step).further.take(undo_owed);
   auto* workflow = lookup(step.spec->workflow);
   if (workflow == nullptr)
     return;
@@ -167,6 +192,8 @@ void workflow_table::end_compensation(const task_entry& task, applied_entry& out
   state.rollback_message = "compensating task " + to_string(task.spec->id) + " " + std::string{name_of(status)};
   if (status == task_status::failed)
     state.rollback_message += ": " + task.state.error.message;
+  else if (status == task_status::cancelled && context_.format >= owed_undo_format)
+    state.rollback_message += ": " + task.state.cancel_reason;
   tasks_.touch(*step);
   member_rolled_back(*step);
   report_change(change_kind::rollback, *step, state.status, out);
@@ -183,10 +210,10 @@ command_result workflow_table::finish_compensation(const compensated_command& x,
   auto& record = workflow->record;
   if (record.compensation != compensation_status::running)
     return refused(x.id, {ec::conflict, "/compensation", "workflow " + to_string(x.id) + " is not being compensated"});
-  auto done = has_compensating_tasks(record) ? is_compensated(record) : x.done; // one may have been retried since
+  // A compensating task may have been retried since, or a node may have returned.
+  auto done = has_compensating_tasks(record) || context_.format >= owed_undo_format ? is_compensated(record) : x.done;
   record.compensation = done ? compensation_status::done : compensation_status::failed;
-  record.finished_at = context_.now();
-  keep_for_retry(record);
+  finish(record, out);
   report(record, out);
   return accepted(x.id, task_status::failed);
 }
@@ -196,6 +223,15 @@ bool workflow_table::has_compensating_tasks(const workflow_record& record) {
          std::any_of(record.tasks.begin(), record.tasks.end(), [this](const auto& member) {
            const auto* task = tasks_.lookup(member.id);
            return task != nullptr && has_compensating_task(*task->spec);
+         });
+}
+
+bool workflow_table::has_kept_snapshots(const workflow_record& record) {
+  return context_.format >= owed_undo_format &&
+         std::any_of(record.tasks.begin(), record.tasks.end(), [this](const auto& member) {
+           const auto* task = tasks_.lookup(member.id);
+           return task != nullptr && task->state.snapshot_until &&
+                  (!task->spec->snapshot.files.empty() || !task->spec->snapshot.keys.empty());
          });
 }
 

@@ -52,6 +52,7 @@ public:
   /// If all members have ended, finishes the workflow or starts its compensation.
   void finish_if_done(workflow_state& workflow, applied_entry& out);
   void member_rolled_back(const task_entry& x);
+  bool may_compensate(const task_id& id);     ///< the workflow has `compensate`, and has not ended
   void member_removed(const task_spec& spec); ///< the workflow is removed with its last task
 
   /// `task` has been added: a compensating task of the step, or a retry of one.
@@ -72,6 +73,8 @@ private:
   std::optional<workflow_state> load(const task_id& id) const;
   bool has_compensating_tasks(const workflow_record& record);
   bool is_compensated(const workflow_record& record);
+  bool has_kept_snapshots(const workflow_record& record);
+  void finish(workflow_record& record, applied_entry& out);
   void keep_for_retry(const workflow_record& record);
 
   const partition_context& context_;

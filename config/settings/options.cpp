@@ -240,7 +240,7 @@ std::vector<option> control() {
      "about 200 bytes of memory each"},
     {"snapshots.restore-limit", "", [](settings& s) -> value_ref { return &s.snapshots.restore_limit; },
      between(1, 7 * day), "", "", false,
-     "time that a rollback waits for the unreachable node that holds its files before it fails", ""},
+     "time after which a restore or a compensation that cannot run is overdue and raises an alert", ""},
     {"rules.max-instructions", "instructions", [](settings& s) -> value_ref { return &s.rules.max_instructions; },
      between(1'000, 1'000'000'000), "", "", false, "maximum Lua instructions per run of a rule's script",
      "about 10 ns each"},

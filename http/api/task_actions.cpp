@@ -46,19 +46,24 @@ response task_why(service& s, const request& /*unused*/, const task_id& id) {
   return fields_response(fields::why_fields(), s.ask<why_reply>(why_request{id}));
 }
 
+struct chosen_machine {
+  std::string name;
+  bool is_server = true;
+};
+
 // The server or edge node that `?node=` names, or else this node.
-caf::expected<std::string> machine_of(service& s, const request& x) {
+caf::expected<chosen_machine> machine_of(service& s, const request& x) {
   const auto cluster = s.ask<cluster_status>(cluster_request{});
   if (!cluster)
     return cluster.error();
   auto name = x.parameters.text("node");
   if (name.empty())
-    return cluster->node;
+    return chosen_machine{cluster->node, true};
   if (std::any_of(cluster->nodes.begin(), cluster->nodes.end(), [&](const auto& y) { return y.node == name; }))
-    return name;
+    return chosen_machine{name, true};
   const auto edge = s.ask<edges_reply>(edges_request{name});
   if (edge)
-    return name;
+    return chosen_machine{name, false};
   if (describe(edge.error()).code != ec::not_found)
     return edge.error();
   return make_error(ec::not_found, "no node is named \"" + name + "\"; `overwatch cluster status --all` lists them");
@@ -76,7 +81,7 @@ response submit_manual(service& s, const request& x, const char* name, const cha
     const auto node = machine_of(s, x);
     if (!node)
       return error_response(node.error());
-    place_on_machine(*spec, *node);
+    place_on_machine(*spec, node->name, node->is_server);
   }
   submission task{std::move(spec), std::make_shared<std::string>("{}")};
   if (auto refused = limit_task(x.who, task))

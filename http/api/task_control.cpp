@@ -66,15 +66,16 @@ response approve_task(service& s, const request& x, const task_id& id) {
   return task_response(s.ask<task_record>(std::move(approval)));
 }
 
-response roll_back_task(service& s, const request& x, const task_id& id) {
+// `Request` is a `rollback_request`, or another one with the same fields.
+template <class Request>
+response ask_about_undo(service& s, const request& x, const task_id& id) {
   rollback_request rollback;
   rollback.id = id;
   if (auto error = read_optional_body(x, {{fields::rollback_fields(), rollback}}))
     return std::move(*error);
   if (auto refused = refuse_rollback(s, x.who, id))
     return std::move(*refused);
-  rollback.by = author(x.who, std::move(rollback.by));
-  return task_response(s.ask<task_record>(std::move(rollback)));
+  return task_response(s.ask<task_record>(Request{id, author(x.who, std::move(rollback.by)), rollback.reason}));
 }
 
 response task_snapshot(service& s, const request& /*unused*/, const task_id& id) {
@@ -100,13 +101,24 @@ std::vector<route> task_control_routes() {
       .example("seen", R"({"gate": "deploy", "by": "ann", "reason": "I have read the plan"})")
       .returns(200, "WholeTask", "The complete task.")
       .fails_with({404, 409, 507}),
-    route{"POST", "/api/overwatch/tasks/{id}/rollback", needs::task_operator, with_id<roll_back_task>}
+    route{"POST", "/api/overwatch/tasks/{id}/rollback", needs::task_operator, with_id<ask_about_undo<rollback_request>>}
       .named("rollBackTask", "Undo a completed task")
       .details("Restores the snapshot captured before the latest attempt, if it is still kept (`keep_snapshot`). "
-               "Responds when the rollback has finished.")
+               "Responds when the rollback has finished; `rollback_message` names the tasks whose later changes it "
+               "has erased. For a task that still owes its restore, it tries that again.")
       .takes(task_id_parameter())
       .allows_body("Rollback")
       .example("wrong", R"({"by": "ann", "reason": "the wrong file"})")
+      .returns(200, "WholeTask", "The complete task.")
+      .fails_with({404, 409, 507}),
+    route{"POST", "/api/overwatch/tasks/{id}/rollback/give-up", needs::task_operator,
+          with_id<ask_about_undo<give_up_undo_request>>}
+      .named("giveUpUndo", "Give up an owed restore or compensation")
+      .details("For a finished task that lists one under `unsettled`. Its snapshot is deleted, its compensating task "
+               "is cancelled, and other tasks may use its files.")
+      .takes(task_id_parameter())
+      .allows_body("Rollback")
+      .example("replaced", R"({"by": "ann", "reason": "the machine was replaced"})")
       .returns(200, "WholeTask", "The complete task.")
       .fails_with({404, 409, 507}),
     route{"GET", "/api/overwatch/tasks/{id}/snapshot", needs::viewer, with_id<task_snapshot>}

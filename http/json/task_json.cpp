@@ -7,7 +7,7 @@
 #include "messages/flow_control.hpp"
 #include "messages/front_bytes.hpp"
 #include "messages/retry.hpp"
-#include "messages/settlement.hpp"
+#include "messages/owed_undo.hpp"
 #include "messages/task_history.hpp"
 
 namespace overwatch::http {
@@ -51,7 +51,7 @@ void append_links(object_writer& json, const task_spec& spec) {
   }
   json.texts("skipped_undos", further.get(skipped_undos).value_or(std::vector<std::string>{}))
     .texts("unreached_steps", further.get(unreached_steps).value_or(std::vector<std::string>{}));
-  add_fields(json, fields::unsettled_fields(), further.get(unsettled).value_or(unsettled_work{}));
+  add_fields(json, fields::unsettled_fields(), all_unsettled_of(spec));
 }
 
 // The members that a list has too.

@@ -53,7 +53,8 @@ const table<resource_usage>& usage_fields() {
 const table<owed_item>& owed_item_fields() {
   static const auto rows = {
     field<&owed_item::kind>("kind", "What is owed.").one_of(owed_kind_names),
-    field<&owed_item::name>("name", "Of the step or the signal."),
+    field<&owed_item::name>(
+      "name", "Of the step or the signal, or of the node on which a restore or a compensation has to run."),
     field<&owed_item::count>("count", "How many signals were not taken; otherwise 1."),
     field<&owed_item::child>("task", "The child.").or_null(),
   };

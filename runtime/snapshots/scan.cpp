@@ -9,6 +9,7 @@
 #include <fcntl.h>
 
 #include <algorithm>
+#include <filesystem>
 #include <unordered_map>
 
 namespace overwatch::snapshots {
@@ -39,11 +40,34 @@ public:
   }
 
 private:
+  /// A task that writes to a named link changes its target, which may be a link too or may not exist yet.
+  void add_link_targets(std::vector<std::string>& paths) {
+    namespace fs = std::filesystem;
+    for (size_t i = 0; i < paths.size(); ++i) {
+      std::error_code failed;
+      const auto link = fs::read_symlink(paths[i], failed);
+      if (failed)
+        continue;
+      auto place = fs::path{directory_of(paths[i])} / link;
+      if (!place.has_filename())
+        place = place.parent_path();
+      const auto is_dots = place.filename() == "." || place.filename() == "..";
+      const auto target = is_dots ? fs::weakly_canonical(place, failed).string()
+                                  : (fs::weakly_canonical(place.parent_path(), failed) / place.filename()).string();
+      if (failed || target == "/" || roots_.root_of(target).empty())
+        note(result_, "'" + paths[i] + "' is a link to '" + link.string() +
+                        "', which is outside snapshots.roots; changes there are not rolled back");
+      else if (std::find(paths.begin(), paths.end(), target) == paths.end())
+        paths.push_back(target);
+    }
+  }
+
   /// A path inside another one adds nothing.
-  std::vector<std::string> outermost(const std::vector<std::string>& paths) const {
+  std::vector<std::string> outermost(const std::vector<std::string>& paths) {
     std::vector<std::string> resolved;
     for (const auto& path : paths)
       resolved.push_back(roots_.resolve(path));
+    add_link_targets(resolved);
     std::vector<std::string> result;
     for (const auto& x : resolved)
       if (std::none_of(resolved.begin(), resolved.end(), [&](const auto& y) { return x != y && is_within(x, y); }) &&

@@ -1,7 +1,9 @@
 #include "runtime/snapshots/snapshot_store.hpp"
 
 #include "config/fs/directories.hpp"
+#include "config/fs/durable_files.hpp"
 #include "config/text/affixes.hpp"
+#include "messages/codec.hpp"
 #include "runtime/snapshots/capture.hpp"
 #include "runtime/snapshots/metadata.hpp"
 #include "runtime/snapshots/restore.hpp"
@@ -10,6 +12,7 @@
 
 #include <fcntl.h>
 #include <sys/statvfs.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <cstdlib>
@@ -29,6 +32,7 @@ constexpr uint64_t reserved_bytes = 64 << 20;
 
 constexpr std::string_view partial = ".partial";
 constexpr std::string_view dropped = ".dropped";
+constexpr auto since_name = "SINCE";
 constexpr size_t max_name_bytes = 128;
 
 /// True when a directory has nothing but what a capture makes: whoever names a directory in `snapshots.directory` may
@@ -310,6 +314,21 @@ std::vector<stored_snapshot> snapshot_store::list(const std::string& prefix) {
     }
   });
   return result;
+}
+
+// A store of an earlier release has a database but no record.
+timestamp snapshot_store::exists_since(timestamp now) {
+  auto since = now;
+  guarded([&] {
+    std::string path;
+    const auto store = open_store(path);
+    const owned_fd record{::openat(store.get(), since_name, O_RDONLY | O_CLOEXEC)};
+    if (const auto bytes = read_rest(record.get()); bytes && !bytes->empty() && decode(*bytes, since))
+      return;
+    since = ::faccessat(store.get(), std::string{database_name}.c_str(), F_OK, 0) == 0 ? timestamp{} : now;
+    write_atomically(store.get(), since_name, encode(since), store.get());
+  });
+  return since;
 }
 
 failure snapshot_store::remove_leftovers() {

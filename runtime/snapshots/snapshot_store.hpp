@@ -29,6 +29,7 @@ public:
   failure keep(const std::string& name, timestamp until) override;
   snapshot_description describe(const std::string& name, size_t max_entries) override;
   std::vector<stored_snapshot> list(const std::string& prefix) override;
+  timestamp exists_since(timestamp now) override;
   failure remove_leftovers() override;
 
 private:

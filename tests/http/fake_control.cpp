@@ -311,6 +311,8 @@ caf::result<limit_page> change_limit(fake_node&, const change_limit_request& x) 
     {{x.kind, x.key, x.limit.value_or(0), x.per.value_or(milliseconds{0}), x.limit.has_value(), x.paused == true}}};
 }
 
+caf::result<task_record> give_up_undo(fake_node& node, const give_up_undo_request& x) { return find(node.tasks, x.id); }
+
 caf::result<task_record> run_now(fake_node& node, const run_now_request& x) { return find(node.tasks, x.id); }
 
 caf::result<paused_tenants_reply> pause_tenant(fake_node&, const pause_tenant_request& x) {

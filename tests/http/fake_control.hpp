@@ -45,6 +45,7 @@ caf::result<test_rule_reply> test_rule(fake_node& node, const test_rule_request&
 
 caf::result<limit_page> limits(fake_node& node, const limits_request& x);
 caf::result<limit_page> change_limit(fake_node& node, const change_limit_request& x);
+caf::result<task_record> give_up_undo(fake_node& node, const give_up_undo_request& x);
 caf::result<task_record> run_now(fake_node& node, const run_now_request& x);
 caf::result<paused_tenants_reply> pause_tenant(fake_node& node, const pause_tenant_request& x);
 caf::result<paused_tenants_reply> paused_tenants(fake_node& node, const paused_tenants_request& x);

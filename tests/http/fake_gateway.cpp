@@ -370,6 +370,7 @@ fake_gateway_actor spawn_fake_gateway(caf::actor_system& system, std::shared_ptr
         by(self, fake::resources),
         by(self, fake::limits),
         by(self, fake::change_limit),
+        by(self, fake::give_up_undo),
         by(self, fake::run_now),
         by(self, fake::pause_tenant),
         by(self, fake::paused_tenants),

@@ -56,6 +56,7 @@ export function controlChecks({ api, call, create, ended }) {
     await refused("POST", one + "/rollback", [kept.id], [{ by: 5 }, { why: "x" }]);
     await call("POST", one + "/rollback", { values: [kept.id], content: { by: "ann", reason: "wrong" } });
     await call("POST", one + "/rollback", { values: [done.id], expect: 409 });
+    await call("POST", one + "/rollback/give-up", { values: [done.id], content: { reason: "gone" }, expect: 409, valid: true });
     await call("GET", one + "/snapshot", { values: [done.id] });
     for (const id of [nobody, "x"]) {
       await call("PATCH", one, { values: [id], content: { priority: "low" }, expect: 404, valid: true });

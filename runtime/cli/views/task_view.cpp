@@ -132,6 +132,8 @@ void add_unsettled_facts(fact_list& facts, const boost::json::value& task) {
       text += " (" + text_of(item, "count") + " not taken)";
     else if (kind == "child")
       text += " (task " + text_of(item, "task") + ")";
+    else if (const auto node = text_of(item, "name"); kind == "restore" || kind == "compensation")
+      text = kind + (node.empty() ? "" : " on node " + node);
     facts.add(settling ? "settling" : "unsettled", text, settling ? colour::yellow : colour::red);
   }
   facts.add("successor", text_of(task, "successor"));

@@ -43,7 +43,7 @@ probe_finding measure_type(const type_health& x, const task_id& unsettled_task, 
   add("undo_skipped", skipped_undo_lately(x, now) ? 1 : 0,
       "the rollback of task " + to_string(x.undo_skipped_in) + " skipped an undo; check that its step had no effect");
   add("unsettled", unsettled_task.is_nil() ? 0 : 1,
-      "a task ended with undos, cleanups or signals left; `overwatch show " + to_string(unsettled_task) +
+      "a task ended with undos, restores, cleanups or signals left; `overwatch show " + to_string(unsettled_task) +
         "` lists them");
   return result;
 }

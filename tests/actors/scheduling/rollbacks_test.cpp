@@ -15,6 +15,14 @@ protected:
     return x;
   }
 
+  rollbacks::links links() {
+    const auto look_up = [this](const task_id& id, const rollbacks::found& then) {
+      auto i = tasks.find(id);
+      then(i != tasks.end() ? &i->second : nullptr);
+    };
+    return {look_up, [] { return true; }, [](const std::string&) { return false; }, std::chrono::steady_clock::now};
+  }
+
   void add_completed(uint64_t n, std::vector<std::string> files = {}) {
     auto& x = tasks[{n, 1}];
     x.spec.id = {n, 1};
@@ -59,9 +67,9 @@ protected:
         if (x.status == rollback_status::running)
           done.push_back(std::to_string(x.id.high));
         task_change change;
-        auto spec = std::make_shared<task_spec>();
-        spec->id = x.id;
-        change.spec = spec;
+        change.kind = change_kind::rollback;
+        change.spec = std::make_shared<task_spec>(tasks.at(x.id).spec);
+        change.state = tasks.at(x.id).state;
         change.state.rollback = x.status;
         subject.follow(change);
       }
@@ -84,10 +92,7 @@ protected:
   clock_record clock;
   proposals entries{{}};
   captured_files files{{}, clock, no_nodes()};
-  rollbacks subject{entries, files, [this](const task_id& id, const rollbacks::found& then) {
-                      auto i = tasks.find(id);
-                      then(i != tasks.end() ? &i->second : nullptr);
-                    }};
+  rollbacks subject{entries, files, 600s, links()};
 };
 
 TEST_F(RollbacksTest, ClientHearsWhenTheRollbackHasEnded) {

@@ -402,6 +402,7 @@ protected:
         [](const release_snapshot&) {},
         [](const describe_snapshot&) { return snapshot_files{}; },
         [](const stored_snapshots_request&) { return stored_snapshots{}; },
+        [](const snapshots_since_request&) { return snapshots_since{}; },
         [](caf::tick_atom) {},
       };
     });

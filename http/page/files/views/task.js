@@ -53,6 +53,8 @@ const owed = {
   defer: (x) => `The cleanup ${x.name} has not run.`,
   hook: () => 'The rollback hook has not run, or has failed.',
   child: (x) => html`The steps of the child ${task(x.task, x.name)} have not been undone.`,
+  restore: (x) => `Its snapshot has not been restored${x.name && ` on node ${x.name}`}.`,
+  compensation: (x) => `Its compensating task has not completed${x.name && ` on node ${x.name}`}.`,
   signal: (x) => `${plural(x.count, 'signal')} named ${x.name} ${x.count === 1 ? 'was' : 'were'} never taken.`,
 };
 

@@ -50,6 +50,7 @@ exit_code approve_task(const command_context& context, const approve_options& op
 struct rollback_options {
   std::string id;
   account who;
+  bool gives_up = false;
 };
 
 // The exit code is `failed` unless all was put back.
@@ -57,6 +58,11 @@ exit_code roll_back_task(const command_context& context, const rollback_options&
   const auto body = json_of(body_of(options.who));
   const auto client = context.client();
   const auto id = whole_id(client, options.id);
+  if (options.gives_up) {
+    answer(context, client.request("POST", path_of_task(id) + "/rollback/give-up", body),
+           [&](const json::value&) { context.console.out << printable(id) << "  its undo was given up\n"; });
+    return exit_code::good;
+  }
   const auto reply = client.request("POST", path_of_task(id) + "/rollback", body, longest_rollback);
   const auto task = content_of(reply);
   const auto state = text_of(task, "rollback");
@@ -193,6 +199,7 @@ void add_control_commands(CLI::App& app, command_context& context) {
   auto* rollback = app.add_subcommand("rollback", "Undo a completed task while its snapshot is kept");
   rollback->add_option("TASK", undo->id, "Task id")->required()->type_name("ID");
   add_account_options(rollback, undo->who, false);
+  rollback->add_flag("--give-up", undo->gives_up, "Give up the restore or compensation that the task still owes");
   rollback->footer("Waits for the rollback to finish. The exit code is 1 if anything could not be restored.\n"
                    "Example:\n"
                    "  overwatch rollback 019ab3d2-8f41-7c05-a3e1-5d0c9f2b7a64 --reason \"wrong release\"");

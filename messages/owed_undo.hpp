@@ -1,0 +1,82 @@
+#pragma once
+
+#include "messages/envelope.hpp"
+#include "messages/settlement.hpp"
+
+#include <optional>
+#include <string>
+#include <vector>
+
+/// The restore of a snapshot and a compensating task stay owed until they have run, or until an operator gives them up.
+/// Only the state machine sets these fields.
+namespace overwatch {
+
+inline constexpr uint32_t owed_undo_protocol = 13;
+
+/// A restore or a compensation that has failed or is overdue.
+struct owed_undo {
+  enum class phase : uint8_t {
+    open,        ///< it has failed, or it waits for something else than the node
+    awaits_node, ///< the files are restored as soon as the node is there, and no other task gets them until then
+    given_up,
+  };
+
+  bool is_compensation = false;
+  phase stage = phase::open;
+  std::string node{}; ///< where it has to run; empty: on no particular node
+};
+template <class Inspector>
+typename Inspector::result_type inspect(Inspector& f, owed_undo& x) {
+  return f(x.is_compensation, x.stage, x.node);
+}
+
+inline constexpr further_field<owed_undo> undo_owed{141};
+
+/// Of a completed task: its snapshot outlasts `keep_snapshot`, because its workflow may still be compensated.
+inline constexpr further_field<bool> kept_for_workflow{142};
+
+/// Of a completed task with a kept snapshot: the first tasks of other workflows that have completed in its scope since,
+/// and were not rolled back.
+inline constexpr further_field<std::vector<task_id>> later_changes{143};
+inline constexpr size_t max_later_changes = 10;
+
+/// Nothing if the task owes none, or if it was given up.
+inline std::optional<owed_undo> owed_undo_of(const task_spec& x) {
+  auto owed = x.further.get(undo_owed);
+  return owed && owed->stage != owed_undo::phase::given_up ? owed : std::nullopt;
+}
+
+inline bool awaits_restore(const task_spec& x) {
+  const auto owed = x.further.get(undo_owed);
+  return owed && owed->stage == owed_undo::phase::awaits_node;
+}
+
+/// Whether the snapshot of a finished task is kept whatever its `snapshot_until`.
+inline bool needs_snapshot(const task_spec& x) {
+  const auto owed = owed_undo_of(x);
+  return (owed && !owed->is_compensation) || x.further.get(kept_for_workflow);
+}
+
+/// All that a finished task owes: that of its steps, and its restore or compensation.
+inline unsettled_work all_unsettled_of(const task_spec& x) {
+  auto result = unsettled_of(x);
+  if (const auto owed = owed_undo_of(x))
+    result.items.push_back({owed->is_compensation ? owed_kind::compensation : owed_kind::restore, owed->node});
+  return result;
+}
+
+/// Gives up the restore or the compensation that a finished task owes: its snapshot is deleted, its compensating task
+/// is cancelled, and its files are free for other tasks. The reply is the task. Fails with `conflict` if it owes
+/// neither.
+struct give_up_undo_request {
+  static constexpr uint32_t since_protocol = owed_undo_protocol;
+  task_id id;
+  std::string by{};     ///< at most 256 bytes
+  std::string reason{}; ///< at most 4,096 bytes
+};
+template <class Inspector>
+typename Inspector::result_type inspect(Inspector& f, give_up_undo_request& x) {
+  return in_envelope(f, {}, x.id, x.by, x.reason);
+}
+
+} // namespace overwatch
