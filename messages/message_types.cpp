@@ -7,6 +7,9 @@
 
 namespace overwatch {
 
-void add_messages(caf::actor_system_config& config) { config.add_message_types<caf::id_block::overwatch>(); }
+void add_messages(caf::actor_system_config& config) {
+  config.add_message_types<caf::id_block::overwatch>();
+  config.add_message_types<caf::id_block::overwatch_second>();
+}
 
 } // namespace overwatch

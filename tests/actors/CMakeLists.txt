@@ -60,6 +60,7 @@ overwatch_test(actors
     front/merged_replies_test.cpp
     front/router_test.cpp
     front/task_import_test.cpp
+    interfaces/type_names_test.cpp
     interfaces/wire_test.cpp
     log/applying_entry_test.cpp
     log/catching_up_test.cpp

@@ -99,6 +99,7 @@ protected:
 
 TEST_F(WireFuzzTest, NothingThatProgramsSendDoesHarm) {
   damage_block<caf::id_block::overwatch>();
+  damage_block<caf::id_block::overwatch_second>();
   EXPECT_GT(types_, 70);
   EXPECT_GT(refused_, 1000);
 }
@@ -111,6 +112,7 @@ TEST_F(WireFuzzTest, NothingThatNodesSendDoesHarm) {
 
 TEST_F(WireFuzzTest, EveryNewMessageIsInAnEnvelope) {
   expect_envelopes<caf::id_block::overwatch, edges_request>();
+  expect_envelopes<caf::id_block::overwatch_second, give_up_undo_request>();
   expect_envelopes<caf::id_block::overwatch_nodes, edge_offer>();
 }
 

@@ -68,11 +68,6 @@ protected:
   }
 };
 
-// Released ids are fixed, so a further public message needs a new block behind that of the nodes.
-TEST_F(WireTest, ThePublicTypeIdsEndBeforeThoseOfTheNodes) {
-  EXPECT_LE(caf::id_block::overwatch::end, caf::id_block::overwatch_nodes::begin);
-}
-
 TEST_F(WireTest, HelloOfANewerNodeIsReadAsFarAsItIsKnown) {
   hello sent;
   sent.protocol = protocol_version + 1;
