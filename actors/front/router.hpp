@@ -36,6 +36,9 @@ public:
   using pointer = interface::stateful_pointer<router_state>;
 
   void set_up(pointer self, router_options options);
+
+  /// Tells the health manager which server the client asked.
+  void propose_home(monitor_definition& x) const;
   void connect(partition_id partition, partition_gateway_actor own);
   void set_sessions(caf::actor sessions) { sessions_ = std::move(sessions); }
   void set_disk(const disk_report& x) { disk_ = x.state; }

@@ -126,6 +126,7 @@ void health_manager_state::load_kinds(std::vector<document_kind> kinds) {
     unreadable_.report(book_->alerts(), options_.clock());
     rule_alerts_.report(book_->alerts(), options_.clock());
     ask_for_tasks(book_->unfinished_tasks());
+    follow_renaming();
     begin_round();
     wake_in(at_once);
     return;
@@ -371,6 +372,7 @@ caf::expected<monitor_document> health_manager_state::document_of(put_monitor_re
   auto token = ping_token_of(book_->monitors().find(x.name));
   if (auto fault = strip_ping_token(x, token))
     return make_error(fault);
+  choose_home(x);
   auto document = book_->monitors().check(x, options_.clock());
   if (document && format_ < edge_format && has_node_labels(x.definition)) // an older leader would ignore them
     return make_error(ec::unavailable,
@@ -790,6 +792,7 @@ timestamp health_manager_state::corrected_now() {
 
 void health_manager_state::look() {
   auto now = corrected_now();
+  follow_renaming();
   add_missing_ping_tokens();
   store_nodes();
   remove_old_silences(now);

@@ -83,6 +83,8 @@ private:
   template <class Reply, class Request, class Change>
   caf::result<Reply> enqueue(Request x, Change change);
   caf::expected<monitor_document> document_of(put_monitor_request x);
+  void choose_home(put_monitor_request& x);
+  void follow_renaming();
   void add_missing_ping_tokens();
   void store_nodes();
   void remove_old_silences(timestamp now);
@@ -132,6 +134,7 @@ private:
   std::optional<uint64_t> tokens_revision_; ///< of the monitors, when all heartbeats had a ping token
   std::set<task_id> withdrawing_;           ///< repairs
   std::vector<task_id> unanswered_;         ///< tasks of an earlier leader whose state has to be requested again
+  bool follows_renaming_ = false;           ///< `follow_renaming` is in progress or has succeeded
   bool loaded_ = false;
 
   resource_supervisor<pushed_resources::key, pushed_resource> resources_;

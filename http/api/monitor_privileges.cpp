@@ -1,5 +1,6 @@
 #include "http/api/monitor_privileges.hpp"
 
+#include "config/text/monitor_home.hpp"
 #include "config/text/monitor_option_table.hpp"
 #include "config/text/monitor_options.hpp"
 
@@ -14,6 +15,7 @@ auto check_of_monitor(const monitor_definition& x) {
   for (const auto& common : monitors::common_options)
     options.erase(std::string{common.name});
   options.erase(resource_suffix_option);
+  options.erase(home_option);
   return std::tuple{x.kind, x.target, x.node, std::move(options)};
 }
 

@@ -1,4 +1,5 @@
 #include "config/text/address.hpp"
+#include "config/text/monitor_home.hpp"
 #include "config/text/monitor_options.hpp"
 #include "http/api/definitions.hpp"
 #include "http/api/described_bodies.hpp"
@@ -237,6 +238,8 @@ void append_monitor(std::string& out, monitor_record x, const caller& who, uptim
   json.text("status", name_of(worst_of(x.resources)));
   append_resources(json.member("resources"), x.resources);
   json.text_or_null("ping_path", ping_path);
+  if (const auto home = home_in(definition.options); !home.server.empty())
+    json.text("home", home.server);
   if (!heartbeat.empty())
     json.raw("heartbeat", heartbeat);
   if (!receivers.empty())

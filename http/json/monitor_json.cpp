@@ -2,6 +2,7 @@
 
 #include "config/text/address.hpp"
 #include "config/text/monitor_option_table.hpp"
+#include "config/text/monitor_home.hpp"
 #include "config/text/monitor_options.hpp"
 #include "config/text/strings.hpp"
 #include "http/json/described_json.hpp"
@@ -91,7 +92,7 @@ std::string monitor_options_json() {
 std::map<std::string, std::string> shown_options(const monitor_definition& x) {
   std::map<std::string, std::string> result;
   for (const auto& [name, value] : x.options)
-    if (name != resource_suffix_option)
+    if (name != resource_suffix_option && name != home_option)
       result.emplace(name, shown_option(name, value));
   return result;
 }

@@ -54,7 +54,8 @@ const table<monitor_definition>& monitor_fields() {
       .with_own_json(),
     field<&monitor::node>(
       "node",
-      "The node that runs the checks; default: every node for the kinds system, disk and node, otherwise any one node.")
+      "The node that runs the checks; default: every node for the kinds system, disk and node, the server where "
+      "the monitor was first saved for a path, a process or a loopback address, otherwise any one node.")
       .bytes(0, task_limits::label_bytes)
       .or_null(),
     field<&monitor::interval>("interval",

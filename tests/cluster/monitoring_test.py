@@ -100,6 +100,22 @@ class HeartbeatTest(unittest.TestCase):
         new.apply(renamed, "--prune")
 
 
+class HomeTest(unittest.TestCase):
+    def test_a_monitor_follows_its_server_through_each_renaming(self):
+        node = Node(self)
+        for name in "first", "second", "third":
+            node.arguments = ["--node-drain-timeout=0s", f"--node-name={name}"]
+            node.start()
+            if name == "first":
+                node.run("monitors", "add", "app", "--kind", "file", "--target", node.home, "--every", "1s", code=None)
+
+            def places():
+                monitor = request(node, "GET", "/api/overwatch/monitors/app")[1]
+                return [(monitor.get("home"), x["node"], x["resource_id"]) for x in monitor.get("resources", [])]
+
+            wait_for(lambda x=name: places() == [(x, x, str(node.home))])
+
+
 class DeliveryTest(unittest.TestCase):
     def test_reloads_do_not_restart_the_lasting_time(self):
         node = Node(self).start()

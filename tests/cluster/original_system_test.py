@@ -139,6 +139,7 @@ class OriginalSystemTest(ThreeServers):
         self.check_scans()
         self.check_maintenance_and_backups()
         self.check_unplaced_machine_tasks_are_pointed_out()
+        self.check_monitors_stay_where_they_were_saved()
         self.check_named_commands()
         self.check_vehicle()
         self.check_actors()
@@ -195,6 +196,15 @@ class OriginalSystemTest(ThreeServers):
         self.assertIn(f"schedule pulse: {warning}", doctor.stdout.decode())
         self.assertNotIn(warning, self.cli(*schedule, "--each-node"))
         self.cli("schedules", "delete", "pulse")
+
+    def check_monitors_stay_where_they_were_saved(self):
+        for name in "one", "two", "three":
+            path = str(self.root / self.follower / name)
+            saved = self.call("PUT", f"/monitors/{name}", {"kind": "file", "target": path, "interval": 1})
+            self.assertEqual((saved["home"], saved["node"], saved["options"]), (self.follower, None, {}))
+            [seen] = eventually(lambda x=name: self.call("GET", f"/monitors/{x}")["resources"])
+            self.assertEqual((seen["node"], seen["resource_id"]), (self.follower, path))
+            self.call("DELETE", f"/monitors/{name}")
 
     def check_named_commands(self):
         failed = self.ended(self.submit(payload={"command": "only-c"}, placement={"node": "a"}))

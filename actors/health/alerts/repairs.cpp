@@ -22,8 +22,8 @@ submission repair_task(const submission& plan, const kept_alert& alert, const mo
   spec->unique_key = unique_key_of_repair(id); // that of the plan would be taken after the first one
   spec->context["alert"] = to_string(record.id);
   spec->context["resource"] = cut(title_of(record.resource_type, record.resource_id), task_limits::label_bytes);
-  if (spec->placement.empty())
-    spec->placement.node = monitor.node.empty() ? record.node : monitor.node;
+  if (const auto fixed = fixed_node_of(monitor); spec->placement.empty())
+    spec->placement.node = fixed.empty() ? record.node : fixed;
   if (!spec->snapshot.keys.empty() || !spec->snapshot.files.empty())
     spec->keep_snapshot =
       std::max(spec->keep_snapshot, monitor.repair.check_after + recovery_delay(monitor) + keep_to_undo);

@@ -9,6 +9,7 @@
 #include "actors/state/document_name.hpp"
 #include "actors/state/task_template.hpp"
 #include "config/text/address.hpp"
+#include "config/text/monitor_home.hpp"
 #include "config/text/monitor_options.hpp"
 #include "messages/codec.hpp"
 #include "messages/fields/tables.hpp"
@@ -46,6 +47,8 @@ bool is_on_every_node(monitor_kind x) {
 bool is_on_many_nodes(const monitor_definition& x) {
   return x.node.empty() && (is_on_every_node(x.kind) || has_node_labels(x));
 }
+
+std::string fixed_node_of(const monitor_definition& x) { return x.node.empty() ? home_in(x.options).server : x.node; }
 
 std::string node_mark(const monitor_definition& x, const std::string& node, bool edge) {
   auto is_marked = x.kind == monitor_kind::vehicle

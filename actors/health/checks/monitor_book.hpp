@@ -87,6 +87,9 @@ bool is_on_every_node(monitor_kind x);
 /// True if each node, or each node with its labels, has resources of its own for this monitor.
 bool is_on_many_nodes(const monitor_definition& x);
 
+/// The node that the monitor names, or else its home. Empty if it has neither.
+std::string fixed_node_of(const monitor_definition& x);
+
 /// What `node` puts in front of the ids that the monitor's probe reports: the same path, program or local address is
 /// another resource on each node. Empty if the probe names the node itself, or any node may run the check.
 std::string node_mark(const monitor_definition& x, const std::string& node, bool edge);

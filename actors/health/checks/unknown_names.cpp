@@ -12,9 +12,10 @@ void say_that_node_is_unknown(monitor_record& x, const std::set<std::string>& no
   std::string known;
   for (const auto& node : nodes)
     add_name(known, node);
-  auto& state = x.resources.emplace_back(unseen_resource(x, x.definition.node));
+  const auto missing = fixed_node_of(x.definition);
+  auto& state = x.resources.emplace_back(unseen_resource(x, missing));
   state.checked_at = x.created_at;
-  state.problem = "no node \"" + x.definition.node + "\" has reported yet; known nodes: " + known;
+  state.problem = "no node \"" + missing + "\" has reported yet; known nodes: " + known;
 }
 
 void say_what_has_no_value(resource_state& x, const std::vector<metric_rule>& limits) {
@@ -38,7 +39,7 @@ void say_what_has_no_value(resource_state& x, const std::vector<metric_rule>& li
 } // namespace
 
 void say_what_is_unknown(monitor_record& x, const std::set<std::string>& nodes) {
-  const auto& node = x.definition.node;
+  const auto node = fixed_node_of(x.definition);
   if (x.resources.empty() && !node.empty() && nodes.count(node) == 0)
     say_that_node_is_unknown(x, nodes);
   for (auto& resource : x.resources)

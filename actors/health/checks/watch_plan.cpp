@@ -81,8 +81,8 @@ bool watch_plan::looks(const std::string& node, const std::string& monitor) cons
   const auto* x = monitors_.find(monitor);
   if (!x || x->paused || is_pushed(*x))
     return false;
-  if (!x->node.empty())
-    return x->node == node;
+  if (const auto fixed = fixed_node_of(*x); !fixed.empty())
+    return fixed == node;
   if (has_node_labels(*x)) {
     auto i = nodes_.find(node);
     return i != nodes_.end() && i->second.labels && !is_deselected(node, monitor);

@@ -6,8 +6,9 @@
 
 namespace overwatch {
 
-/// Which node looks at what: the one that the monitor names, each one, or any one of those that report. Which one that
-/// is follows from their names, so whoever leads next comes to the same, and little moves when a node comes or goes.
+/// Which node looks at what: the one that the monitor names, its home, each one, or any one of those that report. Which
+/// one that is follows from their names, so whoever leads next comes to the same, and little moves when a node comes or
+/// goes.
 /// No node gets pushed monitors: the health manager evaluates those.
 ///
 /// A node that has not reported for `away_after` is away. Without actors, clock and I/O.

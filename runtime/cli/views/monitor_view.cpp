@@ -199,6 +199,7 @@ void print_monitor(const console& console, const boost::json::value& monitor, co
   facts.add("notifies", notified_text(monitor));
   facts.add("options", joined_field(monitor, "options"));
   facts.add("node", text_of(monitor, "node"));
+  facts.add("home", text_of(monitor, "home"));
   facts.add("nodes with", joined_field(monitor, "node_labels"));
   add_thresholds(facts, monitor);
   facts.add("depends on", joined_field(monitor, "depends_on"));

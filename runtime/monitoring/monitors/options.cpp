@@ -3,6 +3,7 @@
 #include "config/text/digits.hpp"
 #include "config/text/duration_text.hpp"
 #include "config/text/address.hpp"
+#include "config/text/monitor_home.hpp"
 #include "config/text/monitor_options.hpp"
 #include "config/text/strings.hpp"
 #include "messages/error_code.hpp"
@@ -17,7 +18,7 @@ namespace overwatch::monitors {
 namespace {
 
 bool is_option_of_every_kind(const std::string& name) {
-  return name == resource_suffix_option || name == node_labels_option ||
+  return name == resource_suffix_option || name == node_labels_option || name == home_option ||
          std::any_of(std::begin(common_options), std::end(common_options),
                      [&name](const option& x) { return x.name == name; });
 }

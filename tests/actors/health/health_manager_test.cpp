@@ -3,6 +3,7 @@
 #include "actors/automation/gate_manager.hpp"
 #include "config/log/log.hpp"
 #include "config/settings/settings.hpp"
+#include "config/text/monitor_home.hpp"
 #include "messages/codec.hpp"
 #include "messages/heartbeat.hpp"
 #include "tests/actors/health/resource_actors.hpp"
@@ -150,6 +151,26 @@ TEST_F(HealthManagerTest, KnowsAFormatThatTheSchedulerHasNotHeardOf) {
   web.definition.kind = monitor_kind::service;
   web.definition.options["node-labels"] = "role=shop";
   EXPECT_EQ(ask<monitor_record>(manager, web).name, "web");
+}
+
+TEST_F(HealthManagerTest, SavingAgainThroughAnotherServerMovesNoMonitor) {
+  start();
+  pass(1s); // the newest format takes effect
+  run_manager();
+  const auto save = [this](const std::string& name, const std::string& target, const std::string& asked) {
+    put_monitor_request x{name, {}, "ann"};
+    x.definition.kind = monitor_kind::service;
+    x.definition.target = target;
+    set_home(x.definition.options, {asked, false});
+    return home_in(ask<monitor_record>(manager, x).definition.options).server;
+  };
+  EXPECT_EQ(save("web", "http://localhost:1", "b"), "b");
+  EXPECT_EQ(save("web", "http://localhost:1", "c"), "b");
+  EXPECT_EQ(save("web", "http://localhost:2", "c"), "b");
+  EXPECT_EQ(save("web", "http://example.org", "c"), "");
+  EXPECT_EQ(save("old", "http://localhost:3", ""), "");
+  EXPECT_EQ(save("old", "http://localhost:3", "c"), "");
+  EXPECT_EQ(save("old", "http://localhost:4", "c"), "c");
 }
 
 TEST_F(HealthManagerTest, AnswerSaysThatNobodyKnowsTheNode) {

@@ -100,7 +100,10 @@ void add_monitor_options(CLI::App* command, monitor_options& place, bool kind_ne
     ->check(CLI::Range(1U, most_repairs));
   command->add_option("--check-after", place.check_after, "Time to recover after a repair [30s]")
     ->type_name("DURATION");
-  command->add_option("--node", place.node, "Node that runs the check [every node, or any]")->type_name("NODE");
+  command
+    ->add_option("--node", place.node,
+                 "Node that runs the check [the asked one for a local target; else every node, or any]")
+    ->type_name("NODE");
   add_list_option(command, "--label", place.labels, "Check on every node that has all these labels; repeatable",
                   "NAME=VALUE")
     ->excludes("--node");

@@ -1,5 +1,7 @@
 #include "actors/health/checks/watch_plan.hpp"
 
+#include "config/text/monitor_home.hpp"
+
 #include <gtest/gtest.h>
 
 using namespace std::chrono_literals;
@@ -58,6 +60,18 @@ TEST_F(WatchPlanTest, ResourcesOfNodesAreLookedAtThereAndOthersOnce) {
   EXPECT_EQ(who_looks("beat"), nodes{}) << "the health manager evaluates pushes";
   EXPECT_EQ(who_looks("web").size(), 1u);
   EXPECT_EQ(who_looks("task_queue").size(), 1u);
+}
+
+TEST_F(WatchPlanTest, OnlyItsHomeChecksAMonitor) {
+  for (const std::string home : {"n1", "n2", "gone"}) {
+    auto x = std::make_shared<monitor_definition>();
+    x->kind = monitor_kind::file;
+    set_home(x->options, {home, false});
+    monitors.set("app", monitor_document{std::move(x), {}, {}});
+    for (const auto* node : {"n1", "n2", "n3"})
+      hear(node);
+    EXPECT_EQ(who_looks("app"), home == "gone" ? std::set<std::string>{} : std::set<std::string>{home});
+  }
 }
 
 TEST_F(WatchPlanTest, OrdersAreSaidOnceForEachChange) {
