@@ -67,4 +67,15 @@ TEST(DoctorWorkTest, AFailingReceiverIsAProblem) {
   EXPECT_THAT(found_by(check_work, x), ElementsAre(AllOf(StartsWith("problem: receiver chat"), HasSubstr("HTTP 404"))));
 }
 
+TEST(DoctorWorkTest, AMonitorOfAPathOnAnArbitraryServerIsNamed) {
+  const std::string monitors =
+    R"({"monitors":[{"name":"old","kind":"file","target":"/a","node":null,"node_labels":null},
+    {"name":"new","kind":"file","target":"/a","home":"a"},{"name":"placed","kind":"file","target":"/a","node":"b"},
+    {"name":"fleet","kind":"file","target":"/a","node_labels":{"role":"web"}},
+    {"name":"site","kind":"service","target":"https://example.org"}]})";
+  EXPECT_THAT(found_by(check_work, answering({{"/monitors", monitors}, {"/cluster", R"({"nodes":[{},{}]})"}})),
+              ElementsAre(StartsWith("warning: monitor old checks /a on an arbitrary server")));
+  EXPECT_TRUE(found_by(check_work, answering({{"/monitors", monitors}, {"/cluster", R"({"nodes":[{}]})"}})).empty());
+}
+
 } // namespace overwatch::cli::doctor

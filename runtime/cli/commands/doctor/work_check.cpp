@@ -1,6 +1,7 @@
 #include "runtime/cli/views/alert_view.hpp"
 #include "runtime/cli/views/receiver_view.hpp"
 #include "runtime/cli/commands/doctor/checks.hpp"
+#include "config/text/monitor_home.hpp"
 #include "config/text/strings.hpp"
 #include "messages/machine_tasks.hpp"
 #include "runtime/cli/render/json_fields.hpp"
@@ -110,6 +111,17 @@ void check_placements(const json::value& schedules, report& out) {
                 unplaced_machine_task_warning(text_of(*task, "task_type")) + "add --node NAME or --each-node");
 }
 
+void check_monitor_placements(const json::value& monitors, report& out) {
+  sentences found{out, "`overwatch monitors` lists them"};
+  for (const auto& monitor : list_of(monitors, "monitors")) {
+    const auto* labels = find_field(monitor, "node_labels");
+    if (is_machine_target(text_of(monitor, "kind"), text_of(monitor, "target")) && text_of(monitor, "node").empty() &&
+        text_of(monitor, "home").empty() && (labels == nullptr || labels->is_null()))
+      found.add("monitor " + text_of(monitor, "name") + " checks " + text_of(monitor, "target") +
+                " on an arbitrary server: set --node NAME, or remove it and add it again on the server that is meant");
+  }
+}
+
 // True: there are tasks that nobody can run.
 bool judge_types(const json::value& pools, const json::value& stats, report& out) {
   sentences found{out, "`overwatch pools` lists them"};
@@ -161,8 +173,10 @@ void check_work(const subject& x, report& out) {
   if (number_of(x.answers.at("/status"), "uptime").value_or(0) > time_of_first_looks_s)
     judge_monitors(monitors, out);
   judge_rules(x.answers.at("/rules"), out);
-  if (list_of(x.answers.at("/cluster"), "nodes").size() > 1)
+  if (list_of(x.answers.at("/cluster"), "nodes").size() > 1) {
     check_placements(x.answers.at("/schedules"), out);
+    check_monitor_placements(monitors, out);
+  }
   judge_pools(x.answers.at("/pools"), out);
   const auto has_edges = !list_of(x.answers.at("/edges"), "edges").empty(); // `/pools` omits their handlers
   const auto is_explained = !has_edges && judge_types(x.answers.at("/pools"), stats, out);
