@@ -6,6 +6,7 @@
 #include "actors/state/task_template.hpp"
 #include "messages/codec.hpp"
 #include "messages/front_bytes.hpp"
+#include "messages/machine_tasks.hpp"
 
 #include <algorithm>
 #include <charconv>
@@ -285,6 +286,8 @@ private:
     const auto& pattern = definition_.task;
     auto spec = task_from_template(*pattern.spec, id, pattern.spec->origin, now_);
     spec->placement = {x.shown.node, {}};
+    if (auto& names = spec->resources.exclusive; node_of(x).is_edge) // only servers share this lock
+      names.erase(std::remove(names.begin(), names.end(), maintenance_lock), names.end());
     spec->tags.push_back(rollout_tag(rollout_.header.record.id));
     if (spec->retry.max_attempts == 1)
       spec->further.set(starts_once, true);

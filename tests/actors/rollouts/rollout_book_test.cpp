@@ -2,6 +2,7 @@
 
 #include "actors/state/attempt_verdict.hpp"
 #include "actors/state/edge_documents.hpp"
+#include "messages/machine_tasks.hpp"
 #include "tests/actors/state/played_partition.hpp"
 
 #include <gmock/gmock.h>
@@ -103,6 +104,14 @@ protected:
   std::vector<log_entry> output;
   uint64_t last_id = 0;
 };
+
+TEST_F(RolloutBookTest, OnlyServersTakeTheMaintenanceLock) {
+  fleet["a"].is_edge = false;
+  definition.task = test::task(0, [](task_spec& x) { x.resources.exclusive = {std::string{maintenance_lock}}; });
+  create();
+  EXPECT_EQ(state->find(tasks.at("a").back())->spec->resources.exclusive.size(), 1U);
+  EXPECT_TRUE(state->find(tasks.at("b").back())->spec->resources.exclusive.empty());
+}
 
 TEST_F(RolloutBookTest, ANodeWithAnUnreadableRecordFailsInsteadOfRunningAgain) {
   create();

@@ -29,6 +29,7 @@ maintained maintain(std::vector<std::string> arguments) {
   node.on("POST /tasks", {200, R"({"id":"m1","status":"queued"})"});
   node.on("GET /tasks/m1?wait=1", {200, ended});
   node.on("GET /tasks/m1/logs?after=0", {200, R"({"entries":[]})"});
+  node.on("GET /edges/van", {200, R"({"name":"van"})"});
   arguments.insert(arguments.end(), {"--url", node.url()});
   auto run = run_command(arguments);
   return {run, boost::json::parse(node.last("POST /tasks").body)};
@@ -59,6 +60,11 @@ TEST(MaintenanceCommandTest, RefusesAnActionThatThereIsNot) {
   auto run = run_command({"maintenance", "run", "--action", "polish"});
   EXPECT_EQ(run.code, 2);
   EXPECT_THAT(run.err, HasSubstr("polish"));
+}
+
+TEST(MaintenanceCommandTest, OnlyAServerTakesTheLock) {
+  EXPECT_TRUE(maintain({"maintenance", "run", "--on", "b", "--detach"}).asked.as_object().contains("resources"));
+  EXPECT_FALSE(maintain({"maintenance", "run", "--on", "van", "--detach"}).asked.as_object().contains("resources"));
 }
 
 } // namespace overwatch::cli

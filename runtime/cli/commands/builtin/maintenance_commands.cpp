@@ -2,6 +2,7 @@
 #include "runtime/cli/commands/command_tree.hpp"
 
 #include "config/settings/checks.hpp"
+#include "config/text/percent.hpp"
 #include "messages/machine_tasks.hpp"
 #include "runtime/cli/commands/builtin/machine_task.hpp"
 #include "runtime/cli/render/json_fields.hpp"
@@ -36,7 +37,12 @@ exit_code run_maintenance(const command_context& context, const run_options& opt
   task_run run{options.dry_run ? "Maintenance, dry run" : "Maintenance", "maintenance", payload, options.detach};
   run.print_result = [&](const json::value& result) { return print_maintenance(context.console, result); };
   run.node = options.on;
-  if (!options.dry_run)
+  // An edge node would hold the lock for as long as it is offline. For `all`, the rollout omits it on edge nodes.
+  const auto is_edge = [&] {
+    return !options.on.empty() && options.on != "all" &&
+           context.client().send("GET", "/edges/" + percent_encode(options.on)).good();
+  };
+  if (!options.dry_run && !is_edge())
     run.exclusive = maintenance_lock;
   return run_machine_task(context, std::move(run));
 }
