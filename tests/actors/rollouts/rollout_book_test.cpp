@@ -109,8 +109,8 @@ TEST_F(RolloutBookTest, OnlyServersTakeTheMaintenanceLock) {
   fleet["a"].is_edge = false;
   definition.task = test::task(0, [](task_spec& x) { x.resources.exclusive = {std::string{maintenance_lock}}; });
   create();
-  EXPECT_EQ(state->find(tasks.at("a").back())->spec->resources.exclusive.size(), 1U);
-  EXPECT_TRUE(state->find(tasks.at("b").back())->spec->resources.exclusive.empty());
+  EXPECT_EQ(state->find(tasks.at("a").back())->spec.resources.exclusive.size(), 1U);
+  EXPECT_TRUE(state->find(tasks.at("b").back())->spec.resources.exclusive.empty());
 }
 
 TEST_F(RolloutBookTest, ANodeWithAnUnreadableRecordFailsInsteadOfRunningAgain) {
