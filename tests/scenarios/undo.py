@@ -1,0 +1,265 @@
+"""An undo runs on its machine, and stays owed until it has run: undo.py OVERWATCH [UndoTest.test_name]."""
+
+import os
+import shutil
+import sys
+import time
+import unittest
+from typing import Any
+
+from fleet import isolate
+from machines import APPROVAL, Barrier, Json, Machines, has_ended, owed
+from waiting import eventually
+
+OVERWATCH = os.path.abspath(sys.argv[1])
+
+
+class UndoTest(unittest.TestCase):
+    """The cases share one cluster. Each has its own directory `app`, and leaves nothing owed."""
+
+    @classmethod
+    def setUpClass(cls) -> None:
+        cls.cluster = Machines(OVERWATCH, restore_limit="2s", edge_allowance="1h")
+        cls.addClassCleanup(cls.cluster.remove)
+        try:
+            cls.cluster.start()
+        except Exception:
+            cls.cluster.print_logs()
+            raise
+
+    def setUp(self) -> None:
+        self.cluster.revive()
+        self.app = self.id().rpartition(".")[2]
+        self.version = f"{self.app}/version"
+        for node in self.cluster.nodes:
+            self.cluster.write(node, self.version, "old")
+
+    def run(self, result: Any = None) -> Any:
+        problems = len(result.failures + result.errors)
+        super().run(result)
+        if len(result.failures + result.errors) > problems:
+            self.cluster.print_logs()
+        return result
+
+    def deploy(self, node: str, version: str, then: str = "", **fields: object) -> Json:
+        return self.cluster.command(f"echo {version} > {self.version}\n{then}", node, self.app, **fields)
+
+    def begin_deploy(self, node: str) -> tuple[str, Barrier]:
+        """Returns when the task has changed its file and waits at the barrier."""
+        barrier = self.cluster.barrier()
+        task = self.cluster.submit(self.deploy(node, "half", then=barrier.script))
+        eventually(barrier.arrivals)
+        return task, barrier
+
+    def begin_release(self, deploy: Json) -> tuple[str, dict[str, str]]:
+        """Returns when `deploy` has completed, and `promote` waits for an approval."""
+        workflow, tasks = self.cluster.submit_chain(deploy=deploy, promote=APPROVAL)
+        self.assert_completes(tasks["deploy"])
+        return workflow, tasks
+
+    def reject(self, tasks: dict[str, str]) -> None:
+        self.cluster.call("POST", f"tasks/{tasks['promote']}/cancel", {"reason": "rejected"})
+
+    def ended(self, workflow: str) -> Json:
+        return eventually(lambda: has_ended(record := self.cluster.workflow(workflow)) and record)
+
+    def settled(self, task: str) -> Json:
+        """On a busy machine, any undo may be overdue for a moment."""
+        self.cluster.outcome(task)
+        return eventually(lambda: not owed(record := self.cluster.task(task)) and record)
+
+    def assert_completes(self, task: str) -> None:
+        record = self.cluster.outcome(task)
+        self.assertEqual(record["status"], "completed", record)
+
+    def assert_owes(self, task: str, kind: str, node: str) -> None:
+        record = self.cluster.task(task)
+        self.assertEqual((owed(record), record["rollback"]), ([(kind, node)], "failed"), record)
+        self.assertIn(f"node {node}", self.cluster.get(f"tasks/{task}/why")["sentence"])
+        self.assertTrue(self.cluster.is_refused("DELETE", f"tasks/{task}"))
+
+    def assert_first_users_see(self, node: str, version: str) -> None:
+        """Submits tasks with and without a snapshot for a node that is down, and starts the node."""
+        cluster, copy = self.cluster, f"cp {self.version} {self.app}"
+        readers = {"locking": self.app, "plain": None}
+        tasks = [cluster.submit(cluster.command(f"{copy}.{name}", node, scope)) for name, scope in readers.items()]
+        cluster.revive()
+        for task in tasks:
+            self.assert_completes(task)
+        self.assertEqual([cluster.read(node, f"{self.app}.{name}") for name in readers], [version, version])
+
+    # -- where
+
+    def test_a_compensating_command_runs_where_its_task_ran(self) -> None:
+        cluster = self.cluster
+        undo = cluster.command(f"echo undone >> {self.version}")
+        change = f"echo new > {self.version}"
+        installs = {node: cluster.command(change, node, compensation=undo) for node in cluster.nodes}
+        workflow, tasks = cluster.submit_chain(**installs, verify=cluster.command("false"))
+        self.assertEqual(self.ended(workflow)["compensation"], "done")
+        for node in cluster.nodes:
+            self.assertEqual(set(cluster.read(node, self.version).split()), {"new", "undone"}, node)
+            self.assertEqual(cluster.task(cluster.task(tasks[node])["compensated_by"])["node"], node)
+
+    def test_an_offline_machine_blocks_no_other(self) -> None:
+        cluster = self.cluster
+        held, _ = self.begin_deploy("edge")
+        cluster.edge.kill()
+        self.assert_completes(cluster.submit(self.deploy("s2", "new")))
+        self.assertEqual(cluster.task(held)["status"], "running")
+
+        cluster.call("POST", f"tasks/{held}/cancel", {})
+        cluster.revive()
+        self.assertEqual(self.settled(held)["rollback"], "done")
+        self.assertEqual([cluster.read(node, self.version) for node in cluster.nodes], ["old", "new", "old", "old"])
+
+    def test_the_target_of_a_link_is_restored(self) -> None:
+        cluster, link = self.cluster, f"{self.app}.link"
+        (cluster.files("s3") / link).symlink_to(self.version)
+        task = cluster.submit(cluster.command(f"echo broken > {link}; false", "s3", link))
+        self.assertEqual(self.settled(task)["rollback"], "done")
+        self.assertEqual(cluster.read("s3", self.version), "old")
+        self.assertEqual(os.readlink(cluster.files("s3") / link), self.version)
+
+    # -- how long, and who is told
+
+    def test_an_overdue_rollback_runs_before_waiting_tasks(self) -> None:
+        cluster, node = self.cluster, self.cluster.followers()[0]
+        workflow, tasks = self.begin_release(self.deploy(node, "new"))
+        cluster.nodes[node].kill()
+        self.reject(tasks)
+        self.assertEqual(self.ended(workflow)["compensation"], "failed")
+        self.assert_owes(tasks["deploy"], "restore", node)
+
+        self.assert_first_users_see(node, "old")
+        self.assertEqual(self.settled(tasks["deploy"])["rollback"], "done")
+        self.assertEqual(cluster.workflow(workflow)["compensation"], "done")
+
+    def test_an_overdue_restore_outlasts_its_leader_unless_it_is_given_up(self) -> None:
+        cluster, node = self.cluster, self.cluster.followers()[0]
+        spare, pause = f"{self.app}.spare", cluster.barrier()
+        cluster.write(node, spare, "old")
+        abandoned = cluster.submit(cluster.command(f"echo half > {spare}; {pause.script}", node, spare))
+        eventually(pause.arrivals)
+        task, _ = self.begin_deploy(node)
+        cluster.nodes[node].kill()
+        for each in (task, abandoned):
+            self.assertEqual(cluster.outcome(each)["status"], "failed")
+            self.assert_owes(each, "restore", node)
+        eventually(cluster.has_alert)
+
+        cluster.cli("rollback", abandoned, "--give-up", "--reason=repaired by hand")
+        cluster.write(node, spare, "repaired")
+        record = cluster.task(abandoned)
+        self.assertEqual((owed(record), record["rollback"]), ([], "failed"))
+        self.assertIn("repaired by hand", record["rollback_message"])
+
+        self.move_leadership()
+        self.assert_owes(task, "restore", node)
+        self.assert_first_users_see(node, "old")
+        self.assertEqual(self.settled(task)["rollback"], "done")
+        self.assert_completes(cluster.submit(cluster.command("true", node, spare)))
+        self.assertEqual(cluster.read(node, spare), "repaired")
+        self.assertTrue(cluster.is_refused("POST", f"tasks/{abandoned}/rollback", {}))
+        eventually(lambda: not cluster.has_alert())
+
+    def move_leadership(self) -> None:
+        cluster, [successor] = self.cluster, self.cluster.followers()
+
+        def has_moved() -> bool:
+            if cluster.leader() == successor:
+                return True
+            cluster.is_refused("POST", "cluster/partitions/0/transfer", {"node": successor})  # until it has caught up
+            return False
+
+        eventually(has_moved)
+
+    def test_a_lost_snapshot_fails_its_task(self) -> None:
+        cluster, node = self.cluster, self.cluster.followers()[0]
+        task, barrier = self.begin_deploy(node)
+        cluster.nodes[node].kill()
+        runs = barrier.arrivals()
+        barrier.open()
+        shutil.rmtree(cluster.nodes[node].home / "data" / "node.snapshots")
+        cluster.revive()
+        self.assertEqual((cluster.outcome(task)["status"], barrier.arrivals()), ("failed", runs))
+        eventually(lambda: "no longer exists" in cluster.task(task)["rollback_message"])
+        self.assert_owes(task, "restore", node)
+        self.assertEqual(cluster.read(node, self.version), "half")
+
+        cluster.call("POST", f"tasks/{task}/rollback/give-up", {"reason": "the disk was replaced"})
+        self.assertEqual(owed(cluster.task(task)), [])
+        self.assertTrue(cluster.is_refused("POST", f"tasks/{task}/rollback/give-up", {}))
+
+    def test_a_failed_restore_is_owed_until_it_is_repeated(self) -> None:
+        cluster, barrier = self.cluster, self.cluster.barrier()
+        task = cluster.submit(self.deploy("s1", "half", then=f"{barrier.script}; false"))
+        eventually(barrier.arrivals)
+        cluster.remount("s1", "ro")
+        try:
+            barrier.open()
+            self.assertEqual(cluster.outcome(task)["status"], "failed")
+            eventually(lambda: "Read-only" in cluster.task(task)["rollback_message"])
+        finally:
+            cluster.remount("s1", "rw")
+        self.assert_owes(task, "restore", "s1")
+        self.assertEqual(cluster.read("s1", self.version), "half")
+
+        cluster.call("POST", f"tasks/{task}/rollback", {})
+        self.assertEqual(self.settled(task)["rollback"], "done")
+        self.assertEqual(cluster.read("s1", self.version), "old")
+
+    def test_a_failed_compensation_is_owed_until_its_retry_completes(self) -> None:
+        cluster, repaired = self.cluster, self.cluster.shared / "repaired"
+        undo = cluster.command(f"test -e {repaired}; echo old > {self.version}")
+        workflow, tasks = self.begin_release(cluster.command(f"echo new > {self.version}", "s2", compensation=undo))
+        self.reject(tasks)
+        self.assertEqual(self.ended(workflow)["compensation"], "failed")
+        self.assert_owes(tasks["deploy"], "compensation", "s2")
+        eventually(cluster.has_alert)
+        self.assertEqual(cluster.read("s2", self.version), "new")
+
+        repaired.touch()
+        cluster.call("POST", f"tasks/{cluster.task(tasks['deploy'])['compensated_by']}/retry", {})
+        self.assertEqual(self.settled(tasks["deploy"])["rollback"], "done")
+        self.assertEqual(cluster.read("s2", self.version), "old")
+        self.assertEqual(cluster.workflow(workflow)["compensation"], "done")
+        eventually(lambda: not cluster.has_alert())
+
+    # -- what is undone
+
+    def test_a_rejected_release_is_undone_after_its_keep_snapshot(self) -> None:
+        workflow, tasks = self.begin_release(self.deploy("s3", "new", keep_snapshot=1))
+        time.sleep(1.5)
+        self.reject(tasks)
+        self.assertEqual(self.ended(workflow)["status"], "cancelled")
+        record = self.settled(tasks["deploy"])
+        self.assertEqual((self.cluster.read("s3", self.version), record["rollback"]), ("old", "done"))
+        self.assertEqual(self.cluster.workflow(workflow)["compensation"], "done")
+
+    def test_only_a_rollback_by_hand_erases_a_later_change(self) -> None:
+        cluster, barrier = self.cluster, self.cluster.barrier()
+        verify = cluster.command(f"{barrier.script}; false")
+        workflow, tasks = cluster.submit_chain(deploy=self.deploy("s1", "first"), verify=verify)
+        self.assert_completes(first := tasks["deploy"])
+        later, elsewhere = (cluster.submit(self.deploy(node, "second")) for node in ("s1", "s2"))
+        self.assert_completes(later)
+        self.assert_completes(elsewhere)
+        barrier.open()
+        compensation = self.ended(workflow)["compensation"]
+        self.assertEqual((cluster.read("s1", self.version), compensation), ("second", "failed"))
+        self.assert_owes(first, "restore", "s1")
+        refusal = cluster.task(first)["rollback_message"]
+
+        cluster.call("POST", f"tasks/{first}/rollback", {})
+        record = self.settled(first)
+        self.assertEqual(record["rollback"], "done")
+        self.assertEqual([cluster.read(node, self.version) for node in ("s1", "s2")], ["old", "second"])
+        for message in (refusal, record["rollback_message"]):
+            self.assertIn(later, message)
+            self.assertNotIn(elsewhere, message)
+
+
+if __name__ == "__main__":
+    isolate()
+    unittest.main(argv=[sys.argv[0], *sys.argv[2:]])
