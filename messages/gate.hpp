@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cmath>
 #include <map>
 #include <optional>
 #include <string>
@@ -48,6 +49,13 @@ typename Inspector::result_type inspect(Inspector& f, metric_condition& x) {
 inline constexpr std::array<std::string_view, 7> health_metric_names{
   "cpu_percent", "memory_percent", "disk_percent", "load_per_core", "queue_depth", "running_tasks", "failure_percent"};
 
+/// Whether the name has the form `TYPE/ID/METRIC` of a resource's metric. The id may have slashes in it.
+inline bool is_resource_metric(std::string_view name) {
+  auto type_end = name.find('/');
+  auto id_end = name.rfind('/');
+  return type_end != std::string_view::npos && type_end > 0 && type_end + 1 < id_end && id_end + 1 < name.size();
+}
+
 /// Where the values of the metric end on the side on which the condition does not hold; none: nowhere.
 inline std::optional<double> far_end(const metric_condition& x) {
   constexpr std::string_view percent = "_percent";
@@ -64,17 +72,13 @@ inline std::optional<double> room_to_clear(const metric_condition& x) {
 }
 
 /// The margin that counts: there must be values beyond it. One that leaves none is cut to half the way to the end:
-/// `running_tasks` above 1 has cleared at 0, whatever the margin.
+/// `running_tasks` above 1 has cleared at 0, whatever the margin. A resource's metric may end anywhere (`up` ends at
+/// 1), so without a known end the default margin is at most a tenth of the threshold.
 inline double margin_in_reach(const metric_condition& x) {
   auto room = room_to_clear(x);
+  if (!room && is_resource_metric(x.metric) && x.margin == metric_condition{}.margin)
+    return std::min(x.margin, std::abs(x.threshold) / 10);
   return room && x.margin >= *room ? std::max(0.0, *room / 2) : x.margin;
-}
-
-/// Whether the name has the form `TYPE/ID/METRIC` of a resource's metric. The id may have slashes in it.
-inline bool is_resource_metric(std::string_view name) {
-  auto type_end = name.find('/');
-  auto id_end = name.rfind('/');
-  return type_end != std::string_view::npos && type_end > 0 && type_end + 1 < id_end && id_end + 1 < name.size();
 }
 
 /// What is wrong with a threshold that all values have reached; empty: nothing. A resource's metric has no known range.

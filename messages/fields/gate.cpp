@@ -98,8 +98,10 @@ const table<metric_condition>& gate_condition_fields() {
       .required(),
     threshold_field<comparison::above>("Met at or above this value."),
     threshold_field<comparison::below>("Met at or below this value."),
-    field<&metric_condition::margin>("margin", "How far the value must recover before the gate reopens. If that would "
-                                               "be below 0 (or above 100%), halfway to that bound.")
+    field<&metric_condition::margin>(
+      "margin", "How far the value must recover before the gate reopens. If that would "
+                "be below 0 (or above 100%), halfway to that bound. With `below` on a "
+                "resource's metric that is no percentage, 2 means at most a tenth of the threshold.")
       .at_least(0),
     field<&metric_condition::lasting>("for", "How long the condition must be met.")
       .between(0s, 24h)

@@ -55,6 +55,15 @@ TEST(GateConditionTest, ValueThatCannotBeReadLeavesTheState) {
   EXPECT_EQ(run(cpu(comparison::above, 90, 5, 2s), {95, std::nullopt, 95}), "--H");
 }
 
+TEST(GateConditionTest, TheDefaultMarginOfAResourceMetricIsInReach) {
+  metric_condition down{"service/db/up", comparison::below, 0};
+  down.margin = margin_in_reach(down);
+  EXPECT_FALSE(step(down, {true, std::nullopt}, 1, timestamp{}).holding);
+  EXPECT_TRUE(step(down, {true, std::nullopt}, 0, timestamp{}).holding);
+  EXPECT_EQ(margin_in_reach({"custom/pool/free", comparison::below, 500}), 2);
+  EXPECT_EQ(margin_in_reach({"custom/pool/free", comparison::below, 1, 5}), 5);
+}
+
 TEST(GateConditionTest, NoMarginMeansTheThreshold) {
   EXPECT_EQ(run(cpu(comparison::above, 90, 0), {90, 89.99, 90}), "H-H");
 }
