@@ -7,6 +7,7 @@ overwatch_library(actors_automation
     gate_rules.cpp
     generator.cpp
     judgement_queue.cpp
+    named_event_fields.cpp
     named_metrics.cpp
     open_hours.cpp
     rule_book.cpp

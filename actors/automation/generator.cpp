@@ -3,6 +3,7 @@
 #include "actors/automation/document_log.hpp"
 #include "actors/events/all_stats.hpp"
 #include "actors/seams/actor_list.hpp"
+#include "actors/state/alert_document.hpp"
 #include "actors/state/declared_types.hpp"
 #include "actors/state/submission_rules.hpp"
 #include "actors/state/stored_gate.hpp"
@@ -169,6 +170,24 @@ rule_links generator_state::make_rule_links() {
     self_->request(options_.events, load_timeout, std::move(request))
       .then([done](rule_events_reply& reply) { done(std::move(reply)); },
             [done](caf::error& error) { done(std::move(error)); });
+  };
+  x.read_task = [this](const task_id& id, const std::function<void(caf::expected<task_record>)>& done) {
+    self_->request(replicas_[id.partition() % replicas_.size()], load_timeout, get_request{id})
+      .then([done](task_record& task) { done(std::move(task)); },
+            [done](caf::error& error) { done(std::move(error)); });
+  };
+  x.read_alert = [this](const std::string& id, const std::function<void(caf::expected<alert_record>)>& done) {
+    self_->request(replicas_[control_partition], load_timeout, document_request{document_kind::alert, id})
+      .then(
+        [done](const document& row) {
+          alert_document stored;
+          alert_record alert;
+          if (decode(*row.value, stored) && decode(stored.record, alert))
+            done(std::move(alert));
+          else
+            done(make_error(ec::internal, "the stored alert is unreadable"));
+        },
+        [done](caf::error& error) { done(std::move(error)); });
   };
   x.delay = [this](const std::string& rule) { self_->delayed_send(self_, event_delay, caf::tick_atom::value, rule); };
   return x;
@@ -368,6 +387,7 @@ generator_actor::behavior_type generator(generator_state::pointer self, generato
     [=](const control_schedule_request& x) { return by_schedules(&schedule_keeper::control, x); },
     [&schedules](const next_slots_request& x) -> caf::result<next_slots_reply> { return schedules.next_slots(x); },
     [&schedules](const schedule_nodes_request& x) -> caf::result<schedule_nodes_reply> { return schedules.nodes(x); },
+    [=](const run_schedule_on_node_request& x) { return by_schedules(&schedule_keeper::run_on_node, x); },
     [self, &schedules](const edge_slots_request& x) {
       return answer_later<edge_receipt>(self, [&](auto done) { schedules.take_slots(x, done); });
     },

@@ -1,5 +1,6 @@
 #include "actors/automation/rule_keeper.hpp"
 
+#include "actors/automation/named_event_fields.hpp"
 #include "actors/state/task_template.hpp"
 #include "config/log/log.hpp"
 #include "messages/codec.hpp"
@@ -37,6 +38,8 @@ rule_event event_of(const event& x) {
   result.task_type = x.spec->task_type;
   result.task_status = name_of(x.status);
   result.error = x.error.message;
+  result.context = x.spec->context;
+  result.node = x.spec->placement.node;
   result.origin = std::string{name_of(x.spec->origin.kind)} + ':' + x.spec->origin.id;
   return result;
 }
@@ -172,7 +175,54 @@ void rule_keeper::continue_with_events() {
   if (turn_.events.empty() || turn_.ids.size() >= max_tasks_per_firing || turn_.payload_bytes >= max_turn_payload_bytes)
     conclude();
   else
-    evaluate();
+    evaluate_event();
+}
+
+// The first of the turn's events, with what the scripts ask for of its task or alert.
+void rule_keeper::evaluate_event() {
+  const auto& source = turn_.events.front();
+  const auto* rule = book_.find(turn_.what.rule);
+  const auto wanted = rule == nullptr ? event_fields{} : named_event_fields(rule->definition);
+  const auto is_of_alert = source.kind == event_kind::alert_raised || source.kind == event_kind::alert_changed ||
+                           source.kind == event_kind::alert_resolved;
+  auto x = event_of(source);
+  if (source.spec && wanted.any()) {
+    links_.read_task(source.spec->id, [this, x, wanted](caf::expected<task_record> task) mutable {
+      if (!task) {
+        evaluate_unread(std::move(x), describe(task.error()));
+        return;
+      }
+      if (!task->state.node.empty())
+        x.node = std::move(task->state.node);
+      if (wanted.payload)
+        x.payload = std::move(task->payload);
+      if (wanted.result)
+        x.result = std::move(task->result);
+      evaluate(std::move(x));
+    });
+  } else if (is_of_alert && wanted.place) {
+    links_.read_alert(x.message.substr(0, x.message.find(' ')), [this, x](caf::expected<alert_record> alert) mutable {
+      if (!alert) {
+        evaluate_unread(std::move(x), describe(alert.error()));
+        return;
+      }
+      x.node = std::move(alert->node);
+      x.monitor = std::move(alert->monitor);
+      evaluate(std::move(x));
+    });
+  } else {
+    evaluate(std::move(x));
+  }
+}
+
+// The event waits for a replica that is busy, but not for a task or alert that is gone.
+void rule_keeper::evaluate_unread(rule_event x, const failure& why) {
+  if (why.code == ec::timed_out || why.code == ec::unavailable) {
+    turn_.is_delayed = true;
+    conclude();
+  } else {
+    evaluate(std::move(x));
+  }
 }
 
 // -- judging -------------------------------------------------------------------
@@ -201,12 +251,12 @@ void rule_keeper::begin(judgement x) {
   if (turn_.what.is_for_events())
     read_events(*rule);
   else
-    evaluate();
+    evaluate(std::nullopt);
 }
 
-// For the first of the turn's events, if it has any.
-void rule_keeper::evaluate() {
-  with_inputs([this](rule_inputs inputs) {
+// `trigger`: the first of the turn's events, if it has any.
+void rule_keeper::evaluate(std::optional<rule_event> trigger) {
+  with_inputs([this, trigger = std::move(trigger)](rule_inputs inputs) {
     const auto* rule = book_.find(turn_.what.rule);
     if (rule == nullptr) {
       finish();
@@ -220,7 +270,7 @@ void rule_keeper::evaluate() {
         conclude();
         return;
       }
-      inputs.event = event_of(turn_.events.front());
+      inputs.event = trigger;
     }
     auto request = judge_request_of(*rule, std::move(inputs));
     if (turn_.firings > 0)
@@ -281,6 +331,8 @@ void rule_keeper::judged(timestamp time, judge_reply& reply) {
       book_.count_event_firing(rule->name, firing_cost_of(evaluated), time);
       turn_.heard.advance(evaluated.cursor);
     }
+    if (!reply.error.empty())
+      ++turn_.cursor->lost;
     turn_.cursor->pass(evaluated.cursor);
     turn_.events.pop_front();
   }

@@ -22,6 +22,9 @@ struct rule_links : keeper_links {
   std::function<void(rule_events_request, std::function<void(caf::expected<rule_events_reply>)>)> read_events;
   /// Calls `end_delay` for this rule in a moment.
   std::function<void(const std::string&)> delay;
+  /// From this node's replicas. An alert is named by its id.
+  std::function<void(const task_id&, std::function<void(caf::expected<task_record>)>)> read_task{};
+  std::function<void(const std::string&, std::function<void(caf::expected<alert_record>)>)> read_alert{};
 };
 
 /// Keeps the rules: has them judged, one after the other, and creates the tasks of those that fire. A firing's tasks
@@ -99,7 +102,9 @@ private:
   void begin(judgement x);
   void read_events(const rule_record& rule);
   void continue_with_events();
-  void evaluate();
+  void evaluate(std::optional<rule_event> trigger);
+  void evaluate_event();
+  void evaluate_unread(rule_event x, const failure& why);
   void with_inputs(std::function<void(rule_inputs)> then);
   judge_request judge_request_of(const rule_record& x, rule_inputs inputs) const;
   void judged(timestamp time, judge_reply& reply);

@@ -20,9 +20,15 @@ struct rule_event {
   std::string task_name;
   std::string task_type;
   std::string task_status;
-  std::string error;  ///< of its newest violation
-  std::string origin; ///< kind and id, as `rule:backup`
-  uint64_t count = 1; ///< always 1; scripts of earlier releases read it
+  std::string error;                            ///< of its newest violation
+  std::string origin;                           ///< kind and id, as `rule:backup`
+  uint64_t count = 1;                           ///< always 1; scripts of earlier releases read it
+  std::map<std::string, std::string> context{}; ///< of a task
+  // Read from the task or alert only if a script asks for them; see `named_event_fields.hpp`.
+  std::string node{};
+  std::string monitor{}; ///< of an alert
+  std::string payload{}; ///< JSON
+  std::string result{};  ///< JSON
 };
 
 /// What the chunks of a rule can see.

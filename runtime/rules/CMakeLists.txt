@@ -7,4 +7,5 @@ overwatch_library(rules LOOPS
     lua_values.cpp
     script_value.cpp
     text_pattern.cpp
-  LINK overwatch::actors_seams overwatch::handlers dep::lua)
+    json_input.cpp
+  LINK overwatch::actors_seams overwatch::handlers overwatch::text dep::json dep::lua)

@@ -1,5 +1,7 @@
 #include "runtime/rules/lua_rules.hpp"
 
+#include "runtime/rules/json_input.hpp"
+
 #include <cmath>
 
 namespace overwatch {
@@ -39,6 +41,13 @@ script_value object_of(const rule_event& x) {
   result.fields = {{"kind", name_of(x.kind)},  {"message", x.message},     {"task_id", x.task_id},
                    {"task_name", x.task_name}, {"task_type", x.task_type}, {"task_status", x.task_status},
                    {"error", x.error},         {"origin", x.origin},       {"count", static_cast<int64_t>(x.count)}};
+  result.fields["node"] = x.node;
+  result.fields["monitor"] = x.monitor;
+  result.fields["payload"] = json_input(x.payload);
+  result.fields["result"] = json_input(x.result);
+  auto& context = result.fields["context"] = script_value::make(kind::object);
+  for (const auto& [key, value] : x.context)
+    context.fields[key] = value;
   return result;
 }
 

@@ -62,6 +62,19 @@ TEST(LuaRulesTest, ConditionSeesTheEvent) {
                 .holds);
 }
 
+TEST(LuaRulesTest, ConditionSeesTheDetailsOfTheEvent) {
+  auto inputs = some_inputs();
+  inputs.event = rule_event{};
+  inputs.event->node = "shop-17";
+  inputs.event->monitor = "web";
+  inputs.event->context = {{"customer", "acme"}};
+  inputs.event->payload = R"({"items": [7, 1.5, "x", true]})";
+  for (const auto* text : {"event.node == 'shop-17' and event.monitor == 'web'", "event.context.customer == 'acme'",
+                           "event.payload.items[1] == 7 and event.payload.items[2] == 1.5",
+                           "event.payload.items[3] == 'x' and event.payload.items[4]", "event.result == nil"})
+    EXPECT_TRUE(condition(text, inputs).holds) << text;
+}
+
 TEST(LuaRulesTest, ConditionMustSayYesOrNo) {
   EXPECT_FALSE(condition("if false then return true end").holds) << "nothing is no";
   EXPECT_THAT(condition("if false then return true end").error, IsEmpty());

@@ -235,6 +235,37 @@ TEST_F(GeneratorRulesTest, EachEventOfABurstIsEvaluatedOnce) {
   EXPECT_EQ(ask_generator<rule_backlogs_reply>(rule_backlogs_request{}).rules.at("a").lost, 0u);
 }
 
+TEST_F(GeneratorRulesTest, AnEventWhoseScriptThrowsIsLost) {
+  start_generator();
+  auto x = makes("help");
+  x.on = {event_kind::task_created};
+  x.condition = "fragile";
+  put("a", x);
+  judge->conditions["fragile"] = {false, {}, "condition:1: broken", {}};
+  submit_many(2);
+  judge->conditions.clear();
+  submit_many(1);
+  restart();
+  EXPECT_EQ(rule("a").fired, 1u);
+  EXPECT_EQ(ask_generator<rule_backlogs_reply>(rule_backlogs_request{}).rules.at("a").lost, 2u);
+}
+
+TEST_F(GeneratorRulesTest, AnEventHasWhatItsScriptsAskFor) {
+  start_generator();
+  auto x = makes("help");
+  x.on = {event_kind::task_failed};
+  x.condition = "keep{payload = event}";
+  put("a", x);
+  x.condition = "event.payload.n > 1";
+  put("b", x);
+  fail_a_task("report");
+  ASSERT_THAT(judge->seen, SizeIs(2));
+  for (size_t i = 0; i < 2; ++i) {
+    EXPECT_NE(judge->seen[i].event->node, "");
+    EXPECT_EQ(judge->seen[i].event->payload.empty(), judge->judged[i] == "a");
+  }
+}
+
 TEST_F(GeneratorRulesTest, ACooldownAppliesWithinABurst) {
   start_generator();
   auto x = makes("help");
