@@ -145,6 +145,17 @@ typename Inspector::result_type inspect(Inspector& f, control_schedule_request& 
   return f(x.name, x.action);
 }
 
+/// `run_now` for one node of a schedule that runs on each node. Submits nothing if that node is not among its targets.
+struct run_schedule_on_node_request {
+  static constexpr uint32_t since_protocol = 13;
+  std::string name;
+  std::string node;
+};
+template <class Inspector>
+typename Inspector::result_type inspect(Inspector& f, run_schedule_on_node_request& x) {
+  return in_envelope(f, {}, x.name, x.node);
+}
+
 /// The slots that come.
 struct next_slots_request {
   static constexpr bool only_reads = true;

@@ -10,6 +10,7 @@
 #include "runtime/node_signals.hpp"
 #include "runtime/platform/init_system/supervised_node.hpp"
 #include "runtime/random_seed.hpp"
+#include "runtime/reboot_schedules.hpp"
 
 #include <caf/scoped_actor.hpp>
 
@@ -114,6 +115,7 @@ int run_edge_node(const load_result& loaded, const handler_registry& own) {
                        "cannot start the edge node in " + directory + ": " + describe(identity.error()).message +
                          ". To start afresh, delete that directory"});
   agent.identity = std::move(*identity);
+  agent.has_booted = record_new_boot(config);
   (*db)->raise_format();             // if the disk is full, the first write does it
   config.edge.join_file = directory; // the actor system loads its network module only with one
   config.http.port = config.caf.port = 0;

@@ -1,6 +1,6 @@
 #include "runtime/reboot_schedules.hpp"
 
-#include "actors/automation/cron.hpp"
+#include "actors/automation/schedule_targets.hpp"
 #include "actors/seams/actor_list.hpp"
 #include "config/settings/cluster_nodes.hpp"
 #include "config/log/log.hpp"
@@ -24,11 +24,23 @@ void record_boot(const std::string& path, const std::string& boot_id) {
              {{"file", path}});
 }
 
-bool runs_after_boot(const schedule_definition& x, const std::string& node) {
-  if (x.cron != reboot_cron || x.paused || (x.starts_at && now() < *x.starts_at) || (x.ends_at && *x.ends_at <= now()))
-    return false;
-  const auto& placed_on = x.task.spec->placement.node;
-  return placed_on.empty() || placed_on == node;
+std::string boot_file_of(const settings& config) { return config.node.data_dir + "/node.boot"; }
+
+// The machine's boot id if the file has another one, or else empty. A first start only records it.
+std::string unrecorded_boot(const std::string& path) {
+  auto boot_id = read_secret_file("/proc/sys/kernel/random/boot_id").text;
+  const auto last_boot_id = read_secret_file(path).text;
+  if (boot_id.empty() || boot_id == last_boot_id)
+    return {};
+  if (!last_boot_id.empty())
+    return boot_id;
+  record_boot(path, boot_id);
+  return {};
+}
+
+void log_failed_boot_run(const std::string& name, const caf::error& error) {
+  log_line(severity::error, "node", "an @reboot schedule could not be run",
+           {{"schedule", name}, {"reason", describe(error).message}});
 }
 
 // Detached, because it writes a file. A failed request to run is not repeated: it may have taken effect.
@@ -37,10 +49,17 @@ caf::behavior reboot_runner(caf::event_based_actor* self, const gateway_actor& f
   name_own_thread(self, "boot-schedules");
   const auto run = [=](const std::string& name) {
     self->request(front, reboot_request_timeout, control_schedule_request{name, schedule_action::run_now})
+      .then([](const schedule_record&) {}, [name](const caf::error& error) { log_failed_boot_run(name, error); });
+  };
+  // A leader of an earlier release can only run it on each node.
+  const auto run_here = [=](const std::string& name) {
+    self->request(front, reboot_request_timeout, run_schedule_on_node_request{name, node})
       .then([](const schedule_record&) {},
-            [name](const caf::error& error) {
-              log_line(severity::error, "node", "an @reboot schedule could not be run",
-                       {{"schedule", name}, {"reason", describe(error).message}});
+            [=](const caf::error& error) {
+              if (describe(error).message.find(leader_too_old) != std::string::npos)
+                run(name);
+              else
+                log_failed_boot_run(name, error);
             });
   };
   self->monitor(front);
@@ -52,9 +71,14 @@ caf::behavior reboot_runner(caf::event_based_actor* self, const gateway_actor& f
         .then(
           [=](const schedules_reply& reply) {
             record_boot(path, boot_id);
-            for (const auto& schedule : reply.schedules)
-              if (runs_after_boot(schedule.definition, node))
+            for (const auto& schedule : reply.schedules) {
+              if (!runs_after_boot(schedule.definition, node, now()))
+                continue;
+              if (runs_on_each_node(schedule.definition))
+                run_here(schedule.name);
+              else
                 run(schedule.name);
+            }
             self->unbecome(); // ends once the responses have arrived
           },
           [=](const caf::error&) { self->delayed_send(self, reboot_retry_delay, caf::tick_atom::value); });
@@ -65,15 +89,17 @@ caf::behavior reboot_runner(caf::event_based_actor* self, const gateway_actor& f
 } // namespace
 
 void run_reboot_schedules(caf::actor_system& system, const gateway_actor& front, const settings& config) {
-  const auto path = config.node.data_dir + "/node.boot";
-  const auto boot_id = read_secret_file("/proc/sys/kernel/random/boot_id").text;
-  const auto last_boot_id = read_secret_file(path).text;
-  if (boot_id.empty() || boot_id == last_boot_id)
-    return;
-  if (last_boot_id.empty())
-    record_boot(path, boot_id);
-  else
+  const auto path = boot_file_of(config);
+  if (const auto boot_id = unrecorded_boot(path); !boot_id.empty())
     system.spawn<caf::detached>(reboot_runner, front, node_name(config), path, boot_id);
+}
+
+bool record_new_boot(const settings& config) {
+  const auto path = boot_file_of(config);
+  const auto boot_id = unrecorded_boot(path);
+  if (!boot_id.empty())
+    record_boot(path, boot_id);
+  return !boot_id.empty();
 }
 
 } // namespace overwatch

@@ -12,4 +12,7 @@ namespace overwatch {
 /// out. The boot id is kept in `node.boot` in the data directory. Returns at once; an actor waits for a leader.
 void run_reboot_schedules(caf::actor_system& system, const gateway_actor& front, const settings& config);
 
+/// For an edge node, which starts its runs itself: true if the machine has booted since this node last started.
+bool record_new_boot(const settings& config);
+
 } // namespace overwatch

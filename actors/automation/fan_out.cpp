@@ -64,7 +64,9 @@ fan_out::fan_out(schedule_change change, const std::vector<schedule_target>& tar
   for (const auto& x : targets)
     targets_.insert(x.node);
   release_failures(record, [this](const std::string& node) { return is_target(node); });
-  auto is_for_cluster = [this](const schedule_target& x) { return slot_.by_hand || !x.fires_itself; };
+  auto is_for_cluster = [this](const schedule_target& x) {
+    return change_.only_node.empty() ? slot_.by_hand || !x.fires_itself : x.node == change_.only_node;
+  };
   is_left_to_edges_ = !targets.empty() && std::none_of(targets.begin(), targets.end(), is_for_cluster);
   if (is_left_to_edges_ || slot_.how != slot_outcome::submitted)
     return;

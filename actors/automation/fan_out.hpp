@@ -58,7 +58,7 @@ private:
   schedule_change change_;
   schedule_slot slot_; // that gets the tasks
   timestamp now_;
-  bool is_left_to_edges_ = false; // every target starts the slots itself
+  bool is_left_to_edges_ = false; // every target starts the slots itself, or none is the `only_node`
   std::set<std::string> targets_;
   std::map<std::string, schedule_slot> slots_of_nodes_;
   std::deque<node_task> waiting_;

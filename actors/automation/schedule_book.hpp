@@ -22,6 +22,7 @@ struct schedule_change {
   /// Instead of `tasks`, for a schedule that runs on each node: missed slots, then at most one that gets tasks. They
   /// are not in the history yet; see `fan_out`.
   std::vector<schedule_slot> node_slots{};
+  std::string only_node{}; ///< that gets a task of the `node_slots`; empty: each target
 };
 
 /// Leaves a task out of a change that was not proposed yet, because it is not acceptable: its slot is noted as

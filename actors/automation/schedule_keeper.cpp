@@ -311,6 +311,20 @@ void schedule_keeper::control(const control_schedule_request& x, answer done) {
   change(x.name, make, std::move(done));
 }
 
+void schedule_keeper::run_on_node(const run_schedule_on_node_request& x, answer done) {
+  auto make = [this, node = x.node](const std::string& name) -> caf::expected<schedule_change> {
+    if (node.empty())
+      return make_error(ec::invalid, "is missing: name the node that runs the task", "/node");
+    if (const auto* record = book_.find(name); record != nullptr && !runs_on_each_node(record->definition))
+      return make_error(ec::conflict, "schedule \"" + name + "\" does not run on each node; use run_now");
+    auto run = book_.run_now(name, links_.clock());
+    if (run)
+      run->only_node = node;
+    return run;
+  };
+  change(x.name, make, std::move(done));
+}
+
 // While a slot of the schedule is on its way into the log, the client's change waits for it.
 void schedule_keeper::change(std::string name, make_change make, answer done) {
   if (auto fault = not_loaded()) {

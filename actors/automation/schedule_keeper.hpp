@@ -62,6 +62,7 @@ public:
   void put(const put_schedule_request& x, answer done);
   void remove(const remove_schedule_request& x, answer done);
   void control(const control_schedule_request& x, answer done);
+  void run_on_node(const run_schedule_on_node_request& x, answer done);
 
 private:
   using make_change = std::function<caf::expected<schedule_change>(const std::string& name)>;

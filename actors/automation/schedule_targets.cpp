@@ -1,5 +1,6 @@
 #include "actors/automation/schedule_targets.hpp"
 
+#include "actors/automation/cron.hpp"
 #include "actors/state/edge_documents.hpp"
 
 #include <algorithm>
@@ -8,6 +9,13 @@ namespace overwatch {
 
 bool runs_on_each_node(const schedule_definition& x) {
   return x.task.spec && x.task.spec->further.get(on_each_node).value_or(false);
+}
+
+bool runs_after_boot(const schedule_definition& x, const std::string& node, timestamp now) {
+  if (x.cron != reboot_cron || x.paused || (x.starts_at && now < *x.starts_at) || (x.ends_at && *x.ends_at <= now))
+    return false;
+  const auto& placed_on = x.task.spec->placement.node;
+  return placed_on.empty() || placed_on == node;
 }
 
 // A setting alone also puts a node on the scheduler's list, without capacity and labels.

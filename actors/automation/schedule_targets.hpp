@@ -12,6 +12,10 @@ namespace overwatch {
 /// True if each slot of the schedule runs once on every node that it targets.
 bool runs_on_each_node(const schedule_definition& x);
 
+/// Whether a boot of this node starts a run: the schedule is `@reboot`, active at `now`, and not placed on another
+/// node.
+bool runs_after_boot(const schedule_definition& x, const std::string& node, timestamp now);
+
 /// What the leader of the control partition knows about the nodes.
 struct node_census {
   std::vector<std::string> servers;      ///< the members of the cluster

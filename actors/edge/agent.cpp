@@ -46,6 +46,8 @@ void edge_agent_state::set_up(caf::event_based_actor* self, edge_agent_options o
   for (auto& outcome : attempts_->interrupted())
     conclude(std::move(outcome));
   auto out = effects();
+  if (options_.has_booted)
+    schedules_->note_boot(out);
   monitors_->flush(out); // what the last run had gathered
   apply(std::move(out));
   link_.next_address = random_();

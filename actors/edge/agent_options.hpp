@@ -22,6 +22,7 @@ struct edge_agent_options {
   std::string boot;                     ///< changes when the machine starts
   std::function<milliseconds()> uptime; ///< of the machine, including time that it was suspended
   std::function<timestamp()> clock = now;
+  bool has_booted = false; ///< the machine, since the node last started: its `@reboot` schedules are due
 
   /// Called with the reason when the servers refuse a node that has never joined. May be empty.
   std::function<void(const std::string&)> on_refusal;

@@ -2,6 +2,7 @@
 
 #include "actors/automation/node_histories.hpp"
 #include "actors/automation/schedule_slots.hpp"
+#include "actors/automation/schedule_targets.hpp"
 #include "actors/state/setting_suffix.hpp"
 #include "config/log/log.hpp"
 #include "messages/codec.hpp"
@@ -18,6 +19,7 @@ namespace {
 // Two values, so that a slot does not write the task's payload to the device's flash again.
 constexpr std::string_view schedule_orders_prefix = "schedule/orders/";
 constexpr std::string_view schedule_progress_prefix = "schedule/progress/";
+constexpr auto schedule_boot_value = "schedule/boot"; // exists while the runs of a boot are owed
 
 constexpr size_t max_handled_spans = 32;
 
@@ -77,7 +79,26 @@ local_schedules::local_schedules(std::string node, uint64_t seed, const edge_val
     if (entry x; done != stored.end() && decode(value, x.orders) && decode(done->second, x.done))
       schedules_->emplace(*name, std::move(x));
   }
+  owes_boot_runs_ = stored.count(schedule_boot_value) > 0;
   reload(now, false);
+}
+
+void local_schedules::note_boot(edge_effects& out) {
+  owes_boot_runs_ = true;
+  out.values[schedule_boot_value] = "1";
+}
+
+void local_schedules::run_boot_schedules(timestamp now, edge_effects& out) {
+  owes_boot_runs_ = false;
+  out.values[schedule_boot_value].reset();
+  for (const auto& [name, x] : *schedules_) {
+    if (!runs_after_boot(x.orders.definition, node_, now))
+      continue;
+    if (auto change = book_.run_now(name, now)) {
+      carry_out(*change, out);
+      book_.committed(*change, {});
+    }
+  }
 }
 
 void local_schedules::obey(const std::vector<schedule_record>& schedules, timestamp now, edge_effects& out) {
@@ -170,11 +191,15 @@ void local_schedules::task_ended(const task_record& task, timestamp now, edge_ef
     tick(now, out);
 }
 
-std::optional<timestamp> local_schedules::next_due() const { return book_.next_due(); }
+std::optional<timestamp> local_schedules::next_due() const {
+  return owes_boot_runs_ ? std::optional{last_time_} : book_.next_due();
+}
 
 void local_schedules::tick(timestamp now, edge_effects& out) {
   if (auto step = step_to(now))
     reload(now, step->forward());
+  if (owes_boot_runs_)
+    run_boot_schedules(now, out);
   for (auto& change : book_.take_due(now, max_schedules)) {
     carry_out(change, out);
     book_.committed(change, {});

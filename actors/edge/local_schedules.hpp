@@ -29,6 +29,9 @@ public:
   /// These are all of its schedules now. Most calls change nothing. No slot up to a record's `handled` is made up for.
   void obey(const std::vector<schedule_record>& schedules, timestamp now, edge_effects& out);
 
+  /// The machine has booted. The next `tick`, also after a restart, runs the `@reboot` schedules.
+  void note_boot(edge_effects& out);
+
   /// One of the node's own tasks has ended, after all of its attempts.
   void task_ended(const task_record& task, timestamp now, edge_effects& out);
 
@@ -72,6 +75,7 @@ private:
   void reload(timestamp now, bool jumped);
   std::optional<clock_step> step_to(timestamp now);
   void carry_out(schedule_change& change, edge_effects& out);
+  void run_boot_schedules(timestamp now, edge_effects& out);
   /// Returns why the task cannot start; empty if it can.
   std::string start(const submission& task, edge_effects& out);
 
@@ -79,6 +83,7 @@ private:
   std::set<task_id> unfinished_;
   std::set<std::string> with_news_;
   timestamp last_time_;
+  bool owes_boot_runs_ = false;
   std::unique_ptr<entries> schedules_ = std::make_unique<entries>(); // the book points to them, also after a move
   schedule_book book_;
 };

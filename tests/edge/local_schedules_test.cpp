@@ -210,4 +210,19 @@ TEST_F(LocalSchedulesTest, PausedSlotsAndThoseOfAFullOutboxAreSkipped) {
   EXPECT_EQ(pass(10min), minutes{40});
 }
 
+TEST_F(LocalSchedulesTest, ABootRunsARebootScheduleOnceAndARestartDoesNot) {
+  record.definition.cron = "@reboot";
+  obey();
+  boot(start + 1min);
+  EXPECT_EQ(pass(10s).size(), 0U);
+  edge_effects out;
+  schedules->note_boot(out);
+  store(out);
+  boot(start + 2min); // before the first tick
+  EXPECT_EQ(pass(10s).size(), 1U);
+  end_tasks();
+  boot(start + 3min);
+  EXPECT_EQ(pass(10s).size(), 0U);
+}
+
 } // namespace overwatch::test

@@ -342,4 +342,13 @@ TEST_F(ScheduleFanOutTest, OnlyATargetCanReportRunsIntoTheHistory) {
   EXPECT_EQ(keeper->find("job")->last_task, history().at(0).task);
 }
 
+TEST_F(ScheduleFanOutTest, ARunForOneNodeLeavesOutTheOthers) {
+  put(overlap_policy::skip);
+  for (const auto* node : {"web-2", "db"}) {
+    keeper->run_on_node({"job", node}, [](const auto& answer) { EXPECT_TRUE(answer); });
+    settle();
+  }
+  EXPECT_EQ(per_node(), (counts{{"web-2", 1}}));
+}
+
 } // namespace overwatch::test
