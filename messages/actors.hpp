@@ -111,7 +111,8 @@ using cluster_requests = caf::typed_actor<
 
 using gate_requests = caf::typed_actor<caf::replies_to<gates_request>::with<gates_reply>,
                                        caf::replies_to<set_gate_request>::with<gate_record>,
-                                       caf::replies_to<remove_gate_request>::with<gate_record>>;
+                                       caf::replies_to<remove_gate_request>::with<gate_record>,
+                                       caf::replies_to<gate_readings_request>::with<gate_readings_reply>>;
 
 using schedule_requests = caf::typed_actor<caf::replies_to<schedules_request>::with<schedules_reply>,
                                            caf::replies_to<schedule_request>::with<schedule_record>,
@@ -119,7 +120,8 @@ using schedule_requests = caf::typed_actor<caf::replies_to<schedules_request>::w
                                            caf::replies_to<remove_schedule_request>::with<schedule_record>,
                                            caf::replies_to<control_schedule_request>::with<schedule_record>,
                                            caf::replies_to<next_slots_request>::with<next_slots_reply>,
-                                           caf::replies_to<schedule_nodes_request>::with<schedule_nodes_reply>>;
+                                           caf::replies_to<schedule_nodes_request>::with<schedule_nodes_reply>,
+                                           caf::replies_to<run_schedule_on_node_request>::with<schedule_record>>;
 
 using rule_requests =
   caf::typed_actor<caf::replies_to<rules_request>::with<rules_reply>, caf::replies_to<rule_request>::with<rule_record>,

@@ -12,6 +12,7 @@
 #include "messages/failure_groups.hpp"
 #include "messages/flow_control.hpp"
 #include "messages/gate.hpp"
+#include "messages/gate_reading.hpp"
 #include "messages/heartbeat.hpp"
 #include "messages/import.hpp"
 #include "messages/incident_actions.hpp"
@@ -246,6 +247,9 @@ CAF_END_TYPE_ID_BLOCK(overwatch)
 /// The public types since 0.7.0. The gap leaves room for programs that begin their own ids right after the first block.
 CAF_BEGIN_TYPE_ID_BLOCK(overwatch_second, 2200)
 OVERWATCH_MESSAGE(overwatch_second, overwatch::give_up_undo_request)
+OVERWATCH_MESSAGE(overwatch_second, overwatch::gate_readings_request)
+OVERWATCH_MESSAGE(overwatch_second, overwatch::gate_readings_reply)
+OVERWATCH_MESSAGE(overwatch_second, overwatch::run_schedule_on_node_request)
 CAF_END_TYPE_ID_BLOCK(overwatch_second)
 
 namespace caf {

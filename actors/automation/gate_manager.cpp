@@ -13,6 +13,7 @@
 #include <caf/typed_response_promise.hpp>
 
 #include <algorithm>
+#include <cmath>
 
 namespace overwatch {
 
@@ -136,6 +137,27 @@ caf::result<gates_reply> gate_manager_state::list() {
   return promise;
 }
 
+caf::result<gate_readings_reply> gate_manager_state::list_readings() {
+  if (!loaded_)
+    return make_error(ec::unavailable, "gates are still loading; try again");
+  gate_readings_reply reply;
+  for (auto& [name, x] : gates_) {
+    const auto& definition = x.record.definition;
+    if (definition.kind != gate_kind::health)
+      continue;
+    const auto& metric = definition.closes_while.metric;
+    const auto is_of_resource = is_resource_metric(metric);
+    if (is_of_resource && options_.metric) // a new gate has not been evaluated yet
+      note_value(x, options_.metric(metric));
+    auto age = std::chrono::duration_cast<milliseconds>(self_->clock().now() - x.valued_at);
+    if (x.value && is_of_resource && options_.measured_at)
+      if (const auto time = options_.measured_at(metric))
+        age = std::max(milliseconds{0}, std::chrono::duration_cast<milliseconds>(options_.clock() - *time));
+    reply.gates[name] = {metric, x.value, age, x.on_nodes.empty() ? std::string{} : options_.node};
+  }
+  return reply;
+}
+
 caf::result<gate_record> gate_manager_state::change(set_gate_request x) {
   return enqueue(std::move(x), &gate_manager_state::change_now);
 }
@@ -240,6 +262,11 @@ void gate_manager_state::answer(gate_promise promise, gate_record record) {
 void gate_manager_state::adopt(const std::string& name, gate_record record) {
   auto [i, is_new] = gates_.try_emplace(name);
   auto& x = i->second;
+  if (is_new || x.record.definition.kind != record.definition.kind ||
+      x.record.definition.closes_while.metric != record.definition.closes_while.metric) {
+    x.value.reset();
+    x.valued_at = self_->clock().now();
+  }
   is_new = is_new || encode(x.record.definition) != encode(record.definition);
   x.record = std::move(record);
   if (!is_new) {
@@ -359,13 +386,24 @@ gate_manager_state::readings gate_manager_state::tasks_of(const stats_reply& sta
           {"failure_percent", failures_.add(options_.clock(), stats.failed, ended)}};
 }
 
+void gate_manager_state::note_value(gate& x, std::optional<double> value) {
+  x.value = value && !std::isnan(*value) ? value : std::nullopt;
+  if (x.value)
+    x.valued_at = self_->clock().now();
+}
+
 void gate_manager_state::judge_health(const readings& values) {
   auto now = options_.clock();
   auto loads = options_.other_nodes ? options_.other_nodes() : node_loads{};
   for (auto& [name, x] : gates_) {
-    if (x.record.definition.kind != gate_kind::health || changes_.busy(name))
+    if (x.record.definition.kind != gate_kind::health)
       continue;
     auto condition = x.record.definition.closes_while;
+    auto found = values.find(condition.metric);
+    auto value = found == values.end() ? std::nullopt : std::optional{found->second};
+    note_value(x, value);
+    if (changes_.busy(name))
+      continue;
     condition.margin = margin_in_reach(condition);
     if (is_of_machines(x.record.definition) && (!loads || !loads->empty() || closed_on_.count(name) > 0)) {
       if (loads)
@@ -373,8 +411,6 @@ void gate_manager_state::judge_health(const readings& values) {
       continue;
     }
     x.on_nodes.clear();
-    auto found = values.find(condition.metric);
-    auto value = found == values.end() ? std::nullopt : std::optional{found->second};
     x.condition = step(condition, x.condition, value, now);
     if (x.condition.holding == x.record.open)
       switch_to(x, !x.condition.holding, sentence_of(condition, x.condition.holding, value));
@@ -458,6 +494,7 @@ gate_manager_actor::behavior_type gate_manager(gate_manager_state::pointer self,
     [=](const gates_request&) { return self->state.list(); },
     [=](set_gate_request& x) { return self->state.change(std::move(x)); },
     [=](const remove_gate_request& x) { return self->state.remove(x); },
+    [=](const gate_readings_request&) { return self->state.list_readings(); },
     [=](const applied_ptr& x) { self->state.applied(*x); },
     [=](caf::tick_atom, uint64_t generation) { self->state.tick(generation); },
   };

@@ -28,6 +28,7 @@ public:
               std::vector<replica_actor> replicas);
 
   caf::result<gates_reply> list();
+  caf::result<gate_readings_reply> list_readings();
   caf::result<gate_record> change(set_gate_request x);
   caf::result<gate_record> remove(const remove_gate_request& x);
   void applied(const applied_entry& entry);
@@ -42,8 +43,10 @@ private:
     condition_state condition;
     std::map<std::string, condition_state> on_nodes; ///< in its place, for a machine metric in a cluster
     std::optional<time_zone> zone;
-    std::optional<timestamp> next_edge; ///< of its windows; none: to be looked at
-    bool in_window = false;             ///< until then
+    std::optional<timestamp> next_edge;       ///< of its windows; none: to be looked at
+    bool in_window = false;                   ///< until then
+    std::optional<double> value;              ///< of a health gate, at the latest evaluation
+    caf::actor_clock::time_point valued_at{}; ///< when it last had one, or else when it was defined or loaded
   };
 
   void load();
@@ -59,6 +62,7 @@ private:
   void take(const std::string& name, const std::string* value);
   void adopt(const std::string& name, gate_record record);
   void judge_health(const readings& values);
+  void note_value(gate& x, std::optional<double> value);
   void judge_on_nodes(gate& x, const metric_condition& condition, const node_loads& loads, const readings& own);
   void take_setting(const std::string& key, const std::string& value);
   void judge_windows();

@@ -20,6 +20,8 @@ struct gate_manager_options {
 
   /// The newest value of a resource's metric, `TYPE/ID/METRIC`; may be empty.
   std::function<std::optional<double>(const std::string&)> metric;
+  /// When that value was measured; may be empty.
+  std::function<std::optional<timestamp>(const std::string&)> measured_at;
 
   milliseconds interval{1000};          ///< between two looks at gates of kind health
   milliseconds request_timeout{30'000}; ///< of a change

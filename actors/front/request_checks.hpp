@@ -92,7 +92,8 @@ inline constexpr bool has_only_lookups =
             alert_request, silences_request, access_request, edges_request, join_tokens_request, rollout_request,
             rollouts_request, leave_request, metrics_request, try_receiver_request, receivers_request,
             remove_receiver_request, receiver_files_request, lag_request, run_now_request, paused_tenants_request,
-            rule_backlogs_request, command_servers_request, actors_request>;
+            rule_backlogs_request, command_servers_request, actors_request, gate_readings_request,
+            run_schedule_on_node_request>;
 
 /// Requests without enums, times or JSON, whose handler compares them with limits that it owns. A `finish_request` is
 /// never refused for its content, because the work has been done and the worker would send it again for ever.

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "messages/cluster.hpp"
+#include "messages/gate_reading.hpp"
 #include "messages/monitor.hpp"
 #include "messages/type_health.hpp"
 
@@ -61,6 +62,7 @@ struct probe_services {
   std::function<caf::expected<cluster_status>()> cluster;
   std::function<caf::expected<task_page>(const list_request&)> tasks = nullptr; ///< may be missing
   std::function<caf::expected<type_health_reply>()> type_health = nullptr;      ///< may be missing
+  std::function<caf::expected<gate_readings_reply>()> gate_readings = nullptr;  ///< may be missing
 };
 
 struct probe_kind {

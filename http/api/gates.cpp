@@ -2,30 +2,50 @@
 #include "http/api/described_bodies.hpp"
 #include "http/api/shared_parameters.hpp"
 
+#include <algorithm>
+
 /// Gates: list, get, declare, switch and forget.
 namespace overwatch::http {
 
 namespace {
 
-void append_gate(std::string& out, const gate_record& gate, bool whole) {
+// A leader of an earlier release has none.
+gate_readings_reply gate_readings_of(service& s, const std::vector<gate_record>& gates) {
+  const auto is_health = [](const gate_record& x) { return x.definition.kind == gate_kind::health; };
+  if (std::none_of(gates.begin(), gates.end(), is_health))
+    return {};
+  auto reply = s.ask<gate_readings_reply>(gate_readings_request{});
+  return reply ? std::move(*reply) : gate_readings_reply{};
+}
+
+void append_gate(std::string& out, const gate_record& gate, const gate_readings_reply& readings, bool whole) {
   object_writer json{out};
   add_fields(json, fields::gate_state_fields(), gate);
   add_fields(json, fields::gate_fields(), gate.definition);
+  if (const auto found = readings.gates.find(gate.name); // a dry run may name another metric
+      found != readings.gates.end() && found->second.metric == gate.definition.closes_while.metric)
+    object_writer{json.member("reading")}
+      .number_or_null("value", found->second.value)
+      .seconds("age", found->second.age)
+      .text_or_null("node", found->second.node)
+      .close();
   if (whole)
     append_fields(json.member("history"), fields::gate_change_fields(), gate.history);
   json.close();
 }
 
-response gate_response(const caf::expected<gate_record>& gate) {
-  return definition_response(gate, [](std::string& out, const gate_record& x) { append_gate(out, x, true); });
+response gate_response(service& s, const caf::expected<gate_record>& gate) {
+  return definition_response(
+    gate, [&](std::string& out, const gate_record& x) { append_gate(out, x, gate_readings_of(s, {x}), true); });
 }
 
 response list_gates(service& s, const request&) {
   auto reply = s.ask<gates_reply>(gates_request{});
   if (!reply)
     return error_response(reply.error());
+  const auto readings = gate_readings_of(s, reply->gates);
   return list_response("gates", reply->gates,
-                       [](std::string& out, const gate_record& x) { append_gate(out, x, false); });
+                       [&](std::string& out, const gate_record& x) { append_gate(out, x, readings, false); });
 }
 
 response get_gate(service& s, const request& x) {
@@ -35,7 +55,7 @@ response get_gate(service& s, const request& x) {
   const auto& name = x.values.front();
   for (auto& gate : reply->gates)
     if (gate.name == name)
-      return gate_response(std::move(gate));
+      return gate_response(s, std::move(gate));
   return error_response(404, "not_found",
                         "gate \"" + name + "\" is not declared, so it is treated as open; declare it with PUT");
 }
@@ -47,11 +67,11 @@ response put_gate(service& s, const request& x) {
     return std::move(*error);
   change.name = x.values.front();
   change.by = author(x.who, std::move(change.by));
-  return gate_response(put_definition(s, x, std::move(change)));
+  return gate_response(s, put_definition(s, x, std::move(change)));
 }
 
 response remove_gate(service& s, const request& x) {
-  return gate_response(remove_definition(s, x, remove_gate_request{x.values.front()}));
+  return gate_response(s, remove_definition(s, x, remove_gate_request{x.values.front()}));
 }
 
 } // namespace

@@ -7,6 +7,7 @@ overwatch_library(monitors
     dns_look.cpp
     failing_types.cpp
     filesystem_probe.cpp
+    gates_without_value.cpp
     git_repository.cpp
     http_look.cpp
     metrics.cpp

@@ -108,6 +108,8 @@ inline constexpr metric all_metrics[]{
    above, 1},
   {monitor_kind::task_queue, "unsettled", "bool", "1 if a task of the type left something unsettled in the last hour",
    above, 1},
+  {monitor_kind::task_queue, "gate_without_value", "bool", "1 if a health gate has had no value for a minute", above,
+   1},
 
   {monitor_kind::vehicle, "coolant_temp", "C", "coolant temperature", above, 110, 120},
   {monitor_kind::vehicle, "battery_voltage", "V", "battery voltage at the diagnostic socket", below, 12, 11.5,

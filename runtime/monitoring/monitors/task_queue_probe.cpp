@@ -4,6 +4,7 @@
 #include "actors/automation/failure_share.hpp"
 #include "messages/error_code.hpp"
 #include "runtime/monitoring/monitors/failing_types.hpp"
+#include "runtime/monitoring/monitors/gates_without_value.hpp"
 #include "runtime/monitoring/monitors/kinds.hpp"
 #include "runtime/monitoring/monitors/metrics.hpp"
 #include "runtime/monitoring/monitors/oldest_waiting.hpp"
@@ -22,6 +23,9 @@ public:
     if (services_.type_health)
       for (auto& type : types_.find(services_.type_health(), now()))
         result.push_back(std::move(type));
+    if (services_.gate_readings)
+      for (auto& gate : gates_.find(services_.gate_readings(), now()))
+        result.push_back(std::move(gate));
     return result;
   }
 
@@ -92,6 +96,7 @@ private:
   oldest_waiting oldest_;
   failure_share failures_;
   failing_types types_;
+  gates_without_value gates_;
   /// Oldest first, and at least a second apart.
   std::deque<outcome_counters> checks_;
 };

@@ -22,6 +22,25 @@ TEST_F(GateJudgingTest, HealthGateFollowsItsMetric) {
   EXPECT_EQ(gate("calm").history[0].reason, "cpu_percent is 80, back below 85");
 }
 
+TEST_F(GateJudgingTest, HealthGateReportsItsValueOrHowLongItHasHadNone) {
+  run_manager();
+  declare("calm", health("cpu_percent", 5));
+  const auto reading = [this] {
+    auto response = send(gate_readings_request{});
+    return take<gate_readings_reply>(response).gates.at("calm");
+  };
+  advance(3s);
+  EXPECT_EQ(reading().value, 10.0);
+  EXPECT_LE(reading().age, 1s);
+  host.clear();
+  advance(10s);
+  EXPECT_FALSE(reading().value);
+  EXPECT_GE(reading().age, 10s);
+  EXPECT_FALSE(gate("calm").open);
+  declare("calm", health("custom/orders/waiting", 5));
+  EXPECT_LE(reading().age, 1s) << "another metric gets its own grace period";
+}
+
 TEST_F(GateJudgingTest, HealthGateHasToLast) {
   run_manager();
   declare("calm", health("cpu_percent", 90, 10s));

@@ -109,4 +109,20 @@ TEST(GatesTest, AGateMayHaveTheNameOfACommand) {
   EXPECT_EQ(run_command({"gates", "show", "list", "--url", node.url()}).code, 0);
 }
 
+TEST(GateValueCommandsTest, AHealthGateShowsItsValueOrThatItHasNone) {
+  const auto gate = [](const std::string& value) {
+    return R"({"name":"g","kind":"health","open":true,"condition":{"metric":"file/x/size_mb","above":5},
+      "reading":{"age":30,"node":null,"value":)" +
+           value + "}}";
+  };
+  stub_node node;
+  node.on("GET /gates/g", {200, gate("3")});
+  node.on("PUT /gates/g", {200, gate("null")});
+  EXPECT_THAT(run_command({"gates", "show", "g", "--url", node.url()}).out, HasSubstr("3, measured 30"));
+  EXPECT_THAT(run_command({"gates", "set", "g", "--kind", "health", "--metric", "file/x/size_mb", "--above", "5",
+                           "--url", node.url()})
+                .err,
+              HasSubstr("warning: file/x/size_mb has no value, so the gate stays open"));
+}
+
 } // namespace overwatch::cli

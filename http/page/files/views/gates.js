@@ -107,6 +107,14 @@ function control(x) {
   return `Closes at ${metric} ${above === undefined ? `≤ ${below}` : `≥ ${above}`}${lasting ? ` for ${exactDuration(lasting)}` : ''}; margin ${margin}`;
 }
 
+/** The value of a health gate and its age, in words; nothing for other gates. */
+function valueText({reading, open}) {
+  if (!reading) return '';
+  const age = exactDuration(Math.max(1, Math.round(reading.age)));
+  if (reading.value === null) return `No value for ${age}, so the gate stays ${open ? 'open' : 'closed'}`;
+  return `Value ${count(reading.value)}${reading.node ? ` on ${reading.node}` : ''}, measured ${age} ago`;
+}
+
 const scanned = 1000;
 
 /** The tasks that wait for gates, oldest first, among the newest pending ones. `cut`: there are older ones. */
@@ -141,7 +149,7 @@ function Details({name}) {
   }, [name], on);
   const {gate, tag, tasks, cut} = all.data || {};
   return html`<${PageHeader} title=${name} parent=${breadcrumb(kind)} badge=${gate && html`<${GateState} gate=${gate} />`}
-      meta=${gate && [control(gate), gate.description].filter(Boolean).join(' · ')}>
+      meta=${gate && [control(gate), valueText(gate), gate.description].filter(Boolean).join(' · ')}>
     ${may && gate && html`${gate.kind === 'manual' && html`<${Switch} gate=${gate} done=${all.reload} class="main" />`}
       <${Delete} kind=${kind} name=${name} tag=${tag} detail="A deleted gate counts as open, so its waiting tasks start." />`}</${PageHeader}>
     <${Loaded} of=${all}>${gate && html`<div class="stack">
@@ -176,7 +184,7 @@ export function Gates({path: here, query}) {
   const columns = [
     {name: 'Gate', sort: (x) => x.name, of: (x) => html`<${Named} href=${link([...kind.list, x.name])} name=${x.name} detail=${x.description} />`},
     {name: 'State', class: 'bare', sort: (x) => stateOf(x)[1], of: (x) => html`<${GateState} gate=${x} />`},
-    {name: 'Control', class: 'bare', of: control},
+    {name: 'Control', class: 'bare', of: (x) => [control(x), valueText(x)].filter(Boolean).join(' · ')},
     {name: 'Last change', class: 'wide', sort: (x) => x.since ?? '',
       of: (x) => html`<span><${Time} value=${x.since} />${x.by && ` by ${x.by}`}${x.reason && `: ${x.reason}`}</span>`},
     {name: 'Waiting', class: 'number', of: (x) => count(blocked(x))},

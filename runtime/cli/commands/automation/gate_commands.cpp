@@ -64,6 +64,32 @@ std::string condition_of(const json::value& gate) {
          (above ? "below " : "above ") + text_of(json::value(above ? threshold - margin : threshold + margin));
 }
 
+// `12 on b, measured 1.0 s ago`; empty if the response has no reading.
+table::cell gate_value_of(const json::value& gate) {
+  const auto* reading = find_field(gate, "reading");
+  if (reading == nullptr)
+    return {""};
+  const auto age = format_duration(number_of(*reading, "age").value_or(0));
+  if (!number_of(*reading, "value"))
+    return {"no value for " + age + ", so the gate stays " + gate_state_of(gate).text, colour::yellow};
+  const auto node = text_of(*reading, "node");
+  return {text_of(*reading, "value") + (node.empty() ? "" : " on " + node) + ", measured " + age + " ago"};
+}
+
+// The node's own metrics get their first value a moment after the gate is saved, so only a resource's can be missing.
+void report_gate_value(const console& console, const json::value& gate) {
+  const auto* reading = find_field(gate, "reading");
+  const auto* condition = find_field(gate, "condition");
+  if (reading == nullptr || condition == nullptr)
+    return;
+  const auto metric = text_of(*condition, "metric");
+  if (number_of(*reading, "value"))
+    console.err << printable(metric + " is " + gate_value_of(gate).text) << '\n';
+  else if (is_resource_metric(metric))
+    console.err << "warning: " << printable(metric) << " has no value, so the gate stays " << gate_state_of(gate).text
+                << " until it has one; compare the name with the resources in `overwatch monitors show`\n";
+}
+
 void print_gate(const console& console, const json::value& gate) {
   const auto state = gate_state_of(gate);
   const auto kind = text_of(gate, "kind");
@@ -74,6 +100,8 @@ void print_gate(const console& console, const json::value& gate) {
             state.shade);
   facts.add("description", text_of(gate, "description"));
   facts.add("closes while", condition_of(gate));
+  const auto value = gate_value_of(gate);
+  facts.add("value", value.text, value.shade);
   for (const auto& window : list_of(gate, "windows"))
     facts.add("window", window_text(window));
   facts.add("time zone", kind == "window" ? text_of(gate, "time_zone") : "");
@@ -112,6 +140,7 @@ exit_code put_gate(const command_context& context, const std::string& name, cons
   return answer(context, reply, [&](const json::value& gate) {
     const auto state = gate_state_of(gate);
     context.console.out << printable(name) << "  " << paint(context.console, state.shade, state.text) << '\n';
+    report_gate_value(context.console, gate);
   });
 }
 
@@ -183,7 +212,8 @@ void add_set_gate_command(CLI::App* gates, command_context& context) {
   set->add_option("--below", options->below, "Close at or below this threshold")->type_name("N")->excludes(above);
   set
     ->add_option("--margin", options->margin,
-                 "Reopen once the metric recovers by more than this; if that is impossible, halfway to 0 (or 100%) [2]")
+                 "Reopen once the metric recovers by more than this; if that is impossible, halfway to 0 (or 100%) "
+                 "[2; with --below on a resource's metric that is no percentage, at most a tenth of the threshold]")
     ->type_name("N");
   set->add_option("--for", options->lasting, "Close only after the threshold has been crossed for this long [0s]")
     ->type_name("DURATION");
