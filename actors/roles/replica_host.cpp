@@ -177,6 +177,7 @@ class replica_host_role final : public supervisor {
     auto [gates, generating, health] = *setup_->singletons;
     auto board = health.board = std::make_shared<metric_board>();
     gates.metric = generating.metric = [board](const std::string& name) { return board->find(name); };
+    gates.measured_at = [board](const std::string& name) { return board->measured_at(name); };
     if (!setup_->address.empty())
       gates.other_nodes = [board] { return board->loads(); };
     if (partitions_.size() > 1)

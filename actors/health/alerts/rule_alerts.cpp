@@ -26,8 +26,8 @@ void rule_alerts::report(alert_book& alerts, timestamp now) const {
   for (const auto& [name, count] : lost_)
     report_problem(alerts, rule_resource_type, name, {},
                    "it lost " + std::to_string(count) +
-                     " of its events before evaluating them: handle them by hand, then reset the count with "
-                     "`overwatch rules enable`",
+                     " of its events, unevaluated or to a script error: handle them by hand, then reset the count "
+                     "with `overwatch rules enable`",
                    now);
 }
 

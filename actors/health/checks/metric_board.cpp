@@ -5,10 +5,10 @@
 namespace overwatch {
 
 void metric_board::set(const resource_state& x) {
-  std::map<std::string, double, std::less<>> values;
+  measurements values;
   for (const auto& reading : x.readings)
     if (reading.value)
-      values[reading.metric] = *reading.value;
+      values[reading.metric] = {*reading.value, reading.time};
   std::lock_guard lock{mutex_};
   values_[{x.resource_type, x.resource_id}] = std::move(values);
 }
@@ -19,6 +19,16 @@ void metric_board::remove(const std::string& type, const std::string& id) {
 }
 
 std::optional<double> metric_board::find(std::string_view name) const {
+  const auto found = measurement_of(name);
+  return found ? std::optional{found->value} : std::nullopt;
+}
+
+std::optional<timestamp> metric_board::measured_at(std::string_view name) const {
+  const auto found = measurement_of(name);
+  return found ? std::optional{found->time} : std::nullopt;
+}
+
+std::optional<metric_board::measurement> metric_board::measurement_of(std::string_view name) const {
   if (!is_resource_metric(name))
     return std::nullopt;
   auto type_end = name.find('/');

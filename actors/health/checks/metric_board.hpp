@@ -24,6 +24,7 @@ public:
   /// `name` is `TYPE/ID/METRIC`, as gates and rules name the metric of a resource: `filesystem//var/used_percent`. The
   /// id may have slashes in it; a type or metric with one cannot be named.
   std::optional<double> find(std::string_view name) const;
+  std::optional<timestamp> measured_at(std::string_view name) const;
 
   /// Monitors, or resources without one (`TYPE/ID`), with an open alert.
   void set_open_alerts(std::set<std::string> names);
@@ -37,8 +38,16 @@ public:
   std::optional<node_loads> loads() const;
 
 private:
+  struct measurement {
+    double value = 0;
+    timestamp time;
+  };
+  using measurements = std::map<std::string, measurement, std::less<>>; // by metric
+
+  std::optional<measurement> measurement_of(std::string_view name) const;
+
   mutable std::mutex mutex_;
-  std::map<std::pair<std::string, std::string>, std::map<std::string, double, std::less<>>> values_; // by type and id
+  std::map<std::pair<std::string, std::string>, measurements> values_; // by type and id
   std::set<std::string> open_alerts_;
   node_loads loads_;
   bool knows_nodes_ = false;
