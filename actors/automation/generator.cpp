@@ -202,7 +202,7 @@ void generator_state::start_worker() {
 }
 
 // The replicas tell of all that is applied from now on, and answer in between: what they answer is the state at that
-// place.
+// place. A proposal of the generator before this one may still be on its way, and must be in that state.
 void generator_state::load() {
   auto take_settings = [this](const auto& settings) {
     if (auto i = settings.find(std::string{interval_setting}); i != settings.end() && !i->second.empty())
@@ -210,7 +210,7 @@ void generator_state::load() {
     declare_types(declared_types(settings));
     load_all({document_kind::schedule, document_kind::rule, document_kind::gate, document_kind::edge});
   };
-  self_->request(scheduler_, load_timeout, scheduler_status_request{})
+  self_->request(scheduler_, load_timeout, settle_request{})
     .then(
       [this, take_settings](const scheduler_status& x) {
         if (x.leads)

@@ -108,7 +108,8 @@ void health_manager_state::load() {
     kinds.insert(kinds.end(), unreadable_documents::checked_kinds.begin(), unreadable_documents::checked_kinds.end());
     load_kinds(std::move(kinds));
   };
-  self_->request(scheduler_, options_.request_timeout, scheduler_status_request{})
+  // A proposal of the manager before this one may still be on its way into the log.
+  self_->request(scheduler_, options_.request_timeout, settle_request{})
     .then(
       [this, take_settings](const scheduler_status& x) {
         if (x.leads)

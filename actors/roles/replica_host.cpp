@@ -206,11 +206,13 @@ class replica_host_role final : public supervisor {
   // Their successors read the documents again, as after a change of leader.
   void dismiss_singletons() { dismiss(own_.gates, own_.generator, own_.health, own_.mirror, own_.rollouts); }
 
+  // The scheduler still leads and would accept their proposals, so they must be gone before their successors start.
+  void restart_singletons() { stop(own_.gates, own_.generator, own_.health, own_.mirror, own_.rollouts); }
+
   void recover(std::string_view failed) override {
     if (failed == "gate_manager" || failed == "generator" || failed == "health_manager" || failed == "mirror" ||
         failed == "rollout_manager") {
-      // The scheduler still leads and would accept their proposals, so they must be gone before their successors start.
-      stop(own_.gates, own_.generator, own_.health, own_.mirror, own_.rollouts);
+      restart_singletons();
       return;
     }
     if (failed == "server_registrar") {
@@ -242,7 +244,7 @@ class replica_host_role final : public supervisor {
     if (front.events != before.front.events || front.gateways != before.front.gateways)
       announce();
     if (entries_.executor.watcher != before.executor.watcher)
-      dismiss_singletons(); // the health manager has the old one
+      restart_singletons(); // the health manager has the old one
   }
 
   void reconfigure(const new_setup& x) override {
@@ -252,7 +254,7 @@ class replica_host_role final : public supervisor {
     if (setup_->capacity.labels != registered_labels_)
       dismiss(registrar_);          // its successor stores the new ones
     if (x.singletons && !x.watcher) // else the new watcher restarts them
-      dismiss_singletons();
+      restart_singletons();
   }
 
   // -- leadership --------------------------------------------------------------

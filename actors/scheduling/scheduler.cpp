@@ -301,18 +301,20 @@ scheduler_status scheduler_state::status() const {
   return result;
 }
 
+// Under load, something is always on its way. So only a node that stops also waits for what comes later.
 caf::result<scheduler_status> scheduler_state::settle() {
-  settling_.push_back(self_->make_response_promise<scheduler_status>());
-  auto promise = settling_.back();
+  auto promise = self_->make_response_promise<scheduler_status>();
+  settling_.emplace_back(lead_ && !leaving_ ? last_proposal_ + lead_->entries.gathered_entries() : UINT64_MAX, promise);
   answer_settled();
   return promise;
 }
 
 void scheduler_state::answer_settled() {
-  if (lead_ && !lead_->entries.empty())
-    return;
-  for (auto& promise : std::exchange(settling_, {}))
-    promise.deliver(status());
+  const auto is_applied = [this](uint64_t proposal) {
+    return !lead_ || lead_->entries.empty() || (proposal <= last_proposal_ && !lead_->entries.has(proposal));
+  };
+  for (; !settling_.empty() && is_applied(settling_.front().first); settling_.pop_front())
+    settling_.front().second.deliver(status());
 }
 
 // -- settings ------------------------------------------------------------------

@@ -153,7 +153,7 @@ private:
   bool send_scheduled_ = false;
   bool watching_ = false;
 
-  std::vector<caf::typed_response_promise<scheduler_status>> settling_;
+  std::deque<std::pair<uint64_t, caf::typed_response_promise<scheduler_status>>> settling_; // with their last proposal
   std::vector<std::function<void()>> early_; // requests that need a format that the log gets in a moment
 };
 

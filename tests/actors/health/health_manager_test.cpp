@@ -142,7 +142,7 @@ TEST_F(HealthManagerTest, KnowsAFormatThatTheSchedulerHasNotHeardOf) {
   auto lagging = [scheduler = links.scheduler](caf::event_based_actor* self) -> caf::behavior {
     scheduler_status without_settings;
     without_settings.leads = true;
-    return {[without_settings](const scheduler_status_request&) { return without_settings; },
+    return {[without_settings](const settle_request&) { return without_settings; },
             [self, scheduler](propose_request& x) { return self->delegate(scheduler, std::move(x)); }};
   };
   links.scheduler = caf::actor_cast<scheduler_actor>(spawned_.emplace_back(system_.spawn(lagging)));
