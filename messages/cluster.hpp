@@ -59,6 +59,8 @@ struct node_summary {
   std::chrono::microseconds clock_offset{0}; ///< its clock minus that of the node that answers
   bool draining = false;
   std::string problem; ///< why it is not up
+  /// It has shut down gracefully, or has not been up yet. Known only inside the node that answers, and never sent.
+  bool is_expected_away = false;
 };
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, node_summary& x) {

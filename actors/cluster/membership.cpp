@@ -126,6 +126,7 @@ hello membership_state::own_hello(const peer& x, uint64_t session) const {
   result.handles = components_.handles;
   result.roster = roster();
   result.contents = options_.contents();
+  result.is_stopping = components_.is_stopping;
   return result;
 }
 
@@ -341,6 +342,7 @@ peers_reply membership_state::status() const {
     y.instance = x.theirs.instance;
     y.up = x.up;
     y.since = x.since;
+    y.is_expected_away = !x.up && (x.theirs.is_stopping || x.theirs.node.empty());
     y.version = x.theirs.version;
     y.protocol = x.theirs.node.empty() ? 0 : x.theirs.protocol;
     y.format = x.theirs.node.empty() ? 0 : x.theirs.format;

@@ -35,6 +35,7 @@ node_summary summary_of(const peer_status& x) {
   y.round_trip = x.round_trip;
   y.clock_offset = x.clock_offset;
   y.problem = x.problem;
+  y.is_expected_away = x.is_expected_away;
   return y;
 }
 

@@ -114,6 +114,7 @@ struct identity_report {
 struct local_components {
   node_handles handles;
   std::vector<caf::strong_actor_ptr> replicas;
+  bool is_stopping = false;
 };
 
 /// What the replicated state knows of the nodes. Sent by whoever reads it, again when it changes.

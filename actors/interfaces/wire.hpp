@@ -40,10 +40,11 @@ namespace overwatch {
 /// 10: the requests of version 0.4.0, each of which names this number as its `since_protocol`.
 /// 11: the requests of version 0.5.0, likewise.
 /// 12: the requests of version 0.6.0, likewise; `hello::contents`; `bounded_offer`.
-/// 13: the requests of version 0.7.0, likewise.
+/// 13: the requests of version 0.7.0, likewise; `hello::is_stopping`.
 inline constexpr uint32_t protocol_version = 13;
 inline constexpr uint32_t contents_protocol = 12;
 inline constexpr uint32_t concurrency_protocol = 12;
+inline constexpr uint32_t stopping_protocol = 13;
 inline constexpr uint32_t oldest_protocol = 10;
 
 /// The newest version of what is in the log and the store that this program understands.
@@ -97,6 +98,7 @@ struct hello {
   node_handles handles;
   std::vector<node_address> roster; ///< the peers that its configuration or the replicated state names
   std::string contents;             ///< what users have stored there, as a phrase for an operator; empty: unknown
+  bool is_stopping = false;         ///< it has begun a graceful shutdown
 };
 /// There is a version of the protocol that both speak.
 inline bool fits(const hello& x) { return x.protocol >= oldest_protocol && x.oldest <= protocol_version; }
@@ -109,10 +111,12 @@ typename Inspector::result_type inspect(Inspector& f, hello& x) {
                        x.handles, x.roster);
         error || x.protocol < contents_protocol)
       return error;
-    return f(x.contents);
+    if (auto error = f(x.contents); error || x.protocol < stopping_protocol)
+      return error;
+    return f(x.is_stopping);
   } else {
     return f(x.protocol, x.oldest, x.format, x.version, x.node, x.address, x.cluster, x.partitions, x.member,
-             x.instance, x.clock, x.session, x.membership, x.link, x.handles, x.roster, x.contents);
+             x.instance, x.clock, x.session, x.membership, x.link, x.handles, x.roster, x.contents, x.is_stopping);
   }
 }
 
@@ -177,8 +181,9 @@ struct peer_status {
   std::chrono::microseconds clock_offset{0}; ///< its clock minus the one here
   uint64_t bytes_sent = 0;                   ///< of log messages, since this node started (likewise below)
   uint64_t bytes_received = 0;
-  uint64_t dropped = 0; ///< log messages that were not sent because the peer took no more
-  std::string problem;  ///< why it is not up, or why it cannot catch up
+  uint64_t dropped = 0;          ///< log messages that were not sent because the peer took no more
+  std::string problem;           ///< why it is not up, or why it cannot catch up
+  bool is_expected_away = false; ///< see `node_summary`
 };
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, peer_status& x) {

@@ -161,6 +161,7 @@ class replica_host_role final : public supervisor {
   // Membership sends these handles to the other nodes.
   void announce() {
     local_components x;
+    x.is_stopping = leaving_;
     x.handles.router = untyped(setup_->router);
     x.handles.event_hub = untyped(entries_.front.events);
     x.handles.shipper = untyped(shipper_);
@@ -330,6 +331,8 @@ class replica_host_role final : public supervisor {
 
   // An alert is shown a moment before it is stored, and only the leader can store it.
   void leave() override {
+    if (own_.membership && !own_.replicas.empty())
+      announce(); // so that the others do not take this node's absence for a failure
     if (own_.health)
       ask_each<resources_state_reply>(std::vector{own_.health}, settle_timeout, flush_request{},
                                       [this](const auto&) { hand_over(); });

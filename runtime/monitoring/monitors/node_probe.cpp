@@ -11,7 +11,7 @@ namespace overwatch::monitors {
 
 namespace {
 
-/// Not ready is no news while a node starts.
+/// Not ready is no news while a node starts, and neither is its absence after a graceful stop or after it was added.
 constexpr auto time_to_start = std::chrono::minutes{1};
 
 double seconds_of(std::chrono::microseconds x) { return std::chrono::duration<double>(x).count(); }
@@ -64,7 +64,8 @@ private:
                              [](const group_status& x) { return x.partition == 0 && x.leads; });
     const auto& removed = cluster.removed;
     for (const auto& x : cluster.nodes)
-      if (leads && !x.up && x.node != cluster.node && std::count(removed.begin(), removed.end(), x.node) == 0)
+      if (leads && !x.up && x.node != cluster.node && std::count(removed.begin(), removed.end(), x.node) == 0 &&
+          !(x.is_expected_away && now() - x.since < time_to_start))
         result.push_back(about_lost(x));
     return result;
   }

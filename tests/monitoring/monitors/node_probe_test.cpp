@@ -86,6 +86,11 @@ TEST(NodeProbeTest, LostNodesAreSaidByOneAlone) {
   ASSERT_NE(lost, nullptr);
   EXPECT_EQ(number(*lost, "up"), 0);
   EXPECT_THAT(lost->problem, HasSubstr("n3 is unreachable: connection refused"));
+  node.cluster.nodes[2].is_expected_away = true;
+  node.cluster.nodes[2].since = now();
+  EXPECT_EQ(probe->look(usual_limit).size(), 1u) << "it is being restarted";
+  node.cluster.nodes[2].since = now() - std::chrono::minutes{2};
+  EXPECT_EQ(probe->look(usual_limit).size(), 2u) << "it has not returned";
 }
 
 TEST(NodeProbeTest, WrongIsTheClockThatDiffersFromMost) {
