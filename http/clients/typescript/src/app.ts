@@ -6,7 +6,7 @@ import { type Fields, mergeOptions, milliseconds } from './fields';
 import { TaskHandle } from './handle';
 import { type TaskHandler, withConversion } from './handlers';
 import { childId } from './ids';
-import { APP_OPTIONS, DEFINITION_OPTIONS, warnOfUnknownOptions } from './known-options';
+import { CLIENT_OPTIONS, type OptionNames, warnOfUnknownOptions } from './known-options';
 import { checkSchema, OUTPUT, prepareValue, type Schema, withInput } from './schemas';
 import type { ClientOptions, Duration, TaskOptions, TaskSpec, Timing } from './types';
 
@@ -64,6 +64,17 @@ export interface TaskSchemas<Input extends Schema | undefined, Output extends Sc
   input?: Input;
   output?: Output;
 }
+
+const APP_OPTIONS: OptionNames<AppOptions> = { name: 1, strict: 1, ...CLIENT_OPTIONS };
+
+const DEFINITION_OPTIONS: OptionNames<TaskDefinition & TaskSchemas<undefined, undefined>> = {
+  ...{ slots: 1, process: 1, rollback: 1, strict: 1, keepAlive: 1, input: 1, output: 1 },
+  ...{ cron: 1, interval: 1, timeZone: 1, missed: 1, overlap: 1 },
+  ...{ name: 1, description: 1, priority: 1, subsystem: 1, tags: 1, assignedTo: 1, context: 1, scheduledAt: 1, deadline: 1 },
+  ...{ timeout: 1, maxAttempts: 1, retry: 1, onExhausted: 1, uniqueKey: 1, uniqueFor: 1, onConflict: 1, maxDelay: 1, cache: 1 },
+  ...{ prefixKeys: 1, requiredGates: 1, onClosedGate: 1, cancelOnGateClose: 1, dependsOn: 1, onDependencyFailure: 1 },
+  ...{ resources: 1, concurrency: 1, keepLocks: 1, rate: 1, fairnessKey: 1, placement: 1, snapshot: 1, keepSnapshot: 1 },
+};
 
 type Sent<S, Otherwise> = S extends Schema<infer Input, unknown> ? Input : Otherwise;
 type Received<S, Otherwise> = S extends Schema<unknown, infer Output> ? Output : Otherwise;

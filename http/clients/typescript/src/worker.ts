@@ -11,7 +11,7 @@ import { Executor, moduleUrl } from './executor';
 import { logLossesAtExit } from './exit-log';
 import { FailureLog } from './failure-log';
 import { milliseconds } from './fields';
-import { WORKER_OPTIONS, warnOfUnknownOptions } from './known-options';
+import { type OptionNames, warnOfUnknownOptions } from './known-options';
 import { OutcomeSender } from './outcome-sender';
 import { supervisorFile } from './own-files';
 import { CHILD_MARK } from './processes';
@@ -50,6 +50,11 @@ export interface WorkerOptions {
   /** If false, this worker leaves the app's schedules to others, and needs only the worker role. Default: true. */
   schedules?: boolean;
 }
+
+const WORKER_OPTIONS: OptionNames<WorkerOptions> = {
+  ...{ slots: 1, concurrency: 1, prefetch: 1, taskTypes: 1, subsystems: 1, name: 1, drainTimeout: 1, lease: 1 },
+  ...{ labels: 1, memoryMb: 1, module: 1, schedules: 1 },
+};
 
 const SIGNALS = ['SIGTERM', 'SIGINT'];
 const MAX_TYPES = 1000;
