@@ -18,21 +18,26 @@ SCHEDULE_SECONDS = 2  # as the handlers declare
 KINDS = (*INTERVALS, "schedule", "rule")
 
 BURST = 25
+BURST_TASKS = {"task_type": "noop", "status": "pending"}
 RULES = {
     # Each short task causes one more.
     "react": (
-        "event.task_name:find('^%a+/short/')",
+        "task_completed",
+        "^%a+/short/",
         "return {name = 'reaction', task_type = event.task_type,"
         " payload = {effect = (event.task_name:gsub('short', 'rule'))}}",
     ),
-    # A rule fires 60 times per minute for tasks that a rule created, so the events of `burst` queue up for `follow`.
+    # A rule fires 60 times per minute for tasks that a rule created, so those of `burst` queue events for `follow`.
+    # Both take cancels, because nothing else causes those and each event costs each of its rules an evaluation.
     "burst": (
-        "event.task_name:find('^burst/')",
-        f"local tasks = {{}} for i = 1, {BURST} do"
-        " tasks[i] = {name = 'queued/' .. event.task_name .. '/' .. i, task_type = 'noop'} end return tasks",
+        "task_cancelled",
+        "^burst/",
+        f"local tasks = {{}} for i = 1, {BURST} do tasks[i] = "
+        "{name = 'queued/' .. event.task_name .. '/' .. i, task_type = 'noop', scheduled_at = '+1d'} end return tasks",
     ),
     "follow": (
-        "event.task_name:find('^queued/')",
+        "task_cancelled",
+        "^queued/",
         "return {name = 'reaction', task_type = 'python_short', payload = {effect = event.task_name}}",
     ),
 }
@@ -63,9 +68,9 @@ class Load:
 
     def start(self):
         """Call it once the workers run, because they declare the task types and the schedules."""
-        for name, (condition, make) in RULES.items():
-            rule = {"on": ["task_completed"], "condition": f"event ~= nil and {condition} ~= nil", "make": make}
-            self.client.request("PUT", f"/rules/{name}", rule)
+        for name, (kind, pattern, make) in RULES.items():
+            condition = f"event ~= nil and event.task_name:find('{pattern}') ~= nil"
+            self.client.request("PUT", f"/rules/{name}", {"on": [kind], "condition": condition, "make": make})
         wait_until("the workers have declared their schedules", lambda: len(self._schedules()) == len(LANGUAGES))
         self._began = time.time()
         for language, kind in itertools.product(LANGUAGES, INTERVALS):
@@ -97,13 +102,14 @@ class Load:
         """Returns when a rule is several seconds behind its events."""
 
         def has_backlog():
-            if self.waiting_rule_events() >= 5:
+            rule = self.client.request("GET", "/rules/follow")
+            if rule["error"] and rule["waiting_events"] >= 5:  # the error shows that its limit delays them
                 return True
-            name, now = f"burst/{next(self._numbers)}", time.time()
-            self.client.submit("noop", name=name)
-            for index in range(1, BURST + 1):
-                self._ledger.expect(f"queued/{name}/{index}", now)
-            wait_until("the tasks of the burst have run", lambda: self._completed(f"queued/{name}/") == BURST)
+            self.client.submit("noop", name=f"burst/{next(self._numbers)}", scheduled_at="+1d").cancel()
+            tasks = wait_until("a rule has created the burst", lambda: list(self.client.list_tasks(**BURST_TASKS)))
+            for task in tasks:
+                self._ledger.expect(task["name"], time.time())
+            self.client.request("POST", "/tasks/bulk", {"action": "cancel", "ids": [task["id"] for task in tasks]})
             return False
 
         wait_until("rule events are waiting", has_backlog)
@@ -124,7 +130,7 @@ class Load:
 
     def problems(self):
         """What has gone wrong so far."""
-        ended = self.client.list_tasks(status=["failed", "cancelled"])
+        ended = [x for x in self.client.list_tasks(status=["failed", "cancelled"]) if x["task_type"] != "noop"]
         lost = {name: self.client.request("GET", f"/rules/{name}")["lost_events"] for name in RULES}
         alerts = self.client.list_alerts(state=["open", "acknowledged", "resolved"])
         return [
@@ -180,9 +186,6 @@ class Load:
             missed = (self._ledger.describe(x) for x in due if x not in runs)
             problems += (f"lost: a run of the {language} schedule, due {when}" for when in missed)
         return problems
-
-    def _completed(self, name):
-        return len(list(self.client.list_tasks(task_type="noop", status="completed", q=name)))
 
     def _unfinished(self):
         tasks = self.client.list_tasks(status=["pending", "queued", "running"])

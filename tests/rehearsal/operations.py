@@ -57,18 +57,27 @@ class Operator:
             self.restart(node)
 
     def upgrade(self, binary):
-        """docs/upgrades.md. A stopping node of 0.6.0 interrupts its workers' attempts, so it must have none."""
+        """docs/upgrades.md, with two precautions for 0.6.0.
+
+        A node of that release interrupts its workers' attempts when it stops, so it must have none. As the leader, it
+        raises an alert for a node that restarts, so the `node` monitor of a cluster is paused.
+        """
         site = self._site
+        is_cluster = len(site.nodes) > 1
         self.back_up()
+        if is_cluster:
+            site.first.run("monitors", "pause", "node")
         leader = site.leader()
         for node in sorted(site.nodes.values(), key=lambda node: node is leader):
             with self._operation(f"upgrade {node.name}"):
-                with self._without_workers(node) if len(site.nodes) > 1 else self._paused(node):
+                with self._without_workers(node) if is_cluster else self._paused(node):
                     node.stop()
                     node.install(binary)
                     node.start()
                     node.await_ready()
         site.binary = binary
+        if is_cluster:
+            site.first.run("monitors", "resume", "node")
 
     def reload(self):
         """docs/configuration.md: every node gets a new named command, and runs it."""

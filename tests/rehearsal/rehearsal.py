@@ -54,7 +54,7 @@ class Rehearsal(TestCase):
             operator.replace_access_key()
 
     def one_node(self):
-        with self.rehearsal("a", OPTIONS.previous or OPTIONS.binary, balanced=False, pace=5) as (site, operator):
+        with self.rehearsal("a", OPTIONS.previous or OPTIONS.binary, balanced=False, pace=3) as (site, operator):
             if OPTIONS.previous:
                 operator.upgrade(OPTIONS.binary)
             operator.restart_all()
@@ -67,7 +67,7 @@ class Rehearsal(TestCase):
             operator.restart(site.first, DOWNTIME_SECONDS)
 
     def three_nodes(self):
-        with self.rehearsal("abc", OPTIONS.previous or OPTIONS.binary, pace=5) as (site, operator):
+        with self.rehearsal("abc", OPTIONS.previous or OPTIONS.binary, pace=3) as (site, operator):
             if OPTIONS.previous:
                 operator.upgrade(OPTIONS.binary)
             operator.restart_all()
