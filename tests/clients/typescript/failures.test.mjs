@@ -90,6 +90,17 @@ describe('a failed attempt', { concurrency: true }, () => {
     assert.deepEqual(front.served.filter(({ method }) => method === 'GET'), []);
   });
 
+  test('of an entity is the last one only if the node ends its attempts', async (t) => {
+    const handler = async (ctx) => assert.fail(ctx.attempt > 1 && (await ctx.waitForSignal('ask')));
+    let last;
+    const end = async (handle) => {
+      await handle.result().catch(() => {});
+      last = (await handle.info()).attempt;
+    };
+    const { attempts } = await logOf(t, 'entity', {}, handler, { options: { uniqueKey: 'chat', withSignal: { name: 'ask' }, onExhausted: 'hold' }, end });
+    assert.deepEqual(attempts[1], [last]);
+  });
+
   test('at an older node has the right level, and counts as the last one if the key cannot read the task', async (t) => {
     const url = await olderNode(t);
     assert.deepEqual((await logOf(t, 'older', {}, assert.fail, { url })).attempts, [[1], [2]]);

@@ -33,10 +33,10 @@ export type Assignment = Omit<Context, 'signal' | 'progress' | 'log' | 'rollingB
   onExhausted?: 'fail' | 'hold';
 };
 
-/** `result` is JSON text. `trace` is the error with its stack trace. */
+/** `result` is JSON text. `trace` is the error with its stack trace. Only a handler that has ended reports `tookSignal`. */
 export type Outcome = (
   | { result: string }
-  | { message: string; retryable: boolean; retryAfterMs?: number; trace?: string }
+  | { message: string; retryable: boolean; retryAfterMs?: number; trace?: string; tookSignal?: boolean }
   | { suspended: true }
   | { released: true }
 ) & { seconds?: number };
@@ -87,10 +87,10 @@ export interface SyncReply {
 }
 
 /** What the supervisor needs of an attempt that the event loop has claimed, to renew it and to log its end. */
-export type Begun = Pick<Claimed, 'id' | 'token' | 'name' | 'attempt' | 'resumed' | 'failed_attempts' | 'max_attempts'>;
+export type Begun = Pick<Claimed, 'id' | 'token' | 'name' | 'attempt' | 'failed_attempts' | 'max_attempts'>;
 
-export function begunOf({ id, token, name, attempt, resumed, failed_attempts, max_attempts }: Claimed): Begun {
-  return { id, token, name, attempt, resumed, failed_attempts, max_attempts };
+export function begunOf({ id, token, name, attempt, failed_attempts, max_attempts }: Claimed): Begun {
+  return { id, token, name, attempt, failed_attempts, max_attempts };
 }
 
 /** How the worker's log names an attempt. */
@@ -137,10 +137,10 @@ function errorOfResult(json: string): { message: string; retryable: false } | un
   return { message: isLarge ? 'the result exceeds 1 MiB; store it and return its location' : 'the result has invalid Unicode', retryable: false };
 }
 
-function isLastByCount({ failedAttempts, maxAttempts, resumed }: Assignment): boolean | undefined {
+function isLastByCount({ failedAttempts, maxAttempts }: Assignment, tookSignal = true): boolean | undefined {
   if (failedAttempts === undefined || maxAttempts === undefined) return undefined;
   if (failedAttempts + 1 < maxAttempts) return false;
-  return resumed && failedAttempts ? undefined : true; // an entity's count begins anew if the attempt has taken a message
+  return tookSignal && failedAttempts ? undefined : true; // an entity's count begins anew with each message
 }
 
 /** Flattens assignments for another thread: cloning objects costs much more than cloning their values. */
@@ -236,7 +236,8 @@ export class Attempt {
     const { id, name, attempt } = this.assignment;
     const { message, retryable, trace } = error;
     const kind = stopReason === 'timeout' || stopReason === 'deadline' ? 'timeout' : 'exception';
-    return { id, name, attempt, kind, message, trace, isLast: !retryable || stopReason === 'deadline' || isLastByCount(this.assignment) };
+    const isLast = !retryable || stopReason === 'deadline' || isLastByCount(this.assignment, error.tookSignal);
+    return { id, name, attempt, kind, message, trace, isLast };
   }
 
   end(outcome: Outcome): void {

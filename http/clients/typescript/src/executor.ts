@@ -93,7 +93,10 @@ export class Executor {
     } catch (error) {
       if (!run.steps.suspended) outcome = failureOf(run, error);
       else outcome = run.drain.hasPostponed ? { released: true } : { suspended: true };
-      if ('message' in outcome) this.thrown?.set(key, { error, scope: run.failureScope });
+      if ('message' in outcome) {
+        outcome.tookSignal = run.steps.tookSignal;
+        this.thrown?.set(key, { error, scope: run.failureScope });
+      }
       if (run.steps.suspended && run.canContinue) this.#waiting.keep(run);
     }
     outcome.seconds = (performance.now() - startedAt) / 1000;

@@ -80,6 +80,10 @@ export class Steps implements CallListener {
     return scheduler !== undefined && !scheduler.closed && (scheduler.dry || scheduler.replaying) && !this.host.place;
   }
 
+  get tookSignal(): boolean {
+    return this.#calls?.waits.hasReceived ?? false;
+  }
+
   get canContinue(): boolean {
     return this.#waiting && !this.#unhandled?.size;
   }
