@@ -125,7 +125,7 @@ void workflow_table::finish(workflow_record& record, applied_entry& out) {
   for (const auto& member : record.tasks)
     if (auto* task = tasks_.lookup(member.id); task != nullptr && task->spec->further.get(kept_for_workflow)) {
       tasks_.edit_spec(*task).further.take(kept_for_workflow);
-      out.unneeded_snapshots.push_back({*task->spec, task->state});
+      out.unneeded_snapshots.push_back({*task->spec, task->state, {}, {}});
     }
 }
 

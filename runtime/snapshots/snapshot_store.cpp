@@ -323,10 +323,12 @@ timestamp snapshot_store::exists_since(timestamp now) {
     std::string path;
     const auto store = open_store(path);
     const owned_fd record{::openat(store.get(), since_name, O_RDONLY | O_CLOEXEC)};
-    if (const auto bytes = read_rest(record.get()); bytes && !bytes->empty() && decode(*bytes, since))
+    if (const auto bytes = read_rest(record.get()); bytes && !bytes->empty() && decoder{*bytes}(since))
       return;
     since = ::faccessat(store.get(), std::string{database_name}.c_str(), F_OK, 0) == 0 ? timestamp{} : now;
-    write_atomically(store.get(), since_name, encode(since), store.get());
+    std::string bytes;
+    encoder{bytes}(since);
+    write_atomically(store.get(), since_name, bytes, store.get());
   });
   return since;
 }
