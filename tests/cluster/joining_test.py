@@ -126,7 +126,7 @@ class JoiningTest(TestCase):
         later = {"LD_PRELOAD": str(libraries[0]), "FAKETIME": "+6m", "FAKETIME_DONT_FAKE_MONOTONIC": "1"}
         with mock.patch.dict(os.environ, later), self.alone("a") as node:
             eventually(lambda: call(node, "GET", "/keys")["keys"])  # the report of a built-in task
-            for path in "/status", "/cluster", "/workers", "/rules", "/monitors", "/alerts", "/settings", "/stats":
+            for path in "/status", "/cluster", "/workers", "/rules", "/monitors", "/alerts", "/config", "/stats":
                 call(node, "GET", path)
             metrics(node)
             run(node, "doctor")
