@@ -106,7 +106,7 @@ TEST_F(AdmissionControlTest, ReleasedNameGoesToTheTaskThatWasParkedFirst) {
   EXPECT_EQ(admission.admit(first, out), change_kind::queued);
   admission.start(first);
   EXPECT_EQ(admission.admit(second, out), change_kind::parked);
-  admission.release(*first.spec, out);
+  admission.release(first, out);
   auto& third = add(3, exclusive);
   EXPECT_EQ(admission.admit(third, out), change_kind::parked);
   admission.settle(out);
