@@ -12,6 +12,7 @@ namespace overwatch::test {
 /// The test answers for the snapshotters, and for the log.
 class CapturedFilesTest : public ::testing::Test {
 protected:
+  using result = captured_files::result;
   using reply = std::function<void(caf::expected<restore_reply>)>;
 
   captured_files::links play() {
@@ -20,6 +21,8 @@ protected:
     x.restore = [this](const std::string&, const task_id&, reply then) { asked.push_back(std::move(then)); };
     x.release = [this](const std::string&, const release_snapshot& what) { released.push_back(what); };
     x.list = [this](const std::string&, const auto& then) { then(stored); };
+    x.since = [this](const std::string&, const auto& then) { then(has_snapshots_since); };
+    x.count_holds = [this](const std::string&, int change) { holds += change; };
     x.look_up = [this](const task_id& id, const auto& then) {
       if (auto found = tasks.find(id); found != tasks.end())
         then(found->second);
@@ -29,9 +32,9 @@ protected:
     return x;
   }
 
-  void restore() {
-    subject.restore(id, "far", [this](rollback_status status, const std::string& message) {
-      ended = status;
+  void restore(captured_files::attempt of = {"far"}) {
+    subject.restore(id, std::move(of), [this](result how, const std::string& message) {
+      ended = how;
       said = message;
     });
   }
@@ -44,7 +47,9 @@ protected:
   std::vector<release_snapshot> released;
   stored_snapshots stored;
   std::map<task_id, task_record> tasks;
-  std::optional<rollback_status> ended;
+  std::optional<result> ended;
+  timestamp has_snapshots_since{};
+  int holds = 0;
   std::string said;
   timestamp now{1'700'000'000s};
   captured_files::time_point steady{};
@@ -57,7 +62,7 @@ TEST_F(CapturedFilesTest, FilesArePutBackWhereTheyWereCaptured) {
   ASSERT_EQ(asked.size(), 1u);
   EXPECT_TRUE(subject.find(id));
   asked[0](restored());
-  EXPECT_EQ(ended, rollback_status::done);
+  EXPECT_EQ(ended, result::restored);
   EXPECT_TRUE(subject.empty());
 }
 
@@ -72,7 +77,7 @@ TEST_F(CapturedFilesTest, NodeThatIsAwayIsWaitedFor) {
   subject.look();
   EXPECT_EQ(asked.size(), 1u) << "once";
   asked[0](restored());
-  EXPECT_EQ(ended, rollback_status::done);
+  EXPECT_EQ(ended, result::restored);
 }
 
 TEST_F(CapturedFilesTest, NodeThatGoesAwayMeanwhileIsAskedAgain) {
@@ -86,10 +91,10 @@ TEST_F(CapturedFilesTest, NodeThatGoesAwayMeanwhileIsAskedAgain) {
   EXPECT_FALSE(ended) << "that was its life before";
   subject.look();
   asked[2](restored());
-  EXPECT_EQ(ended, rollback_status::done);
+  EXPECT_EQ(ended, result::restored);
 }
 
-TEST_F(CapturedFilesTest, RollbackFailsWhenTheNodeStaysAway) {
+TEST_F(CapturedFilesTest, RestoreIsOverdueWhenTheNodeStaysAway) {
   there.clear();
   restore();
   steady += 59s;
@@ -97,8 +102,31 @@ TEST_F(CapturedFilesTest, RollbackFailsWhenTheNodeStaysAway) {
   EXPECT_FALSE(ended);
   steady += 1s;
   subject.look();
-  EXPECT_EQ(ended, rollback_status::failed);
+  EXPECT_EQ(ended, result::overdue);
   EXPECT_NE(said.find("node far"), std::string::npos) << said;
+}
+
+TEST_F(CapturedFilesTest, OverdueRestoreHasNoLimitAndHoldsItsNodeUntilItEnds) {
+  there.clear();
+  restore({"far", now, true, true});
+  steady += 24h;
+  subject.look();
+  EXPECT_FALSE(ended);
+  there = {"far"};
+  subject.look();
+  EXPECT_EQ(holds, 1);
+  asked.at(0)(restored());
+  EXPECT_EQ(ended, result::restored);
+  EXPECT_EQ(holds, 0);
+}
+
+TEST_F(CapturedFilesTest, MissingSnapshotIsLostOnlyIfTheNodeLostItsSnapshotsAfterTheStart) {
+  for (const auto& [since, expected] : {std::pair{now - 1s, result::not_captured}, {now + 1s, result::failed}}) {
+    has_snapshots_since = since;
+    restore({"far", now});
+    asked.back()(restore_reply{});
+    EXPECT_EQ(ended, expected);
+  }
 }
 
 TEST_F(CapturedFilesTest, SnapshotIsKeptForPeopleWhenItsRollbackFailed) {
@@ -107,9 +135,9 @@ TEST_F(CapturedFilesTest, SnapshotIsKeptForPeopleWhenItsRollbackFailed) {
   spec->id = id;
   change.spec = spec;
   change.state.node = "far";
-  subject.release(change);
+  subject.release(*spec, change.state);
   change.state.rollback = rollback_status::failed;
-  subject.release(change);
+  subject.release(*spec, change.state);
   ASSERT_EQ(released.size(), 2u);
   EXPECT_FALSE(released[0].keep_until);
   EXPECT_EQ(released[1].keep_until, now + 24h);

@@ -129,7 +129,7 @@ TEST_F(ExplanationTest, RunningTaskMayWaitForItsNode) {
   auto gone = nodes.remove(pool.who);
   running.remove(*gone, clock);
   EXPECT_EQ(why(task).kind, wait_kind::node);
-  files.restore({1, 1}, "far", [](rollback_status, const std::string&) {});
+  files.restore({1, 1}, {"far"}, [](captured_files::result, const std::string&) {});
   clock += 20s;
   auto reply = why(task);
   EXPECT_EQ(reply.data["node"], "far");

@@ -143,7 +143,7 @@ TEST_F(RollbacksTest, NextLeaderGoesOnWhereTheLastOneWas) {
   x.tasks[1].rollback = rollback_status::running;
   subject.compensate(x);
   EXPECT_EQ(apply(), log{}) << "one after the other";
-  subject.undo({2, 1}); // a new leader finds that it has begun
+  subject.undo(tasks[{2, 1}].spec, tasks[{2, 1}].state); // a new leader finds that it has begun
   EXPECT_EQ(apply(), (log{"1", "compensated"}));
 }
 
