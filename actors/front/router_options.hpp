@@ -19,7 +19,7 @@ struct router_options {
   std::function<timestamp()> clock = now;
   /// Gets the sender of each valid request that is not a read, before the request is passed on. It may be empty, and
   /// must not block.
-  std::function<void(const caf::strong_actor_ptr&)> on_change;
+  std::function<void(const caf::strong_actor_ptr&)> on_change{};
 };
 
 using router_interface = partition_gateway_actor::extend<
