@@ -27,7 +27,7 @@ overwatch_library(runtime
           node.cpp node_condition.cpp node_signals.cpp role_settings.cpp run_main.cpp
           confined_users.cpp definition_checks.cpp reboot_schedules.cpp edge_node.cpp edge_setup.cpp node_parts.cpp
           fenced_store.cpp offline_store.cpp output_budget.cpp store_upkeep.cpp check_memory.cpp lost_commands.cpp
-          store_damage.cpp store_contents.cpp node_store.cpp rule_events_file.cpp unused_mark.cpp
+          store_damage.cpp store_contents.cpp node_store.cpp restart_files.cpp unused_mark.cpp
   LINK overwatch::actors overwatch::http overwatch::storage overwatch::replication overwatch::cluster
        overwatch::system overwatch::init_system overwatch::health overwatch::user_task overwatch::monitors overwatch::notify overwatch::series
        overwatch::snapshots overwatch::rules overwatch::backup overwatch::maintenance overwatch::security overwatch::cli

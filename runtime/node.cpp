@@ -27,7 +27,7 @@
 #include "runtime/node_parts.hpp"
 #include "runtime/node_signals.hpp"
 #include "runtime/node_store.hpp"
-#include "runtime/rule_events_file.hpp"
+#include "runtime/restart_files.hpp"
 #include "runtime/unused_mark.hpp"
 #include "runtime/cluster/caf_connector.hpp"
 #include "runtime/cluster/caf_network.hpp"
@@ -318,6 +318,7 @@ int run_node(const load_result& loaded, bool daemon, const handler_registry& own
   auto options = make_fixed_setup(config, own, parts);
   options.identity = *identity;
   options.events.unread = unread;
+  options.outcomes = std::make_shared<kept_outcomes_slot>();
   options.membership.emplace().store_problem = [&scrubber] { return describe_damage(*scrubber); };
   options.membership->contents = [&contents] { return contents.describe(); };
   options.limit_is_default = has_default_limit(loaded);
@@ -396,6 +397,7 @@ int run_node(const load_result& loaded, bool daemon, const handler_registry& own
     parts.receivers->set_api_port(server->port());
     unused.set_http_sender(server->sender());
     unread->put(take_rule_events(config.node.data_dir, identity->cluster));
+    options.outcomes->put(take_outcomes(config.node.data_dir, identity->cluster));
     options.series = open_series(**db, {random_seed(), config.node.data_dir + "/node.series",
                                         [](const std::string& x) { log_line(severity::warning, "series", x); }});
     top = start_root(actors, options);
@@ -424,7 +426,9 @@ int run_node(const load_result& loaded, bool daemon, const handler_registry& own
   if (top) {
     server->end_keep_alive();
     stop_root(actors, top, configured.current(), init);
-    save_rule_events(config.node.data_dir, read_identity(**db).value_or(*identity).cluster, unread->take());
+    const auto cluster = read_identity(**db).value_or(*identity).cluster;
+    save_outcomes(config.node.data_dir, cluster, options.outcomes->take_all());
+    save_rule_events(config.node.data_dir, cluster, unread->take());
   }
   options = {}; // it holds actors that end with their last handle
   services.reset();

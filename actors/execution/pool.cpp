@@ -29,6 +29,9 @@ void pool_state::set_up(pointer self, pool_options options, journal_actor journa
   options_ = std::move(options);
   configured_slots_ = options_.slots;
   journal_ = std::move(journal);
+  if (options_.kept)
+    for (auto& x : options_.kept->take(options_.task_type))
+      conclude(std::move(x.outcome)).last_output = std::move(x.last_output);
   if (!options_.places)
     return;
   auto wake = [address = self->address()] {
@@ -317,7 +320,7 @@ void pool_state::take_outcomes(attempts_done& x) {
     result.started_at = item.started_at;
     result.execution = item.execution;
     drain_.reply.finished += drain_.promise && !result.requeue ? 1 : 0;
-    drain_.reply.requeued += result.requeue ? 1 : 0;
+    drain_.reply.requeued += drain_.promise && result.requeue ? 1 : 0;
     auto is_wanted = (item.how.kind == violation::none) == (result.kind == violation::none);
     if (!is_wanted)
       unwanted.outcomes.push_back({item.id, item.fence, false});

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "actors/execution/kept_outcomes.hpp"
 #include "actors/execution/running_limit.hpp"
 #include "actors/execution/worker.hpp"
 #include "actors/interfaces/actors.hpp"
@@ -38,6 +39,7 @@ struct pool_options {
   milliseconds lease_interval{1'000}; ///< between two questions whether they may
   milliseconds settle_limit{5'000};   ///< for so long a drain waits until the outcomes are settled
   std::function<timestamp()> clock = now;
+  std::shared_ptr<kept_outcomes_slot> kept{}; ///< gets the outcomes that a drain leaves unsettled; may be null
 };
 
 /// Before a drain: the attempts of these tasks outlive the node, so the pool neither stops them nor waits for them.

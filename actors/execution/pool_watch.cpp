@@ -200,10 +200,13 @@ void pool_state::finish_drain() {
   auto time = self_->clock().now();
   if (!drain_.settled_by)
     drain_.settled_by = time + options_.settle_limit;
-  if (outcomes_.empty() || time >= *drain_.settled_by)
-    drain_.promise->deliver(drain_.reply);
-  else
+  if (!outcomes_.empty() && time < *drain_.settled_by) {
     tick_at(*drain_.settled_by);
+    return;
+  }
+  if (!outcomes_.empty() && options_.kept)
+    options_.kept->put({{options_.task_type, outcomes_.to_keep()}});
+  drain_.promise->deliver(drain_.reply);
 }
 
 // -- looking -------------------------------------------------------------------

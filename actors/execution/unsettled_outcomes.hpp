@@ -1,6 +1,7 @@
 #pragma once
 
 #include "actors/execution/attempt_name.hpp"
+#include "actors/execution/kept_outcomes.hpp"
 
 #include <chrono>
 #include <map>
@@ -93,6 +94,13 @@ public:
     for (const auto& [name, x] : entries_)
       if (x.outcome.partition == partition)
         visit(name);
+  }
+
+  std::vector<kept_outcome> to_keep() const {
+    std::vector<kept_outcome> result;
+    for (const auto& [name, x] : entries_)
+      result.push_back({x.outcome, x.last_output});
+    return result;
   }
 
   bool empty() const { return entries_.empty(); }

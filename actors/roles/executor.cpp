@@ -49,6 +49,7 @@ class executor_role final : public supervisor {
     for (auto x : setup_->pools) {
       x.places = places_;
       x.snapshotter = own_.snapshotter;
+      x.kept = setup_->outcomes;
       own_.pools.emplace_back(watch_for({"pool", x.task_type}, spawn_pool(system(), x, own_.journal)));
     }
   }

@@ -78,6 +78,7 @@ struct node_setup {
   node_capacity capacity;
   bool limit_is_default = false; ///< nobody set `capacity.max_concurrent_tasks`
   std::vector<pool_options> pools;
+  std::shared_ptr<kept_outcomes_slot> outcomes;  ///< of these pools; may be null
   std::map<std::string, slot_range> slot_ranges; ///< by task type, of the pools that may grow
   std::shared_ptr<file_snapshots> files;         ///< null: no snapshotter
   snapshotter_options snapshotter;

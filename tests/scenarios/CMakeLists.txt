@@ -18,7 +18,7 @@ set_tests_properties(scenarios.rollouts PROPERTIES LABELS process SKIP_RETURN_CO
 add_test(NAME scenarios.server_rollouts
   COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/server_rollouts.py $<TARGET_FILE:overwatch>)
 set_tests_properties(scenarios.server_rollouts PROPERTIES LABELS process SKIP_RETURN_CODE 77 TIMEOUT 600)
-foreach(scenario releases undo)
+foreach(scenario cluster_stop releases undo)
   add_test(NAME scenarios.${scenario}
     COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/${scenario}.py $<TARGET_FILE:overwatch>)
   set_tests_properties(scenarios.${scenario} PROPERTIES LABELS process SKIP_RETURN_CODE 77 TIMEOUT 600)
