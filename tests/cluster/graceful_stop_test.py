@@ -6,6 +6,7 @@ import http.client
 import json
 import os
 import signal
+import subprocess
 import sys
 import unittest
 from pathlib import Path
@@ -88,6 +89,16 @@ class GracefulStopTest(TestCase):
         self.node.start()
         self.assertEqual(self.call("GET", "/keys/balance")["value"], "30")
         eventually(lambda: self.call("GET", f"/tasks/{receipt}")["status"] == "completed")
+
+    def test_a_drain_can_wait_for_the_own_command_but_not_for_workers(self):
+        self.claim()
+        held = self.call("POST", "/tasks", {"name": "hold", "task_type": "user_task", "payload": {"command": "hold"}})
+        name = eventually(lambda: (self.home / "held").exists() and self.call("GET", f"/tasks/{held['id']}")["node"])
+        command = [BINARY, "--url", self.node.url, "cluster", "drain", name, "--wait"]
+        drain = self.enter(subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True))
+        progress = drain.stderr.readline()
+        (self.home / "go").touch()
+        self.assertEqual((progress, drain.wait(WAIT)), (f"waiting for the tasks on {name}: 1 running\n", 0))
 
     def test_a_stopping_node_ends_its_connections(self):
         idle = self.connect()

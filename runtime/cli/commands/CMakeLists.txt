@@ -12,6 +12,7 @@ overwatch_library(cli_commands
     builtin/backup_commands.cpp builtin/maintenance_commands.cpp builtin/security_commands.cpp
     node/actors_command.cpp doctor/actors_check.cpp
     node/access_commands.cpp node/cluster_commands.cpp node/cluster_node_commands.cpp node/completion.cpp
+    node/drain_wait.cpp
     node/config_commands.cpp node/daemon.cpp node/man_pages.cpp node/mcp_command.cpp node/node_commands.cpp
     node/reload_command.cpp node/restore_command.cpp node/self_test.cpp node/start_command.cpp node/stop_command.cpp
     definitions/apply_command.cpp definitions/apply_plan.cpp definitions/definition_file.cpp

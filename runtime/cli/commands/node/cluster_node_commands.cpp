@@ -1,5 +1,6 @@
 #include "runtime/cli/client/command.hpp"
 #include "runtime/cli/commands/command_tree.hpp"
+#include "runtime/cli/commands/node/drain_wait.hpp"
 
 #include "runtime/cli/render/field_text.hpp"
 #include "runtime/cli/render/json_fields.hpp"
@@ -26,6 +27,7 @@ struct node_options {
   std::string address;
   std::string limit;
   unsigned partition = 0;
+  bool wait = false;
 };
 
 std::string node_path(const std::string& node) { return "/cluster/nodes/" + percent_encode(node); }
@@ -208,10 +210,14 @@ void add_cluster_node_commands(CLI::App* group, command_context& context) {
   auto* drain = add_node_command(group, "drain", "Move a node's work to other nodes", *x);
   drain->add_option("--limit", x->limit, "Requeue tasks that are still running after this time [no limit]")
     ->type_name("DURATION");
-  drain->footer("Example:\n  overwatch cluster drain c --limit 10m");
+  drain->add_flag("--wait", x->wait, "Return when the node runs no task of its own, and can be stopped");
+  drain->footer("Example:\n  overwatch cluster drain c --wait --limit 10m");
   runs(drain, context, [&context, x] {
     const auto body = x->limit.empty() ? std::string{} : json_of(json::object{{"limit", x->limit}});
-    return change_node(context, "POST", x->node, "/drain", body, "draining");
+    const auto result = change_node(context, "POST", x->node, "/drain", body, "draining");
+    if (x->wait)
+      wait_until_drained(context, x->node);
+    return result;
   });
   auto* resume = add_node_command(group, "resume", "Let a drained node start tasks again", *x);
   resume->footer("Example:\n  overwatch cluster resume c");

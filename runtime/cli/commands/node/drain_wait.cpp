@@ -1,0 +1,52 @@
+#include "runtime/cli/commands/node/drain_wait.hpp"
+
+#include "runtime/cli/render/json_fields.hpp"
+#include "runtime/cli/render/text.hpp"
+
+#include <boost/json.hpp>
+#include <chrono>
+#include <cstdint>
+#include <optional>
+#include <ostream>
+#include <thread>
+
+namespace overwatch::cli {
+
+namespace {
+
+constexpr auto drain_poll_interval = std::chrono::milliseconds{500};
+
+uint64_t own_attempts_of(const command_context& context, const std::string& node) {
+  const auto count = [](const boost::json::value& x, const char* field) {
+    return static_cast<uint64_t>(number_of(x, field).value_or(0));
+  };
+  std::optional<uint64_t> attempts;
+  const auto pools = content_of(context.client().request("GET", "/pools"));
+  for (const auto& pool : list_of(pools, "pools"))
+    if (text_of(pool, "node") == node && text_of(pool, "worker").empty())
+      attempts = attempts.value_or(0) + count(pool, "busy") + count(pool, "waiting");
+  if (attempts)
+    return *attempts;
+  // The pools of an edge node or an unreachable server are not listed.
+  const auto resources = content_of(context.client().request("GET", "/resources"));
+  for (const auto& one : list_of(resources, "nodes"))
+    if (text_of(one, "node") == node)
+      return count(one, "running");
+  return 0;
+}
+
+} // namespace
+
+void wait_until_drained(const command_context& context, const std::string& node) {
+  for (uint64_t shown = 0;;) {
+    std::this_thread::sleep_for(drain_poll_interval); // a task that started just before the drain has to reach its pool
+    const auto attempts = own_attempts_of(context, node);
+    if (attempts == 0)
+      return;
+    if (attempts != shown)
+      context.console.err << "waiting for the tasks on " << printable(node) << ": " << attempts << " running\n";
+    shown = attempts;
+  }
+}
+
+} // namespace overwatch::cli
