@@ -12,6 +12,7 @@
 #include "runtime/monitoring/notify/node_watch.hpp"
 #include "runtime/monitoring/notify/notifier.hpp"
 #include "runtime/monitoring/notify/receivers.hpp"
+#include "runtime/platform/system/thread_limit.hpp"
 #include "runtime/platform/system/capacity.hpp"
 #include "runtime/random_seed.hpp"
 
@@ -93,6 +94,9 @@ void configure_executor(node_setup& x, const settings& config, const handler_reg
   auto& watching = x.watcher ? *x.watcher : x.watcher.emplace();
   watching.node = x.node;
   watching.probes = std::move(probes);
+  constexpr uint64_t most_probe_threads = 4'096;
+  watching.looking.max_threads =
+    std::clamp<uint64_t>(spare_threads(), watching.looking.quick_looks, most_probe_threads);
   if (!watching.unconfirmed)
     watching.unconfirmed = std::make_shared<unconfirmed_failures>();
 }

@@ -67,6 +67,7 @@ void look_plan::ended(size_t thread, time_point now) {
     return;
   auto look = std::move(i->second);
   running_.erase(i);
+  quick_.erase({look.since, thread});
   looked_at_.erase(look.what);
   idle_.push_back(thread);
   auto found = monitors_.find(look.monitor);
@@ -119,10 +120,15 @@ look_plan::step look_plan::next_step(time_point now) {
   return result;
 }
 
+bool look_plan::has_place() const {
+  const auto slow = running_.size() - quick_.size();
+  return running_.size() < options_.max_threads && quick_.size() < options_.quick_looks + slow;
+}
+
 void look_plan::start_looks(time_point now, std::vector<look>& looks) {
-  for (auto i = waiting_.begin(); i != waiting_.end();) {
-    if (idle_.empty() && threads_ >= options_.max_threads)
-      return;
+  while (!quick_.empty() && quick_.begin()->first + options_.slow_after <= now)
+    quick_.erase(quick_.begin());
+  for (auto i = waiting_.begin(); i != waiting_.end() && has_place();) {
     auto& x = monitors_.at(*i);
     if (looked_at_.count(x.what) > 0) {
       ++i;
@@ -135,6 +141,7 @@ void look_plan::start_looks(time_point now, std::vector<look>& looks) {
     x.doing = phase::looking;
     looked_at_[x.what] = x.thread;
     running_[x.thread] = {*i, x.what, now};
+    quick_.emplace(now, x.thread);
     schedule(*i, x, now + x.limit + options_.grace);
     looks.push_back({*i, x.thread});
     i = waiting_.erase(i);
@@ -142,7 +149,11 @@ void look_plan::start_looks(time_point now, std::vector<look>& looks) {
 }
 
 std::optional<look_plan::time_point> look_plan::next() const {
-  return times_.empty() ? std::nullopt : std::optional{times_.begin()->first};
+  if (times_.empty())
+    return std::nullopt;
+  if (waiting_.empty() || quick_.empty())
+    return times_.begin()->first;
+  return std::min(times_.begin()->first, quick_.begin()->first + options_.slow_after);
 }
 
 } // namespace overwatch

@@ -15,6 +15,10 @@ namespace overwatch {
 struct look_plan_options {
   size_t max_threads = 32;   ///< that look at once, those that hang included
   milliseconds grace{1'000}; ///< beyond its own limit a look may take so long, to say itself why it failed
+  /// Looks that run at once while none is slow. Each slow one leaves its place and adds another, so the number of
+  /// threads doubles until those that wait for the network delay no other.
+  size_t quick_looks = 32;
+  milliseconds slow_after{200};
 };
 
 /// Which monitor looks when, and on which thread; without threads or a clock. Looks are spread over the interval, by
@@ -79,6 +83,7 @@ private:
 
   void schedule(const std::string& monitor, entry& x, time_point time);
   miss missed(const std::string& monitor, const entry& x, time_point now) const;
+  bool has_place() const;
   void start_looks(time_point now, std::vector<look>& looks);
 
   std::string node_;
@@ -87,7 +92,8 @@ private:
   std::set<std::pair<time_point, std::string>> times_;
   std::deque<std::string> waiting_; ///< for a thread, the oldest first
   std::map<size_t, running_look> running_;
-  std::map<std::string, size_t> looked_at_; ///< the thread that does
+  std::set<std::pair<time_point, size_t>> quick_; ///< the start and the thread of each running look that is not slow
+  std::map<std::string, size_t> looked_at_;       ///< the thread that does
   std::vector<size_t> idle_;
   size_t threads_ = 0;
 };

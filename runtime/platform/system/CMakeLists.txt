@@ -16,5 +16,6 @@ overwatch_library(system LOOPS
     system_program.cpp
     secret_mask.cpp
     step_socket.cpp
+    thread_limit.cpp
   LINK overwatch::config overwatch::fs overwatch::handlers overwatch::messages)
 overwatch_library(curl_setup SOURCES curl_setup.cpp LINK overwatch::config overwatch::messages CURL::libcurl)

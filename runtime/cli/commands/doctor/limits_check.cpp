@@ -1,6 +1,7 @@
 #include "runtime/cli/commands/doctor/checks.hpp"
 #include "runtime/cli/render/text.hpp"
 #include "runtime/platform/system/machine.hpp"
+#include "runtime/platform/system/thread_limit.hpp"
 
 #include <algorithm>
 #include <limits>
@@ -54,28 +55,6 @@ void judge_files(const subject& x, const std::string& limits, report& out) {
     out.good(format_count(most) + " open files");
 }
 
-// Of all groups above the process, the tightest.
-uint64_t threads_of_group(const std::vector<procfs::mount>& mounts, const std::string& membership, uint64_t& used) {
-  uint64_t result = no_limit;
-  for (const auto& mount : mounts) {
-    const auto is_first = mount.type == "cgroup" && ("," + mount.options + ",").find(",pids,") != std::string::npos;
-    if (mount.type != "cgroup2" && !is_first)
-      continue;
-    auto group = procfs::parse_cgroup_path(membership, is_first ? "pids" : "").value_or("/");
-    for (;; group.resize(group.rfind('/'))) {
-      const auto folder = mount.point + (group == "/" ? "" : group);
-      const auto most = procfs::read(folder + "/pids.max", procfs::parse_byte_limit);
-      if (most && *most < result) {
-        result = *most;
-        used = procfs::read(folder + "/pids.current", procfs::parse_byte_limit).value_or(0);
-      }
-      if (group.rfind('/') == 0 || group.rfind('/') == std::string::npos)
-        break;
-    }
-  }
-  return result;
-}
-
 void judge_threads(const subject& x, const std::string& limits, uint64_t of_group, uint64_t used, report& out) {
   const auto own = x.owner.user == 0 ? no_limit : limit_named(limits, "Max processes").soft;
   const auto most = std::min(own, of_group);
@@ -119,10 +98,9 @@ void check_limits(const subject& x, report& out) {
   auto mounts = procfs::read(x.root + "/proc/self/mountinfo", procfs::parse_mountinfo);
   for (auto& mount : mounts)
     mount.point.insert(0, x.root);
-  uint64_t used = 0;
-  const auto threads = threads_of_group(mounts, membership, used);
+  const auto threads = read_cgroup_threads(mounts, membership);
   judge_files(x, limits, out);
-  judge_threads(x, limits, threads, used, out);
+  judge_threads(x, limits, threads.limit, threads.used, out);
   judge_memory(x, read_cgroup_limits(mounts, membership), out);
 }
 

@@ -139,6 +139,29 @@ TEST_F(LookPlanTest, ThreadsAreBoundedAndWhoGetsNoneHearsWhy) {
   EXPECT_EQ(looks.size(), 5u);
 }
 
+TEST_F(LookPlanTest, ThousandsOfSilentServicesDelayNoOtherLookByASecond) {
+  plan = look_plan{"here", {4'096, 1s}};
+  std::set<std::string> silent;
+  for (auto i = 0; i < 4'000; ++i) {
+    put(std::to_string(i), std::to_string(i));
+    if (i >= 100)
+      silent.insert(std::to_string(i));
+  }
+  advance(20s);
+  EXPECT_EQ(plan.threads(), 32u) << "quick looks add no threads";
+  looks.clear();
+  advance(10s);
+  hanging = silent;
+  advance(30s);
+  for (auto i = 0; i < 100; ++i) {
+    const auto& times = looks[std::to_string(i)];
+    ASSERT_GE(times.size(), 3u);
+    for (size_t n = 1; n < times.size(); ++n)
+      EXPECT_LT(times[n] - times[n - 1], 11s);
+    EXPECT_EQ(misses.count(std::to_string(i)), 0u);
+  }
+}
+
 TEST_F(LookPlanTest, LooksEarlierWhenThatIsWanted) {
   put("cpu", "system", 1h);
   advance(1s);
