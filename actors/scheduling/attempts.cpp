@@ -279,7 +279,7 @@ attempts::outcomes attempts::agree(fleet::pool& pool, const pool_offer& x) {
     talk_.ask(pool);
     return {};
   }
-  pool.work.agreed = true;
+  nodes_.set_agreed(pool, true);
   free_handed_over(pool, [&x](const auto& key) {
     return std::none_of(x.held.begin(), x.held.end(),
                         [&key](const auto& held) { return !held.ended && key_of(held.id, held.fence) == key; });

@@ -31,6 +31,7 @@ void fleet::start_over() {
   paused_.clear(); // the settings are read again
   removed_.clear();
   timed_drains_.clear();
+  content_pools_ = 0;
   for (auto& [who, pool] : pools_)
     pool->work = {};
   for (auto& [name, node] : nodes_)
@@ -130,12 +131,39 @@ bool fleet::update(pool& to, const pool_offer& x) {
   return true;
 }
 
+// Every change that can affect `pool::is_content` goes through here.
+template <class Change>
+void fleet::change_work(pool& x, Change change) {
+  const auto was_content = x.is_content();
+  change(x.work);
+  if (x.is_edge() || x.is_content() == was_content)
+    return;
+  if (was_content) {
+    --x.host->work.content_pools;
+    --content_pools_;
+  } else {
+    ++x.host->work.content_pools;
+    ++content_pools_;
+  }
+}
+
+void fleet::set_agreed(pool& x, bool agreed) {
+  change_work(x, [agreed](auto& work) { work.agreed = agreed; });
+}
+
+bool fleet::waits_beyond(const std::string& name) const {
+  const auto* own = find_node(name);
+  const size_t waiting_here = own != nullptr && !own->is_edge ? own->pools - own->work.content_pools : 0;
+  return server_pools_.size() - content_pools_ > waiting_here;
+}
+
 std::unique_ptr<fleet::pool> fleet::remove(const address& who) {
   auto i = pools_.find(who);
   if (i == pools_.end())
     return nullptr;
   auto gone = std::move(i->second);
   pools_.erase(i);
+  set_agreed(*gone, false); // its attempts are given back afterwards
   if (gone->owner.use_count() == 1)
     programs_.erase(gone->name);
   auto leave = [&](std::vector<pool*>& siblings) {
@@ -468,7 +496,7 @@ void fleet::count_start(pool& x, priority importance, passed_priorities passed, 
 
 void fleet::take(pool& x, const resource_demand& demand) {
   for_each_share(x, [&](aged_share& share) { ++share.held[static_cast<size_t>(demand.importance)]; });
-  ++x.work.busy;
+  change_work(x, [](auto& own) { ++own.busy; });
   x.work.need_free_slots += demand.needs_free_slot ? 1 : 0;
   auto& work = x.host->work;
   ++work.busy;
@@ -484,7 +512,7 @@ void fleet::take(pool& x, const resource_demand& demand) {
 
 void fleet::give_back(pool& x, const resource_demand& demand) {
   for_each_share(x, [&](aged_share& share) { --share.held[static_cast<size_t>(demand.importance)]; });
-  --x.work.busy;
+  change_work(x, [](auto& own) { --own.busy; });
   x.work.need_free_slots -= demand.needs_free_slot ? 1 : 0;
   auto& work = x.host->work;
   --work.busy;

@@ -52,6 +52,7 @@ public:
       std::optional<task_id> reserved_for;
       bool draining = false; ///< nothing starts here
       std::optional<timestamp> drain_until;
+      uint32_t content_pools = 0;         ///< of `server_pools`
       int overdue_restores = 0;           ///< nothing starts here before they have run
       std::set<std::string> closed_gates; ///< by `gate_nodes_setting`
       aged_share aged;
@@ -154,6 +155,10 @@ public:
   bool update(pool& to, const pool_offer& x);
   std::unique_ptr<pool> remove(const address& who);
   pool* find(const address& who);
+  void set_agreed(pool& x, bool agreed);
+
+  /// Whether one of the `server_pools` on another node than this one is not content. It walks no pools.
+  bool waits_beyond(const std::string& name) const;
 
   void update(const node_capacity& x);
 
@@ -237,6 +242,8 @@ public:
 
 private:
   static void share(pool& x);
+  template <class Change>
+  void change_work(pool& x, Change change);
   bool shares_capacity(const pool& own, const ready_key& task, const pool& used, bool took_resources) const;
   pool* best_of(const std::vector<pool*>& candidates, const std::string& task_type, const ready_key& task,
                 bool ahead = false) const;
@@ -246,6 +253,7 @@ private:
   std::map<std::string, node> nodes_;
   std::map<address, std::unique_ptr<pool>> pools_;
   std::map<address, pool*> server_pools_;
+  size_t content_pools_ = 0; // among them
   std::vector<pool*> edges_;
   std::vector<pool*> general_edges_; // that take any work
   std::set<std::string> removed_;

@@ -1,6 +1,5 @@
 #include "actors/scheduling/pool_talk.hpp"
 
-#include <algorithm>
 #include <utility>
 
 namespace overwatch {
@@ -57,9 +56,6 @@ std::vector<fleet::address> pool_talk::look() {
   return silent;
 }
 
-bool pool_talk::must_look() const {
-  return std::any_of(nodes_.server_pools().begin(), nodes_.server_pools().end(),
-                     [this](const auto& x) { return !is_here(*x.second) && !x.second->is_content(); });
-}
+bool pool_talk::must_look() const { return !options_.node.empty() && nodes_.waits_beyond(options_.node); }
 
 } // namespace overwatch

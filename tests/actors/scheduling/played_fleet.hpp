@@ -23,7 +23,7 @@ protected:
     nodes.add({}, who, offer, {});
     auto& added = *nodes.find(who);
     nodes.update(added, offer);
-    added.work.agreed = agreed;
+    nodes.set_agreed(added, agreed);
     return added;
   }
 

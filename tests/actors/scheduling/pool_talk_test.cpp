@@ -25,7 +25,7 @@ TEST_F(PoolTalkTest, PoolIsAskedWithAllThatItHearsUntilItHasAgreed) {
   talk.tell(pool);
   EXPECT_TRUE(heard(pool).at(0).report) << "the first question may have got lost";
   EXPECT_TRUE(pool_talk::is_answer(pool, first));
-  pool.work.agreed = true;
+  nodes.set_agreed(pool, true);
   talk.tell(pool);
   EXPECT_FALSE(heard(pool).at(0).report);
 }
@@ -45,11 +45,28 @@ TEST_F(PoolTalkTest, WhatAnEntryMeansForAPoolIsOneMessage) {
   EXPECT_EQ(said.size(), 1u) << "once";
 }
 
+TEST_F(PoolTalkTest, LooksExactlyWhileAPoolOfAnotherNodeWaits) {
+  nodes.take(add_pool("here"), {});
+  auto& far = add_pool("far", 2, false);
+  EXPECT_TRUE(talk.must_look());
+  nodes.set_agreed(far, true);
+  EXPECT_FALSE(talk.must_look());
+  nodes.take(far, {});
+  EXPECT_TRUE(talk.must_look());
+  const auto gone = nodes.remove(far.who);
+  nodes.give_back(*gone, {});
+  EXPECT_FALSE(talk.must_look());
+  add_pool("far");
+  EXPECT_FALSE(talk.must_look());
+  nodes.start_over();
+  EXPECT_TRUE(talk.must_look());
+}
+
 TEST_F(PoolTalkTest, PoolsThatNeverAnswerAreGone) {
-  add_pool("here").work.busy = 1;
+  nodes.take(add_pool("here"), {});
   add_pool("far"); // it has agreed and runs nothing
   auto& silent = add_pool("far");
-  silent.work.busy = 1;
+  nodes.take(silent, {});
   EXPECT_TRUE(talk.must_look());
   std::vector<fleet::address> gone;
   int looks = 0;
