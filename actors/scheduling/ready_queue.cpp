@@ -17,6 +17,9 @@ namespace {
 // A lane of this size needs a page only every few rounds.
 constexpr size_t least_lane_limit = 16;
 
+// A lane of this size that is found in the store loads more than its first task only after a start.
+constexpr size_t least_stored_lane_limit = 2;
+
 // Beyond this multiple of the window, a type gives up the tasks of absent nodes.
 constexpr size_t tolerated_growth = 16;
 
@@ -107,8 +110,8 @@ ready_queue::queues* ready_queue::queues_of(const std::string& task_type) {
   return own != nullptr && own->is_listed ? &own->all : nullptr;
 }
 
-size_t ready_queue::lane_limit(const of_type& x) const {
-  return std::min(options_.window, std::max(least_lane_limit, options_.window / (x.lanes + 1)));
+size_t ready_queue::lane_limit(const of_type& x, size_t least) const {
+  return std::min(options_.window, std::max(least, options_.window / (x.lanes + 1)));
 }
 
 void ready_queue::expect(const std::string& task_type) { activate(task_type).is_listed = false; }
@@ -123,7 +126,7 @@ void ready_queue::insert(const task_spec& spec, const task_state& state, uint64_
   auto& own = activate(spec.task_type);
   auto& queue = own.all.try_emplace(id, id, options_.window, own.is_listed).first->second;
   const auto before = queue.tenants();
-  queue.insert(key_of(spec, state), index, lane_limit(own));
+  queue.insert(key_of(spec, state), index, lane_limit(own, least_lane_limit));
   own.lanes += queue.tenants() - before;
 }
 
@@ -270,6 +273,8 @@ void ready_queue::add_page(const ready_page& page) {
   auto& own = activate(page.task_type);
   own.is_loading = false;
   own.may_be_low = true;
+  for (const auto& part : page.parts) // the lanes of one page share the window too
+    own.lanes += part.asked.by == ready_request::step::lane ? part.positions.size() : 0;
   auto item = page.items.begin();
   for (const auto& part : page.parts) {
     std::vector<std::optional<ready_key>> keys(part.positions.size());
@@ -281,7 +286,7 @@ void ready_queue::add_page(const ready_page& page) {
       }
     if (part.asked.by != ready_request::step::queue) {
       if (const auto queue = own.all.find(part.asked.at.queue); queue != own.all.end())
-        queue->second.add_page(part, keys, page.applied, lane_limit(own));
+        queue->second.add_page(part, keys, page.applied, lane_limit(own, least_stored_lane_limit));
       continue;
     }
     for (size_t i = 0; i < keys.size(); ++i) {

@@ -137,7 +137,7 @@ private:
 
   const queues& known_queues(const std::string& task_type) const;
   of_type& activate(const std::string& task_type);
-  size_t lane_limit(const of_type& x) const;
+  size_t lane_limit(const of_type& x, size_t least) const;
   ready_key key_of(const task_spec& spec, const task_state& state);
   std::vector<ready_request::part> wanted_parts(of_type& x) const;
 

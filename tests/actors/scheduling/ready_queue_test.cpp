@@ -130,6 +130,16 @@ TEST_F(ReadyQueueTest, NewLeaderFindsATenantBehindALargeBacklog) {
 }
 
 // Their index is built when the store is opened, because earlier releases have none.
+TEST_F(ReadyQueueTest, NewLeaderLoadsNoMoreThanOneWindowOfManyTenants) {
+  begin(64);
+  for (auto i = 0; i < 20; ++i)
+    add("tenant " + std::to_string(i), 20);
+  change_leader(64);
+  load();
+  EXPECT_GE(queue->size(), 20u);
+  EXPECT_LE(queue->size(), 64u);
+}
+
 TEST_F(ReadyQueueTest, TasksOfAnEarlierReleaseKeepTheirOrderInFrontOfNewOnes) {
   begin(8, turns_format);
   add("a", 20);
