@@ -233,7 +233,9 @@ void snapshotter_state::set_up(pointer self, std::shared_ptr<file_snapshots> fil
     files->remove_leftovers();
   };
   add({lane::brief, false, {}, std::make_shared<std::atomic<bool>>(false), std::move(operation)});
-  tick();
+  // Nothing expires at the start: a restore may have become owed while the node was away.
+  watch_clock_.look(options_->clock(), self_->clock().now());
+  self_->delayed_send(self_, options_->expiry_interval, caf::tick_atom::value);
 }
 
 /// Puts `run` into the queue; its reply is the answer to the request that is handled now.
@@ -369,7 +371,7 @@ caf::result<snapshots_since> snapshotter_state::since() {
 }
 
 // When the clock was corrected, schedulers say anew until when a snapshot is kept: they know since when. So nothing is
-// dropped right after that, and at the start nothing whose time was over long ago.
+// dropped right after that, and the first time nothing whose time was over long ago.
 void snapshotter_state::tick() {
   auto time = options_->clock();
   auto earliest = std::exchange(started_, true) ? timestamp{} : time - longest_outage;

@@ -8,6 +8,7 @@
 #include "actors/state/drain_setting.hpp"
 #include "actors/state/keys.hpp"
 #include "actors/state/log_level_setting.hpp"
+#include "actors/state/owed_compensation.hpp"
 #include "actors/state/task_codec.hpp"
 
 #include <caf/event_based_actor.hpp>
@@ -264,7 +265,7 @@ void exclude_kept_snapshots(replica_pointer self, std::vector<task_id>& ids) {
   const auto time = state.options.clock();
   auto is_kept = [&](const task_id& id) {
     const auto entry = state.machine->tasks().peek(id);
-    if (!entry || owed_undo_of(*entry->spec))
+    if (!entry || owed_undo_of(*entry->spec) || is_owed_compensation(state.machine->tasks(), *entry->spec))
       return entry.has_value();
     const auto& task = entry->state;
     return task.snapshot_until && task.finished_at &&

@@ -436,8 +436,11 @@ void explain_owed_undo(const task_record& record, const owed_undo& owed, why_rep
                     (owed.node.empty() ? "" : " on node " + owed.node) + ": " + record.state.rollback_message + ". ";
   if (is_automatic)
     reply.sentence += "The files are restored when that node returns.";
+  else if (owed.is_compensation && record.state.rollback != rollback_status::failed)
+    reply.sentence +=
+      "It starts when its node or worker returns, and the workflow's earlier tasks are undone afterwards.";
   else if (owed.is_compensation)
-    reply.sentence += "Retry its compensating task if that has failed.";
+    reply.sentence += "Retry its compensating task.";
   else
     reply.sentence += "`overwatch rollback " + id + "` tries it again.";
   reply.sentence += " `overwatch rollback " + id + " --give-up` gives it up.";

@@ -179,7 +179,7 @@ command_result owed_undos::begin_rollback(const rollback_command& x, task_entry&
                           "a running task has " + describe_scope(*other) +
                             " in its snapshot, which overlaps: try again when it has ended"});
   if (const auto later = describe_later_changes(*task.spec); x.is_automatic && !later.empty())
-    return fail("a restore would erase " + later + "; `overwatch rollback " + to_string(x.id) + "` restores it anyway");
+    return fail("a restore would erase " + later + ", so only an operator can start it");
   if (!is_completed)
     owe(task, restore_of(task, owed_phase::awaits_node));
   admission_.hold_scopes(task);

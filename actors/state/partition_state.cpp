@@ -2,6 +2,7 @@
 
 #include "actors/seams/invariant.hpp"
 #include "actors/state/command_replies.hpp"
+#include "actors/state/owed_compensation.hpp"
 #include "actors/state/rollout_hold.hpp"
 #include "actors/state/tenant_setting.hpp"
 
@@ -238,6 +239,10 @@ failure partition_state::check_not_needed(const task_entry& x) {
     return {ec::conflict, "/id",
             subject + " is part of the unfinished workflow " + to_string(spec.workflow) +
               ": delete it after the workflow has ended, or cancel the workflow"};
+  if (is_owed_compensation(tasks_, spec))
+    return {ec::conflict, "/id",
+            subject + " is a compensation that is still owed: retry it, or give the undo up with `overwatch rollback " +
+              to_string(*spec.further.get(compensates)) + " --give-up`"};
   if (dependencies_.is_needed(spec.id))
     return {ec::conflict, "/id",
             subject + " has a result that unfinished tasks depend on: delete it after they have ended, or cancel them"};

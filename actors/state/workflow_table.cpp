@@ -192,7 +192,7 @@ void workflow_table::end_compensation(const task_entry& task, applied_entry& out
   state.rollback_message = "compensating task " + to_string(task.spec->id) + " " + std::string{name_of(status)};
   if (status == task_status::failed)
     state.rollback_message += ": " + task.state.error.message;
-  else if (status == task_status::cancelled && context_.format >= owed_undo_format)
+  else if (status == task_status::cancelled && context_.format >= owed_undo_format && !task.state.cancel_reason.empty())
     state.rollback_message += ": " + task.state.cancel_reason;
   tasks_.touch(*step);
   member_rolled_back(*step);

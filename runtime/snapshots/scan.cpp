@@ -107,9 +107,6 @@ private:
       return;
     }
     walk(directory.get(), name_of(path), path);
-    if (const auto& top = result_.entries[scope.top]; top.kind == captured_kind::symlink)
-      note(result_, "'" + path + "' is a symbolic link: the link is captured, but not its target '" + top.target +
-                      "'; add the target to the scope if it will change");
   }
 
   [[noreturn]] void refuse_store(const std::string& path) const {

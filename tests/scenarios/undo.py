@@ -220,7 +220,9 @@ class UndoTest(unittest.TestCase):
         self.assertEqual(cluster.read("s2", self.version), "new")
 
         repaired.touch()
-        cluster.call("POST", f"tasks/{cluster.task(tasks['deploy'])['compensated_by']}/retry", {})
+        failed = cluster.task(tasks["deploy"])["compensated_by"]
+        self.assertTrue(cluster.is_refused("DELETE", f"tasks/{failed}"))
+        cluster.call("POST", f"tasks/{failed}/retry", {})
         self.assertEqual(self.settled(tasks["deploy"])["rollback"], "done")
         self.assertEqual(cluster.read("s2", self.version), "old")
         self.assertEqual(cluster.workflow(workflow)["compensation"], "done")

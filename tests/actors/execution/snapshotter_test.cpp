@@ -200,11 +200,12 @@ TEST_F(SnapshotterTest, KeptCapturesAreDroppedWhenTheirTimeHasPassed) {
   }
 }
 
-TEST_F(SnapshotterTest, CapturesThatExpiredMeanwhileAreDroppedAtTheStart) {
+TEST_F(SnapshotterTest, CapturesThatExpiredMeanwhileAreDroppedUnlessALeaderNeedsThem) {
   files->kept[name_of(one, 1)].until = time() - 1s;
-  files->kept[name_of(two, 1)].until = time() + 1s;
-  start();
-  settle();
+  files->kept[name_of(two, 1)].until = time() - 1s;
+  release(two, time() + 1h);
+  EXPECT_EQ(files->kept.size(), 2u);
+  advance(60s);
   EXPECT_EQ(files->kept.count(name_of(one, 1)), 0u);
   EXPECT_EQ(files->kept.count(name_of(two, 1)), 1u);
 }
