@@ -736,6 +736,7 @@ TEST_F(WorkerSessionsTest, NodeThatStopsEndsTheAttemptsOfItsOwnPrograms) {
   auto id = submit_resize();
   auto attempt = claim_one(worker);
   auto drained = self_->request(sessions, caf::infinite, drain_request{1s});
+  settle();
   advance(2s);
   EXPECT_EQ(beat(worker, {attempt}).stops.at(0).reason, stop_reason::shutdown);
   auto how = done(attempt);

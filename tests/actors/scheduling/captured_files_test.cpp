@@ -135,6 +135,7 @@ TEST_F(CapturedFilesTest, SnapshotIsKeptForPeopleWhenItsRollbackFailed) {
   spec->id = id;
   change.spec = spec;
   change.state.node = "far";
+  change.state.finished_at = now;
   subject.release(*spec, change.state);
   change.state.rollback = rollback_status::failed;
   subject.release(*spec, change.state);

@@ -79,7 +79,7 @@ std::vector<command> next_commands(const played_partition& real, played_waker& w
       result.push_back(start_command{id_of(n), "here", "noop"});
     if (state.status == task_status::running)
       result.push_back(real.outcome(n));
-    else if (state.rollback == rollback_status::running)
+    else if (state.rollback == rollback_status::running || awaits_restore(x->spec))
       result.push_back(rollback_command{id_of(n), rollback_status::done, {}});
   }
   return result;
