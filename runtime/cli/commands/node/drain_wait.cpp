@@ -1,5 +1,6 @@
 #include "runtime/cli/commands/node/drain_wait.hpp"
 
+#include "runtime/cli/client/interrupt.hpp"
 #include "runtime/cli/render/json_fields.hpp"
 #include "runtime/cli/render/text.hpp"
 
@@ -8,7 +9,6 @@
 #include <cstdint>
 #include <optional>
 #include <ostream>
-#include <thread>
 
 namespace overwatch::cli {
 
@@ -38,8 +38,11 @@ uint64_t own_attempts_of(const command_context& context, const std::string& node
 } // namespace
 
 void wait_until_drained(const command_context& context, const std::string& node) {
+  const interrupt stop;
   for (uint64_t shown = 0;;) {
-    std::this_thread::sleep_for(drain_poll_interval); // a task that started just before the drain has to reach its pool
+    if (stop.wait_for(drain_poll_interval)) // a task that started just before the drain has to reach its pool
+      throw command_failure{exit_code::failed,
+                            "interrupted: " + printable(node) + " stays drained and may still run tasks"};
     const auto attempts = own_attempts_of(context, node);
     if (attempts == 0)
       return;
