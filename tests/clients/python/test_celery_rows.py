@@ -3,8 +3,7 @@
 import re
 import uuid
 
-import overwatch
-from support import ROOT, WAIT, NodeTestCase, fail
+from support import ROOT, WAIT, NodeTestCase, fail, overwatch
 
 ROWS = (ROOT / "docs/migrating.md").read_text().splitlines()
 
