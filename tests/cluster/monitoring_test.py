@@ -104,7 +104,7 @@ class HomeTest(unittest.TestCase):
     def test_a_monitor_follows_its_server_through_each_renaming(self):
         node = Node(self)
         for name in "first", "second", "third":
-            node.arguments = ["--node-drain-timeout=0s", f"--node-name={name}"]
+            node.arguments = ["--node-drain-timeout=0s", f"--name={name}"]
             node.start()
             if name == "first":
                 node.run("monitors", "add", "app", "--kind", "file", "--target", node.home, "--every", "1s", code=None)
