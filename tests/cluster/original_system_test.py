@@ -4,6 +4,7 @@
 import contextlib
 import json
 import os
+import signal
 import subprocess
 import sys
 import unittest
@@ -353,8 +354,9 @@ class LostEventsTest(Requests):
     def slow(self):
         return self.call("GET", "/rules/slow")
 
-    def test_events_that_wait_when_the_only_node_restarts_are_counted_and_raise_an_alert(self):
-        node = self.enter(LocalNode(data_dir=self.directory() / "data"))
+    def test_events_that_wait_when_the_only_node_crashes_are_counted_and_raise_an_alert(self):
+        data = self.directory() / "data"
+        node = self.enter(LocalNode(data_dir=data))
         self.url = node.url
         many = 'local all = {} for i = 1, 100 do all[i] = {name = "x", task_type = "custom"} end return all'
         self.call("PUT", "/rules/source", {"make": many})
@@ -366,6 +368,7 @@ class LostEventsTest(Requests):
         eventually(lambda: "delayed" in (self.slow()["error"] or ""))
         counted = eventually(lambda: (x := self.slow())["fired"] + x["waiting_events"] == 1_000 and x)
         eventually(lambda: self.slow()["fired"] > counted["fired"] + 1)  # these firings store the count
+        os.kill(int((data / "node.pid").read_text()), signal.SIGKILL)
         node.stop()
         node.start()
         self.url = node.url
