@@ -4,7 +4,6 @@
 import contextlib
 import json
 import os
-import signal
 import subprocess
 import sys
 import unittest
@@ -368,7 +367,7 @@ class LostEventsTest(Requests):
         eventually(lambda: "delayed" in (self.slow()["error"] or ""))
         counted = eventually(lambda: (x := self.slow())["fired"] + x["waiting_events"] == 1_000 and x)
         eventually(lambda: self.slow()["fired"] > counted["fired"] + 1)  # these firings store the count
-        os.kill(int((data / "node.pid").read_text()), signal.SIGKILL)
+        kill_node(data)
         node.stop()
         node.start()
         self.url = node.url

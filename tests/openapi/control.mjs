@@ -10,6 +10,19 @@ export function controlChecks({ api, call, create, ended }) {
     await call(method, path, { values, body: "{", expect: 400 });
   }
 
+  // Returns the id of a task whose automatic rollback has failed, because it would erase a later change.
+  async function oweRestore() {
+    const write = { name: "write", task_type: "noop", snapshot: { keys: ["owed/"] } };
+    const tasks = [write, { name: "later", task_type: "noop", scheduled_at: "+1h" }];
+    let workflow = (await call("POST", root + "/workflows", { content: { name: "owes", compensate: true, tasks } })).value;
+    const { id } = await ended(workflow.tasks.find((x) => x.name === "write").id);
+    await ended((await create(write)).id);
+    const values = [workflow.id];
+    await call("POST", root + "/workflows/{id}/cancel", { values });
+    while (workflow.finished_at === null) workflow = (await call("GET", root + "/workflows/{id}", { values })).value;
+    return id;
+  }
+
   async function checkTaskControl() {
     const one = root + "/tasks/{id}";
     const later = await create({ name: "later", task_type: "noop", scheduled_at: "+1h" });
@@ -57,11 +70,13 @@ export function controlChecks({ api, call, create, ended }) {
     await call("POST", one + "/rollback", { values: [kept.id], content: { by: "ann", reason: "wrong" } });
     await call("POST", one + "/rollback", { values: [done.id], expect: 409 });
     await call("POST", one + "/rollback/give-up", { values: [done.id], content: { reason: "gone" }, expect: 409, valid: true });
+    await call("POST", one + "/rollback/give-up", { values: [await oweRestore()], content: { reason: "gone" } });
     await call("GET", one + "/snapshot", { values: [done.id] });
     for (const id of [nobody, "x"]) {
       await call("PATCH", one, { values: [id], content: { priority: "low" }, expect: 404, valid: true });
       await call("POST", approve, { values: [id], content: consent, expect: 404, valid: true });
       await call("POST", one + "/rollback", { values: [id], expect: 404 });
+      await call("POST", one + "/rollback/give-up", { values: [id], expect: 404 });
       await call("GET", one + "/snapshot", { values: [id], expect: 404 });
     }
     await call("GET", root + "/resources");
