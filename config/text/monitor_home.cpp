@@ -1,10 +1,9 @@
 #include "config/text/monitor_home.hpp"
 
+#include "config/text/affixes.hpp"
 #include "config/text/ip_address.hpp"
 #include "config/text/monitor_options.hpp"
-
-#include <algorithm>
-#include <cctype>
+#include "config/text/strings.hpp"
 
 namespace overwatch {
 
@@ -12,16 +11,12 @@ namespace {
 
 constexpr std::string_view alone_home_suffix = "/alone";
 
-bool target_ends_with(std::string_view text, std::string_view end) {
-  return text.size() >= end.size() && text.substr(text.size() - end.size()) == end;
-}
-
 std::string_view host_of_monitor_target(std::string_view target) {
   constexpr std::string_view ping = "ping:";
   constexpr std::string_view scheme_end = "://";
   if (const auto at = target.find(scheme_end); at != std::string_view::npos)
     target.remove_prefix(at + scheme_end.size());
-  else if (target.rfind(ping, 0) == 0)
+  else if (strings::starts_with(target, ping))
     target.remove_prefix(ping.size());
   target = target.substr(0, target.find_first_of("/?#"));
   if (const auto at = target.rfind('@'); at != std::string_view::npos)
@@ -34,10 +29,8 @@ std::string_view host_of_monitor_target(std::string_view target) {
 bool is_host_of_own_machine(std::string_view host) {
   if (const auto address = parse_ip(host))
     return is_loopback(*address) || *address == ip_address{} || address == parse_ip("0.0.0.0");
-  std::string name = '.' + std::string{host};
-  std::transform(name.begin(), name.end(), name.begin(),
-                 [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
-  return target_ends_with(name, ".localhost") || target_ends_with(name, ".localhost.");
+  const auto name = '.' + strings::lower(host);
+  return strings::ends_with(name, ".localhost") || strings::ends_with(name, ".localhost.");
 }
 
 } // namespace
@@ -47,7 +40,7 @@ monitor_home home_in(const std::map<std::string, std::string>& options) {
   if (found == options.end())
     return {};
   const auto& text = found->second;
-  const auto was_alone = target_ends_with(text, alone_home_suffix);
+  const auto was_alone = strings::ends_with(text, alone_home_suffix);
   return {text.substr(0, text.size() - (was_alone ? alone_home_suffix.size() : 0)), was_alone};
 }
 
@@ -64,7 +57,7 @@ bool is_machine_target(std::string_view kind, std::string_view target) {
   const auto host = host_of_monitor_target(target);
   if (kind == "database" && (host.empty() || host.front() == '%')) // an SQLite file, or PostgreSQL's Unix socket
     return true;
-  return target.rfind(unix_socket_scheme, 0) == 0 || is_host_of_own_machine(host);
+  return strings::starts_with(target, unix_socket_scheme) || is_host_of_own_machine(host);
 }
 
 } // namespace overwatch
