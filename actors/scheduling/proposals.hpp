@@ -66,8 +66,9 @@ public:
   /// of every outcome that comes from now on.
   bool cancels(const task_spec& x) const;
 
-  /// Nothing is on its way, and nothing gathers.
   size_t gathered_entries() const { return gathered_.size(); } ///< each becomes one proposal, in order
+
+  /// Nothing is on its way, and nothing gathers.
   bool empty() const { return in_flight_.empty() && gathered_.empty() && background_.empty(); }
 
   /// Another node leads. What was proposed may become true all the same: that node knows.
