@@ -35,10 +35,13 @@ inline constexpr further_field<owed_undo> undo_owed{141};
 /// Of a completed task: its snapshot outlasts `keep_snapshot`, because its workflow may still be compensated.
 inline constexpr further_field<bool> kept_for_workflow{142};
 
-/// Of a completed task with a kept snapshot: the first tasks of other workflows that have completed in its scope since,
-/// and were not rolled back.
+/// Of a completed task with a kept snapshot: the first tasks of other workflows that have completed since with some of
+/// its keys in their scopes, and were not rolled back. Its node knows the later changes of its files.
 inline constexpr further_field<std::vector<task_id>> later_changes{143};
 inline constexpr size_t max_later_changes = 10;
+
+/// Of a completed task: its workflow has begun its latest restore, which must therefore not erase later changes.
+inline constexpr further_field<bool> restores_automatically{149};
 
 /// Nothing if the task owes none, or if it was given up.
 inline std::optional<owed_undo> owed_undo_of(const task_spec& x) {

@@ -276,6 +276,7 @@ std::vector<task_row> make_task_rows() {
     {"undo_owed", undo_owed.number},
     {"kept_for_workflow", kept_for_workflow.number},
     {"later_changes", later_changes.number},
+    {"restores_automatically", restores_automatically.number},
     {"may_owe", may_owe.number, type::binary, retries},
     {"signal_successor", signal_successor.number},
     {"has_kept_locks", has_kept_locks.number},

@@ -68,6 +68,8 @@ void edge_agent_state::disconnect(const std::string& reason, bool is_refusal) {
   auto delay = reconnect_spread * share(random_);
   if (std::exchange(link_.admitted, false)) {
     attempts_->cut_off(options_.uptime());
+    if (options_.snapshotter)
+      self_->send(options_.snapshotter, caf::update_atom::value, false);
     awaits_orders_until_.reset();
     log_line(severity::warning, "edge", "disconnected", {{"server", link_.address}, {"reason", reason}});
   } else {
@@ -133,6 +135,8 @@ void edge_agent_state::welcome(const edge_welcome& x) {
   }
   link_.admitted = link_.was_admitted = link_.report_due = true;
   link_.reported_full_disk.reset();
+  if (options_.snapshotter)
+    self_->send(options_.snapshotter, caf::update_atom::value, true);
   schedules_->repeat_news();
   link_.failures = link_.refusals = 0;
   link_.problems.clear();
@@ -150,6 +154,7 @@ void edge_agent_state::send(const edge_report& x) {
 void edge_agent_state::send_inventory() {
   auto inventory = std::make_shared<edge_inventory>(options_.inventory);
   inventory->held = attempts_->assigned();
+  inventory->lists_later_changes = static_cast<bool>(options_.snapshotter);
   edge_report report;
   report.inventory = std::move(inventory);
   send(report);
@@ -251,6 +256,9 @@ void edge_agent_state::call(const snapshot_call& x) {
   } else if (x.action == snapshot_action::restore) {
     self_->request(options_.snapshotter, snapshot_call_timeout, restore_request{x.id})
       .then([answer](const restore_reply& reply) { answer({}, encode(reply)); }, failed);
+  } else if (x.action == snapshot_action::list_later_changes) {
+    self_->request(options_.snapshotter, snapshot_call_timeout, later_changes_request{x.id})
+      .then([answer](const later_changes_reply& reply) { answer({}, encode(reply)); }, failed);
   } else {
     auto listed = [answer, own = attempts_->own_tasks()](stored_snapshots& all) {
       auto is_own = [&](const auto& one) { return std::find(own.begin(), own.end(), one.id) != own.end(); };

@@ -113,10 +113,11 @@ struct edge_inventory {
   double cpus = 0;
   uint64_t memory_mb = 0;
   std::vector<edge_attempt> held{};
+  bool lists_later_changes = false; ///< it knows `snapshot_action::list_later_changes`
 };
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, edge_inventory& x) {
-  return f(x.task_types, x.hooked_types, x.slots, x.cpus, x.memory_mb, x.held);
+  return f(x.task_types, x.hooked_types, x.slots, x.cpus, x.memory_mb, x.held, x.lists_later_changes);
 }
 
 /// Output of assigned attempts of one partition, or the outcome of one.
@@ -152,6 +153,7 @@ enum class snapshot_action : uint8_t {
   restore,
   list,
   ping, ///< answered at once: the scheduler of `edge_orders::partition` has the node's offer
+  list_later_changes,
 };
 
 /// A request to the node's snapshotter.
@@ -168,7 +170,7 @@ typename Inspector::result_type inspect(Inspector& f, snapshot_call& x) {
 struct snapshot_answer {
   uint64_t number = 0;
   failure error;
-  std::string body; ///< a `restore_reply` or `stored_snapshots`
+  std::string body; ///< a `restore_reply`, `stored_snapshots` or `later_changes_reply`
 };
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, snapshot_answer& x) {

@@ -26,6 +26,8 @@ void sanitize_answer(restore_reply& x) {
 
 void sanitize_answer(stored_snapshots& x) { x.tasks.resize(std::min(x.tasks.size(), max_listed_snapshots)); }
 
+void sanitize_answer(later_changes_reply& x) { x.tasks.resize(std::min(x.tasks.size(), max_listed_snapshots)); }
+
 } // namespace
 
 void edge_session_state::set_up(caf::event_based_actor* self, edge_session_options options) {
@@ -366,6 +368,12 @@ caf::result<restore_reply> edge_session_state::restore(const restore_request& x)
   return known->second;
 }
 
+caf::result<later_changes_reply> edge_session_state::list_later_changes(const later_changes_request& x) {
+  if (!inventory_ || !inventory_->lists_later_changes)
+    return later_changes_reply{};
+  return call<later_changes_reply>(snapshot_action::list_later_changes, x.id);
+}
+
 caf::result<stored_snapshots> edge_session_state::list_snapshots() {
   return call<stored_snapshots>(snapshot_action::list, {});
 }
@@ -420,6 +428,7 @@ caf::behavior edge_session(caf::stateful_actor<edge_session_state>* self, edge_s
     [](caf::update_atom, uint32_t) {},
     // As a snapshotter.
     [&state](const restore_request& x) { return state.restore(x); },
+    [&state](const later_changes_request& x) { return state.list_later_changes(x); },
     [&state](const stored_snapshots_request&) { return state.list_snapshots(); },
     [&state](const release_snapshot& x) {
       edge_orders orders;

@@ -76,6 +76,7 @@ public:
   void set_deadline(deadline_change x);
   workers_reply workers() const;
   caf::result<restore_reply> restore(const restore_request& x);
+  caf::result<later_changes_reply> list_later_changes(const later_changes_request& x);
   caf::result<stored_snapshots> list_snapshots();
 
   // Timers.

@@ -195,9 +195,20 @@ stored_snapshots run_list(file_snapshots& files) {
   return result;
 }
 
-void drop_expired(file_snapshots& files, const time_range& ends) {
+later_changes_reply run_list_later_changes(file_snapshots& files, const task_id& id, failure& error) {
+  std::vector<std::string> names;
+  if (const auto all = captures_of(files, id); !all.empty())
+    error = files.list_later_changes(all.back().name, names);
+  later_changes_reply result;
+  for (const auto& name : names)
+    if (const auto x = parse_name({name, {}}); x && (result.tasks.empty() || result.tasks.back() != x->id))
+      result.tasks.push_back(x->id);
+  return result;
+}
+
+void drop_expired(file_snapshots& files, const time_range& ends, const std::set<std::string>& held) {
   for (const auto& x : captures(files))
-    if (x.keep_until && *x.keep_until >= ends.from && *x.keep_until <= ends.to)
+    if (x.keep_until && *x.keep_until >= ends.from && *x.keep_until <= ends.to && held.count(x.name) == 0)
       files.drop(x.name);
 }
 
@@ -370,14 +381,41 @@ caf::result<snapshots_since> snapshotter_state::since() {
                               });
 }
 
+caf::result<later_changes_reply> snapshotter_state::list_later_changes(const later_changes_request& x) {
+  return ask<later_changes_reply>(lane::copying, false, x.id, [x, files = files_](const stop_check&, failure& error) {
+    return run_list_later_changes(*files, x.id, error);
+  });
+}
+
+void snapshotter_state::set_connected(bool is_connected) {
+  is_connected_ = is_connected;
+  was_connected_ = was_connected_ && is_connected;
+}
+
+// The cluster knows no capture that is made while the node is cut off, so those expire as usual.
+//
 // When the clock was corrected, schedulers say anew until when a snapshot is kept: they know since when. So nothing is
 // dropped right after that, and the first time nothing whose time was over long ago.
 void snapshotter_state::tick() {
   auto time = options_->clock();
   auto earliest = std::exchange(started_, true) ? timestamp{} : time - longest_outage;
+  const auto was_cut_off = !std::exchange(was_connected_, is_connected_);
+  if (!was_cut_off)
+    held_.reset();
   if (!watch_clock_.look(time, self_->clock().now())) {
     auto operation = std::make_shared<snapshot_operation>();
-    operation->run = [=, files = files_] { drop_expired(*files, {earliest, time}); };
+    if (was_cut_off && !held_) {
+      auto names = std::make_shared<std::set<std::string>>();
+      operation->run = [names, files = files_] {
+        for (auto& x : files->list({}))
+          names->insert(std::move(x.name));
+      };
+      operation->reply = [this, names] { held_ = std::move(*names); };
+    } else {
+      operation->run = [earliest, time, files = files_, held = held_.value_or(std::set<std::string>{})] {
+        drop_expired(*files, {earliest, time}, held);
+      };
+    }
     add({lane::brief, false, {}, std::make_shared<std::atomic<bool>>(false), std::move(operation)});
   }
   self_->delayed_send(self_, options_->expiry_interval, caf::tick_atom::value);
@@ -394,6 +432,8 @@ snapshotter_actor::behavior_type snapshotter(snapshotter_state::pointer self, st
     [=](const describe_snapshot& x) { return self->state.describe_files(x); },
     [=](const stored_snapshots_request&) { return self->state.list(); },
     [=](const snapshots_since_request&) { return self->state.since(); },
+    [=](const later_changes_request& x) { return self->state.list_later_changes(x); },
+    [=](caf::update_atom, bool is_connected) { self->state.set_connected(is_connected); },
     [=](caf::tick_atom) { self->state.tick(); },
   };
 }

@@ -14,6 +14,8 @@
 #include <deque>
 #include <map>
 #include <memory>
+#include <optional>
+#include <set>
 
 namespace overwatch {
 
@@ -47,6 +49,8 @@ public:
   caf::result<snapshot_files> describe_files(const describe_snapshot& x);
   caf::result<stored_snapshots> list();
   caf::result<snapshots_since> since();
+  caf::result<later_changes_reply> list_later_changes(const later_changes_request& x);
+  void set_connected(bool is_connected);
   void tick();
 
 private:
@@ -75,6 +79,11 @@ private:
   uint64_t next_number_ = 1;
   clock_watch watch_clock_;
   bool started_ = false; ///< has looked for what expired
+  bool is_connected_ = true;
+  bool was_connected_ = true; // since the last tick
+
+  // The captures that existed when the node was cut off. They do not expire before a leader could ask for them.
+  std::optional<std::set<std::string>> held_;
 };
 
 snapshotter_actor::behavior_type snapshotter(snapshotter_state::pointer self, std::shared_ptr<file_snapshots> files,

@@ -221,6 +221,9 @@ using snapshotter_actor =
                    // For the garbage collection of a new leader.
                    caf::replies_to<stored_snapshots_request>::with<stored_snapshots>,
                    caf::replies_to<snapshots_since_request>::with<snapshots_since>,
+                   caf::replies_to<later_changes_request>::with<later_changes_reply>,
+                   // Whether this node reaches a leader, which may have begun a restore that it does not know of.
+                   caf::reacts_to<caf::update_atom, bool>,
                    // Internal: drop captures that were kept for long enough.
                    caf::reacts_to<caf::tick_atom>>;
 

@@ -483,6 +483,24 @@ typename Inspector::result_type inspect(Inspector& f, snapshots_since& x) {
   return in_envelope(f, {}, x.time);
 }
 
+/// Between nodes only from `owed_undo_format` on.
+struct later_changes_request {
+  task_id id;
+};
+template <class Inspector>
+typename Inspector::result_type inspect(Inspector& f, later_changes_request& x) {
+  return in_envelope(f, {}, x.id);
+}
+
+/// The other tasks whose attempts have changed files in the scope of the task's capture since, and were not restored.
+struct later_changes_reply {
+  std::vector<task_id> tasks;
+};
+template <class Inspector>
+typename Inspector::result_type inspect(Inspector& f, later_changes_reply& x) {
+  return in_envelope(f, {}, x.tasks);
+}
+
 /// Answered with `not_found` when the task has no capture here.
 struct describe_snapshot {
   task_id id;

@@ -280,6 +280,8 @@ OVERWATCH_MESSAGE(overwatch_nodes, overwatch::edge_slots_request)
 OVERWATCH_MESSAGE(overwatch_nodes, overwatch::bounded_offer)
 OVERWATCH_MESSAGE(overwatch_nodes, overwatch::snapshots_since_request)
 OVERWATCH_MESSAGE(overwatch_nodes, overwatch::snapshots_since)
+OVERWATCH_MESSAGE(overwatch_nodes, overwatch::later_changes_request)
+OVERWATCH_MESSAGE(overwatch_nodes, overwatch::later_changes_reply)
 CAF_END_TYPE_ID_BLOCK(overwatch_nodes)
 
 namespace overwatch {

@@ -46,6 +46,7 @@ class executor_role final : public supervisor {
     changed_ = true;
     if (setup_->files)
       own_.snapshotter = watch("snapshotter", spawn_snapshotter(system(), setup_->files, setup_->snapshotter));
+    report_connection();
     for (auto x : setup_->pools) {
       x.places = places_;
       x.snapshotter = own_.snapshotter;
@@ -148,6 +149,13 @@ class executor_role final : public supervisor {
       return;
     control_leader_ = x;
     self_->send(own_.history, x);
+    report_connection();
+  }
+
+  // On an edge node, the agent reports its connections.
+  void report_connection() {
+    if (own_.snapshotter)
+      self_->send(own_.snapshotter, caf::update_atom::value, !control_leader_.node.empty());
   }
 
   // The pools get the keeper before the first scheduler, so that no partition gets all slots.

@@ -1,5 +1,8 @@
 #include "actors/scheduling/captured_files.hpp"
 
+#include "actors/state/kept_snapshots.hpp"
+#include "messages/compensation.hpp"
+
 #include <caf/sec.hpp>
 
 #include <utility>
@@ -32,6 +35,14 @@ std::optional<timestamp> kept_until(const task_spec& spec, const task_state& x, 
   return std::nullopt;
 }
 
+// The tasks of one workflow are undone in reverse order, and a compensating task only reverts its step.
+bool is_lasting_change(const task_record& x, const task_id& workflow) {
+  const auto status = x.state.status;
+  return (status == task_status::completed || status == task_status::running) &&
+         x.state.rollback != rollback_status::done && !x.spec.further.get(compensates) &&
+         (workflow.is_nil() || x.spec.workflow != workflow);
+}
+
 } // namespace
 
 // -- putting back --------------------------------------------------------------
@@ -54,14 +65,58 @@ void captured_files::forget(const task_id& id) {
 }
 
 void captured_files::ask(const task_id& id, restoration& x) {
-  auto number = x.request = ++last_request_;
-  links_.restore(x.node, id, [this, id, number](caf::expected<restore_reply> reply) {
+  const auto number = x.request = ++last_request_;
+  if (!x.has_completed) {
+    send_restore(id, number, x.node, {});
+    return;
+  }
+  links_.later_changes(x.node, id, [this, id, number](caf::expected<later_changes_reply> reply) {
+    if (reply)
+      check_later_changes(id, number, std::move(reply->tasks), {});
+    else
+      take_error(id, number, reply.error());
+  });
+}
+
+// A task that is not found was deleted, or an edge node has not reported it yet.
+void captured_files::check_later_changes(const task_id& id, uint64_t request, std::vector<task_id> unchecked,
+                                         std::vector<task_id> found) {
+  const auto i = restoring_.find(id);
+  if (i == restoring_.end() || i->second.request != request)
+    return;
+  auto& x = i->second;
+  if (!unchecked.empty() && found.size() < max_later_changes) {
+    const auto other = unchecked.back();
+    unchecked.pop_back();
+    links_.look_up(other, [=, workflow = x.workflow](const caf::expected<task_record>& task) {
+      if (!task && describe(task.error()).code != ec::not_found) {
+        take_error(id, request, caf::sec::request_receiver_down);
+        return;
+      }
+      auto all = found;
+      if (!task || is_lasting_change(*task, workflow))
+        all.insert(all.begin(), other);
+      check_later_changes(id, request, unchecked, std::move(all));
+    });
+  } else if (x.is_automatic && !found.empty()) {
+    end(id, request, result::failed, refusal_to_erase(found));
+  } else if (links_.is_there(x.node)) {
+    send_restore(id, request, x.node, found);
+  } else {
+    x.request = 0;
+  }
+}
+
+void captured_files::send_restore(const task_id& id, uint64_t number, const std::string& node,
+                                  const std::vector<task_id>& erased) {
+  const auto remark = erased.empty() ? std::string{} : "; this has erased " + describe_later_changes(erased);
+  links_.restore(node, id, [this, id, number, remark](caf::expected<restore_reply> reply) {
     if (!reply)
       take_error(id, number, reply.error());
     else if (reply->error)
       end(id, number, result::failed, reply->error.message);
     else if (reply->found)
-      end(id, number, result::restored, describe_counts(reply->counts));
+      end(id, number, result::restored, describe_counts(reply->counts) + remark);
     else
       explain_absence(id, number);
   });

@@ -10,6 +10,7 @@
 #include <functional>
 #include <map>
 #include <string>
+#include <vector>
 
 namespace overwatch {
 
@@ -34,7 +35,10 @@ public:
     std::string node;
     std::optional<timestamp> started_at{}; ///< none: a missing snapshot is never taken as lost
     bool has_begun = false;                ///< its handler is known to have run, so it had a snapshot
-    bool is_overdue = false; ///< no limit applies, and a node that returns starts no task before the restore
+    bool is_overdue = false;    ///< no limit applies, and a node that returns starts no task before the restore
+    bool has_completed = false; ///< other tasks may have changed its files since
+    bool is_automatic = false;  ///< it fails instead of erasing such changes
+    task_id workflow{};
   };
 
   struct options {
@@ -56,6 +60,10 @@ public:
     /// Since when the node has kept snapshots; the epoch if it cannot be asked.
     std::function<void(const std::string& node, std::function<void(caf::expected<timestamp>)>)> since;
     std::function<void(const std::string& node, int change)> count_holds; ///< nothing starts there above 0
+    /// No tasks if the node cannot be asked.
+    std::function<void(const std::string& node, const task_id&,
+                       std::function<void(caf::expected<later_changes_reply>)>)>
+      later_changes;
   };
 
   /// Something that is being put back.
@@ -97,6 +105,9 @@ public:
 
 private:
   void ask(const task_id& id, restoration& x);
+  void check_later_changes(const task_id& id, uint64_t request, std::vector<task_id> unchecked,
+                           std::vector<task_id> found);
+  void send_restore(const task_id& id, uint64_t number, const std::string& node, const std::vector<task_id>& erased);
   void explain_absence(const task_id& id, uint64_t request);
   void take_error(const task_id& id, uint64_t request, const caf::error& why);
   void end(const task_id& id, uint64_t request, result how, std::string message);

@@ -436,6 +436,8 @@ void explain_owed_undo(const task_record& record, const owed_undo& owed, why_rep
                     (owed.node.empty() ? "" : " on node " + owed.node) + ": " + record.state.rollback_message + ". ";
   if (is_automatic)
     reply.sentence += "The files are restored when that node returns.";
+  else if (record.state.rollback == rollback_status::none && !record.spec.further.get(compensated_by))
+    reply.sentence += "It is undone as soon as that is possible.";
   else if (owed.is_compensation && record.state.rollback != rollback_status::failed)
     reply.sentence +=
       "It starts when its node or worker returns, and the workflow's earlier tasks are undone afterwards.";

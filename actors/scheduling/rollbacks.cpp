@@ -1,5 +1,6 @@
 #include "actors/scheduling/rollbacks.hpp"
 
+#include "actors/state/scope_set.hpp"
 #include "messages/compensation.hpp"
 
 #include <utility>
@@ -13,8 +14,6 @@ propose_request begin_rollback(const task_id& id, std::string reason, bool is_au
   x.commands.emplace_back(rollback_command{id, rollback_status::running, std::move(reason), is_automatic});
   return x;
 }
-
-bool has_scope(const task_spec& x) { return !x.snapshot.files.empty() || !x.snapshot.keys.empty(); }
 
 // Empty if the task has no compensating task.
 std::string compensating_type_of(const task_record* x) {
@@ -42,7 +41,7 @@ void rollbacks::ask(const rollback_request& x, answer done) {
 void rollbacks::follow(const task_change& change) {
   const auto& spec = *change.spec;
   const auto& state = change.state;
-  if (has_scope(spec) && (change.before == task_status::running || change.kind == change_kind::rollback)) {
+  if (has_snapshot_scope(spec) && (change.before == task_status::running || change.kind == change_kind::rollback)) {
     ++freed_scopes_;
     for (const auto& id : std::exchange(blocked_, {}))
       begin_restore(id);
@@ -79,8 +78,10 @@ void rollbacks::undo(const task_spec& spec, const task_state& state) {
     return;
   }
   restoring_.insert(id);
-  const auto has_begun = state.status == task_status::completed || state.execution.has_value();
-  files_.restore(id, {state.node, state.started_at, has_begun, awaits_restore(spec)},
+  const auto has_completed = state.status == task_status::completed;
+  files_.restore(id,
+                 {state.node, state.started_at, has_completed || state.execution.has_value(), awaits_restore(spec),
+                  has_completed, spec.further.get(restores_automatically).value_or(false), spec.workflow},
                  [this, id](result how, std::string message) {
                    const auto is_done = how == result::restored || how == result::not_captured;
                    if (how == result::overdue && links_.undos_stay_owed())
@@ -120,7 +121,7 @@ void rollbacks::compensate(const workflow_record& workflow) {
       const auto type = compensating_type_of(task);
       if (!type.empty())
         known.compensating_types[task->spec.id] = type;
-      if (!type.empty() || (task && task->state.snapshot_until && has_scope(task->spec)))
+      if (!type.empty() || (task && task->state.snapshot_until && has_snapshot_scope(task->spec)))
         known.tasks.emplace(*task->state.finished_at, task->spec.id);
       go_on(id);
     });
@@ -185,14 +186,24 @@ void rollbacks::check_overdue(const task_id& member) {
     if (step == nullptr || step->spec.further.get(undo_owed))
       return;
     if (blocked_.count(member) > 0)
-      proposals_.add(overdue_undo_command{member, "another task has held the scope of its snapshot" + waited});
+      report_overdue(member, "another task has held the scope of its snapshot" + waited);
     else if (const auto undo = step->spec.further.get(compensated_by))
       links_.look_up(*undo, [this, member, waited](const task_record* task) {
         if (task != nullptr && task->state.status == task_status::queued)
-          proposals_.add(overdue_undo_command{member, "compensating task " + to_string(task->spec.id) +
-                                                        " has not started" + waited});
+          report_overdue(member, "compensating task " + to_string(task->spec.id) + " has not started" + waited);
       });
   });
+}
+
+// The undos that wait for their turn are overdue too.
+void rollbacks::report_overdue(const task_id& member, std::string why) {
+  const auto of = workflow_of_.find(member);
+  if (of == workflow_of_.end())
+    return;
+  proposals_.add(overdue_undo_command{member, std::move(why)});
+  for (const auto& [finished_at, id] : workflows_[of->second].tasks)
+    proposals_.add(
+      overdue_undo_command{id, "it is undone after task " + to_string(member) + ", whose undo is overdue"});
 }
 
 // `follow` learns of its end, unless it has ended already.

@@ -74,6 +74,7 @@ private:
   void begin_restore(const task_id& id);
   void run_compensating_task(const task_id& step, const std::string& task_type);
   void check_overdue(const task_id& member);
+  void report_overdue(const task_id& member, std::string why);
   void member_ended(const task_id& id, bool done);
 
   proposals& proposals_;

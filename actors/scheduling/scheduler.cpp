@@ -162,6 +162,14 @@ leadership::links scheduler_state::make_links() {
         snapshotter_of(node), page_timeout, snapshots_since_request{}, [then](snapshots_since& x) { then(x.time); },
         [then](const caf::error& x) { then(x); });
   };
+  to.files.later_changes = [=](const std::string& node, const task_id& id, const auto& then) {
+    if (format_ < owed_undo_format)
+      then(later_changes_reply{});
+    else
+      ask<later_changes_reply>(
+        snapshotter_of(node), restore_timeout, later_changes_request{id},
+        [then](later_changes_reply& x) { then(std::move(x)); }, [then](const caf::error& x) { then(x); });
+  };
   to.files.count_holds = [this](const std::string& node, int change) {
     auto& holds = fleet_.at(node).work.overdue_restores;
     holds = std::max(0, holds + change); // a removed edge node is forgotten with its count

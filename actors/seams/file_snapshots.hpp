@@ -106,6 +106,10 @@ public:
   /// The complete captures whose names begin with `prefix`, by name.
   virtual std::vector<stored_snapshot> list(const std::string& prefix) = 0;
 
+  /// The names of later captures whose attempts have changed files in this one's scope, and were not restored. What an
+  /// attempt has changed is determined when its capture is first kept or dropped.
+  virtual failure list_later_changes(const std::string& /*name*/, std::vector<std::string>& /*names*/) { return {}; }
+
   /// When the place of the captures was first used; the first call records `now`. If an attempt started before that,
   /// its capture may have been lost with an earlier disk or directory.
   virtual timestamp exists_since(timestamp /*now*/) { return {}; }

@@ -2,6 +2,7 @@
 
 #include "actors/state/keys.hpp"
 #include "actors/state/scope_set.hpp"
+#include "config/text/strings.hpp"
 #include "messages/owed_undo.hpp"
 
 #include <algorithm>
@@ -11,14 +12,21 @@ namespace overwatch {
 
 namespace {
 
-std::vector<std::string> changed_scopes(const task_entry& x) {
-  auto result = file_scopes_on(*x.spec, x.state.node);
-  for (auto& scope : scopes_of({x.spec->snapshot.keys, {}}))
-    result.push_back(std::move(scope));
-  return result;
-}
+std::vector<std::string> changed_scopes(const task_entry& x) { return scopes_of({x.spec->snapshot.keys, {}}); }
 
 } // namespace
+
+std::string describe_later_changes(const std::vector<task_id>& ids) {
+  if (ids.empty())
+    return {};
+  return (ids.size() == 1 ? "the later changes of task " : "the later changes of the tasks ") +
+         strings::join(ids, ", ", [](const task_id& id) { return to_string(id); }) +
+         (ids.size() >= max_later_changes ? " and possibly others" : "");
+}
+
+std::string refusal_to_erase(const std::vector<task_id>& ids) {
+  return "a restore would erase " + describe_later_changes(ids) + ", so only an operator can start it";
+}
 
 kept_snapshots::kept_snapshots(partition_context& context, task_table& tasks)
   : tasks_{tasks}, prefix_{keys::prefix(context.partition, 'S') + 'c'}, index_{context} {}
@@ -35,8 +43,7 @@ std::vector<task_id> kept_snapshots::overlapping(const task_entry& x) const {
   for (const auto& scope : changed_scopes(x)) {
     add_all(prefix_ + scope);
     for (size_t size = 1; size < scope.size(); ++size)
-      if (scope.front() == 'k' || scope[size - 1] == '/')
-        add_all(prefix_ + scope.substr(0, size) + '\0');
+      add_all(prefix_ + scope.substr(0, size) + '\0');
   }
   found.erase(x.spec->id);
   return {found.begin(), found.end()};

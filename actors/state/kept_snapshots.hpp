@@ -8,10 +8,16 @@
 
 namespace overwatch {
 
-/// Maintains `later_changes` of the completed tasks whose snapshots are kept, from `owed_undo_format` on.
+/// For messages; empty without tasks.
+std::string describe_later_changes(const std::vector<task_id>& ids);
+
+/// Why an automatic restore has failed.
+std::string refusal_to_erase(const std::vector<task_id>& ids);
+
+/// Maintains `later_changes` of the completed tasks whose keys are kept, from `owed_undo_format` on.
 ///
-/// It indexes those tasks by scope. A task leaves the index with its snapshot, or once it has `max_later_changes`, so a
-/// completion updates a bounded number of tasks on average.
+/// It indexes those tasks by key prefix. A task leaves the index with its snapshot, or once it has `max_later_changes`,
+/// so a completion updates a bounded number of tasks on average.
 class kept_snapshots {
 public:
   kept_snapshots(partition_context& context, task_table& tasks);

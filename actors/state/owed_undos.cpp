@@ -2,7 +2,7 @@
 
 #include "actors/state/command_replies.hpp"
 #include "actors/state/keys.hpp"
-#include "config/text/strings.hpp"
+#include "actors/state/scope_set.hpp"
 #include "messages/compensation.hpp"
 
 #include <algorithm>
@@ -27,14 +27,8 @@ owed_undo restore_of(const task_entry& x, owed_phase stage) {
   return {false, stage, x.spec->snapshot.files.empty() ? std::string{} : x.state.node};
 }
 
-// Empty if there are none.
-std::string describe_later_changes(const task_spec& x) {
-  const auto ids = x.further.get(later_changes).value_or(std::vector<task_id>{});
-  if (ids.empty())
-    return {};
-  return (ids.size() == 1 ? "the later changes of task " : "the later changes of the tasks ") +
-         strings::join(ids, ", ", [](const task_id& id) { return to_string(id); }) +
-         (ids.size() >= max_later_changes ? " and possibly others" : "");
+std::vector<task_id> later_changes_of(const task_spec& x) {
+  return x.further.get(later_changes).value_or(std::vector<task_id>{});
 }
 
 } // namespace
@@ -73,8 +67,8 @@ void owed_undos::list(const task_spec& x) {
 
 void owed_undos::owe_compensation(task_entry& step) {
   const auto* task = tasks_.lookup(step.spec->further.get(compensated_by).value_or(task_id{}));
-  if (task != nullptr && !is_given_up(step))
-    owe(step, owed_undo{true, owed_phase::open, task->spec->placement.node});
+  if (!is_given_up(step))
+    owe(step, owed_undo{true, owed_phase::open, task != nullptr ? task->spec->placement.node : std::string{}});
 }
 
 void owed_undos::task_ended(task_entry& x, applied_entry& out) {
@@ -82,9 +76,7 @@ void owed_undos::task_ended(task_entry& x, applied_entry& out) {
     return;
   if (x.spec->further.get(undo_owed))
     list(*x.spec);
-  const auto& scope = x.spec->snapshot;
-  if (x.state.status == task_status::completed && x.state.fence.attempt > 0 &&
-      (!scope.files.empty() || !scope.keys.empty())) {
+  if (x.state.status == task_status::completed && x.state.fence.attempt > 0 && has_snapshot_scope(*x.spec)) {
     kept_.add_change(x);
     if (x.state.snapshot_until && workflows_.may_compensate(x.spec->workflow)) {
       tasks_.edit_spec(x).further.set(kept_for_workflow, true);
@@ -166,6 +158,8 @@ command_result owed_undos::begin_rollback(const rollback_command& x, task_entry&
     owe(task, restore_of(task, owed_phase::open));
     return report(task, rollback_status::failed, why, out);
   };
+  if (x.is_automatic && task.state.rollback == rollback_status::done)
+    return refused(x.id, wrong_status(x.id, task.state.status, "it has already been rolled back"));
   if (!keeps_snapshot(task) && x.is_automatic && !is_given_up(task))
     return fail("the snapshot has expired");
   if (!keeps_snapshot(task))
@@ -178,8 +172,10 @@ command_result owed_undos::begin_rollback(const rollback_command& x, task_entry&
     return refused(x.id, {ec::conflict, x.is_automatic ? std::string{busy_scope_field} : "/id",
                           "a running task has " + describe_scope(*other) +
                             " in its snapshot, which overlaps: try again when it has ended"});
-  if (const auto later = describe_later_changes(*task.spec); x.is_automatic && !later.empty())
-    return fail("a restore would erase " + later + ", so only an operator can start it");
+  if (const auto later = later_changes_of(*task.spec); x.is_automatic && !later.empty())
+    return fail(refusal_to_erase(later));
+  if (x.is_automatic != task.spec->further.get(restores_automatically).value_or(false))
+    tasks_.edit_spec(task).further.set(restores_automatically, x.is_automatic);
   if (!is_completed)
     owe(task, restore_of(task, owed_phase::awaits_node));
   admission_.hold_scopes(task);
@@ -200,8 +196,8 @@ command_result owed_undos::end_rollback(task_entry& task, rollback_status status
   owe(task, std::nullopt);
   if (task.spec->further.get(kept_for_workflow))
     tasks_.edit_spec(task).further.take(kept_for_workflow);
-  if (const auto later = describe_later_changes(*task.spec); !later.empty())
-    message += "; this has erased " + later;
+  if (const auto later = later_changes_of(*task.spec); !later.empty())
+    message += "; this has erased " + describe_later_changes(later);
   if (task.state.status == task_status::completed)
     kept_.remove_change(task);
   else if (!unsettled_of(*task.spec).items.empty() || is_settling(*task.spec)) // the undos of its steps decide

@@ -8,6 +8,8 @@
 
 namespace overwatch {
 
+inline bool has_snapshot_scope(const task_spec& x) { return !x.snapshot.files.empty() || !x.snapshot.keys.empty(); }
+
 /// The scopes of a snapshot as text in which overlap is: one begins with the other. `f` and a path that ends in a
 /// slash, or `k` and a prefix of keys. Those that lie within another one of the same task are left out.
 std::vector<std::string> scopes_of(const snapshot_scope& x);

@@ -2,6 +2,7 @@
 
 #include "actors/state/command_replies.hpp"
 #include "actors/state/keys.hpp"
+#include "actors/state/scope_set.hpp"
 #include "messages/codec.hpp"
 #include "messages/compensation.hpp"
 #include "messages/owed_undo.hpp"
@@ -230,8 +231,7 @@ bool workflow_table::has_kept_snapshots(const workflow_record& record) {
   return context_.format >= owed_undo_format &&
          std::any_of(record.tasks.begin(), record.tasks.end(), [this](const auto& member) {
            const auto* task = tasks_.lookup(member.id);
-           return task != nullptr && task->state.snapshot_until &&
-                  (!task->spec->snapshot.files.empty() || !task->spec->snapshot.keys.empty());
+           return task != nullptr && task->state.snapshot_until && has_snapshot_scope(*task->spec);
          });
 }
 

@@ -1,6 +1,7 @@
 overwatch_library(snapshots LOOPS
   SOURCES
     capture.cpp
+    change_records.cpp
     content.cpp
     manifest.cpp
     mapped_writes.cpp

@@ -16,6 +16,7 @@
 ///       NAME/manifest              the snapshot exists once this does
 ///       NAME/until/N               the Nth expiry time; the last one is valid
 ///     NAME.files/content-ENTRY     a larger file
+///     changes.d/NAME               what its attempt has changed; see `change_records.hpp`
 ///     NAME/                        a whole snapshot of release 0.1.0: `manifest`, `pack`, `content-ENTRY` and `keep`
 namespace overwatch::snapshots {
 

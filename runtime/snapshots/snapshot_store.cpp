@@ -158,6 +158,71 @@ snapshot_records snapshot_store::records_of(const std::string& name) {
   return {database_, open_store(path).get(), name};
 }
 
+// -- later changes -------------------------------------------------------------
+
+// A damaged snapshot is left out: its own operations report it.
+void snapshot_store::load_changes() {
+  std::multimap<timestamp, std::pair<stored_snapshot, std::vector<std::string>>> found;
+  for (const auto& snapshot : list({}))
+    guarded([&] {
+      if (const auto x = records_of(snapshot.name).read_manifest())
+        found.insert({x->started, {snapshot, scope_paths_of(*x)}});
+    });
+  auto& changes = changes_.emplace(options_.directory);
+  for (auto& [started, x] : found)
+    changes.add_snapshot(x.first.name, started, std::move(x.second), !x.first.keep_until);
+}
+
+template <class Use>
+auto snapshot_store::with_changes(Use use) {
+  const std::lock_guard<std::mutex> guard{changes_mutex_};
+  if (!changes_)
+    load_changes();
+  return use(*changes_);
+}
+
+// A scope that can no longer be scanned counts as changed.
+std::vector<std::string> snapshot_store::changes_since_capture(const std::string& name) {
+  const auto before = records_of(name).read_manifest();
+  if (!before)
+    return {};
+  auto result = scope_paths_of(*before);
+  guarded([&] {
+    std::string path;
+    open_store(path);
+    const auto after = scan(roots_, result, options_.limits, path, [] { return false; });
+    result = changed_paths(*before, after, options_.limits.recent);
+  });
+  return result;
+}
+
+// A failure must not prevent a drop, which may free the disk. A record that could not be written stays in memory.
+void snapshot_store::record_changes(const std::string& name) {
+  guarded([&] {
+    if (!with_changes([&](change_records& x) { return x.is_open(name); }))
+      return;
+    const auto is_needed = with_changes([&](change_records& x) { return x.needs_record(name); });
+    const auto paths = is_needed ? changes_since_capture(name) : std::vector<std::string>{};
+    with_changes([&](change_records& x) { x.close(name, paths); });
+  });
+}
+
+// An open snapshot may be closed meanwhile, so the records are read last.
+failure snapshot_store::list_later_changes(const std::string& name, std::vector<std::string>& names) {
+  return guarded([&] {
+    std::set<std::string> found;
+    for (const auto& other : with_changes([&](change_records& x) { return x.open_after(name); })) {
+      std::vector<std::string> paths;
+      if (guarded([&] { paths = changes_since_capture(other); }) ||
+          with_changes([&](change_records& x) { return x.overlaps(name, paths); }))
+        found.insert(other);
+    }
+    for (auto& other : with_changes([&](change_records& x) { return x.recorded_after(name); }))
+      found.insert(std::move(other));
+    names.assign(found.begin(), found.end());
+  });
+}
+
 // -- capture -------------------------------------------------------------------
 
 capture_result snapshot_store::capture(const std::string& name, const capture_scope& scope, const stop_check& stop) {
@@ -207,6 +272,7 @@ void snapshot_store::capture_once(const std::string& name, const capture_scope& 
     files.keep(); // a commit that fails may still take effect; if not, the next start removes them
   }
   database_.commit(staged);
+  guarded([&] { with_changes([&](change_records& y) { y.add_snapshot(name, x.started, scope_paths_of(x), true); }); });
   answer(x);
 }
 
@@ -236,6 +302,7 @@ restore_result snapshot_store::restore(const std::string& name, const stop_check
       return;
     restorer work{*x, records, name, roots_, options_.limits, stop};
     work.run();
+    guarded([&] { with_changes([&](change_records& y) { y.close(name, {}); }); });
     result.counts = work.counts();
     result.hook_state = std::move(x->hook_state);
   });
@@ -250,7 +317,9 @@ failure snapshot_store::drop(const std::string& name) {
     busy_name busy{*this, name};
     std::string path;
     auto store = open_store(path);
+    record_changes(name);
     erase_from_database(database_, name);
+    guarded([&] { with_changes([&](change_records& x) { x.remove_snapshot(name); }); });
     auto files = name + std::string{files_suffix};
     remove_tree(store.get(), files, files, {});
     auto away = name + std::string{dropped};  // the rest is for the layout of release 0.2
@@ -270,6 +339,7 @@ failure snapshot_store::keep(const std::string& name, timestamp until) {
     busy_name busy{*this, name};
     std::string path;
     auto store = open_store(path);
+    record_changes(name);
     staging_directory staging{store.get(), name + std::string{partial}};
     records.set_expiry(until, path + '/' + staging.name());
   });

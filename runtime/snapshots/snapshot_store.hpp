@@ -1,6 +1,7 @@
 #pragma once
 
 #include "config/fs/owned_fd.hpp"
+#include "runtime/snapshots/change_records.hpp"
 #include "runtime/snapshots/places.hpp"
 #include "runtime/snapshots/scan.hpp"
 #include "runtime/snapshots/snapshot_records.hpp"
@@ -29,6 +30,7 @@ public:
   failure keep(const std::string& name, timestamp until) override;
   snapshot_description describe(const std::string& name, size_t max_entries) override;
   std::vector<stored_snapshot> list(const std::string& prefix) override;
+  failure list_later_changes(const std::string& name, std::vector<std::string>& names) override;
   timestamp exists_since(timestamp now) override;
   failure remove_leftovers() override;
 
@@ -41,11 +43,20 @@ private:
                     capture_result& result);
   void require_space(int store, uint64_t bytes) const;
 
+  /// Calls `use` with the change records, while no other thread has them.
+  template <class Use>
+  auto with_changes(Use use);
+  void load_changes();
+  std::vector<std::string> changes_since_capture(const std::string& name);
+  void record_changes(const std::string& name);
+
   snapshot_store_options options_;
   snapshots::root_set roots_;
   bundle_store database_;
   std::mutex mutex_;
   std::set<std::string> busy_; // names that an operation makes or removes now
+  std::mutex changes_mutex_;
+  std::optional<snapshots::change_records> changes_; // loaded on first use
 };
 
 } // namespace overwatch

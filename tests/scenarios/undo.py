@@ -239,6 +239,40 @@ class UndoTest(unittest.TestCase):
         self.assertEqual((self.cluster.read("s3", self.version), record["rollback"]), ("old", "done"))
         self.assertEqual(self.cluster.workflow(workflow)["compensation"], "done")
 
+    def test_a_later_task_that_changes_nothing_prevents_no_rollback(self) -> None:
+        workflow, tasks = self.begin_release(self.deploy("s1", "first"))
+        self.assert_completes(self.cluster.submit(self.cluster.command(f"cat {self.version}", "s1", self.app)))
+        self.reject(tasks)
+        self.ended(workflow)
+        self.assertEqual(self.settled(tasks["deploy"])["rollback"], "done")
+        self.assertEqual(self.cluster.read("s1", self.version), "old")
+
+    def test_a_rollback_through_a_link_erases_no_later_change_of_its_target(self) -> None:
+        cluster, link = self.cluster, f"{self.app}.link"
+        (cluster.files("edge") / link).symlink_to(self.app)
+        workflow, tasks = self.begin_release(cluster.command(f"echo first > {link}/version", "edge", link))
+        self.assert_completes(later := cluster.submit(self.deploy("edge", "second")))
+        self.reject(tasks)
+        self.ended(workflow)
+        eventually(lambda: later in cluster.task(tasks["deploy"])["rollback_message"])
+        self.assertEqual(cluster.read("edge", self.version), "second")
+        cluster.call("POST", f"tasks/{tasks['deploy']}/rollback", {})
+        self.settled(tasks["deploy"])
+
+    def test_the_undos_behind_an_overdue_compensation_are_owed(self) -> None:
+        cluster = self.cluster
+        register = cluster.command("true", "edge", compensation=cluster.command("true"))
+        workflow, tasks = cluster.submit_chain(deploy=self.deploy("s1", "new"), register=register, promote=APPROVAL)
+        self.assert_completes(tasks["register"])
+        cluster.edge.kill()
+        self.reject(tasks)
+        eventually(lambda: owed(cluster.task(tasks["deploy"])) == [("restore", "s1")])
+        self.assertIn(tasks["register"], cluster.get(f"tasks/{tasks['deploy']}/why")["sentence"])
+        cluster.revive()
+        self.assertEqual(self.ended(workflow)["compensation"], "done")
+        self.settled(tasks["deploy"])
+        self.assertEqual(cluster.read("s1", self.version), "old")
+
     def test_only_a_rollback_by_hand_erases_a_later_change(self) -> None:
         cluster, barrier = self.cluster, self.cluster.barrier()
         verify = cluster.command(f"{barrier.script}; false")

@@ -210,6 +210,24 @@ TEST_F(SnapshotterTest, CapturesThatExpiredMeanwhileAreDroppedUnlessALeaderNeeds
   EXPECT_EQ(files->kept.count(name_of(two, 1)), 1u);
 }
 
+TEST_F(SnapshotterTest, CutOffNodeKeepsWhatALeaderMayAskFor) {
+  ask<capture_reply>(capture_of(one, 1));
+  release(one, time() + 30s);
+  caf::anon_send(handle, caf::update_atom::value, false);
+  settle();
+  advance(60s);
+  ask<capture_reply>(capture_of(two, 1));
+  release(two, time() + 30s);
+  advance(60s);
+  EXPECT_EQ(files->kept.count(name_of(two, 1)), 0u) << "no leader knows it";
+  caf::anon_send(handle, caf::update_atom::value, true);
+  settle();
+  for (auto dropped : {false, true}) {
+    advance(60s);
+    EXPECT_EQ(files->kept.empty(), dropped);
+  }
+}
+
 TEST_F(SnapshotterTest, DescriptionShowsTheNewestWithABound) {
   options.max_shown = 2;
   ask<capture_reply>(capture_of(one, 4, {"/a", "/b", "/c"}));

@@ -22,6 +22,7 @@ protected:
     x.release = [this](const std::string&, const release_snapshot& what) { released.push_back(what); };
     x.list = [this](const std::string&, const auto& then) { then(stored); };
     x.since = [this](const std::string&, const auto& then) { then(has_snapshots_since); };
+    x.later_changes = [this](const std::string&, const task_id&, const auto& then) { then(later); };
     x.count_holds = [this](const std::string&, int change) { holds += change; };
     x.look_up = [this](const task_id& id, const auto& then) {
       if (auto found = tasks.find(id); found != tasks.end())
@@ -46,6 +47,7 @@ protected:
   std::vector<reply> asked;
   std::vector<release_snapshot> released;
   stored_snapshots stored;
+  later_changes_reply later;
   std::map<task_id, task_record> tasks;
   std::optional<result> ended;
   timestamp has_snapshots_since{};
@@ -64,6 +66,32 @@ TEST_F(CapturedFilesTest, FilesArePutBackWhereTheyWereCaptured) {
   asked[0](restored());
   EXPECT_EQ(ended, result::restored);
   EXPECT_TRUE(subject.empty());
+}
+
+TEST_F(CapturedFilesTest, OnlyARestoreByHandErasesLastingChanges) {
+  const task_id workflow{9, 1};
+  const task_id own{2, 1};
+  const task_id reverted{3, 1};
+  const task_id unreported{4, 1};
+  tasks[own].spec.workflow = workflow;
+  tasks[reverted].state.rollback = rollback_status::done;
+  tasks[own].state.status = tasks[reverted].state.status = task_status::completed;
+  captured_files::attempt completed{"far", {}, true, false, true, true, workflow};
+  later.tasks = {own, reverted};
+  restore(completed);
+  EXPECT_EQ(asked.size(), 1u);
+
+  later.tasks.push_back(unreported);
+  restore(completed);
+  EXPECT_EQ(ended, result::failed);
+  EXPECT_NE(said.find("of task " + to_string(unreported)), std::string::npos) << said;
+
+  completed.is_automatic = false;
+  restore(completed);
+  ASSERT_EQ(asked.size(), 2u);
+  asked[1](restored());
+  EXPECT_EQ(ended, result::restored);
+  EXPECT_NE(said.find("erased the later changes of task " + to_string(unreported)), std::string::npos) << said;
 }
 
 TEST_F(CapturedFilesTest, NodeThatIsAwayIsWaitedFor) {

@@ -403,6 +403,8 @@ protected:
         [](const describe_snapshot&) { return snapshot_files{}; },
         [](const stored_snapshots_request&) { return stored_snapshots{}; },
         [](const snapshots_since_request&) { return snapshots_since{}; },
+        [](const later_changes_request&) { return later_changes_reply{}; },
+        [](caf::update_atom, bool) {},
         [](caf::tick_atom) {},
       };
     });

@@ -103,7 +103,7 @@ exit_code show_snapshot(const command_context& context, const std::string& id) {
     fact_list facts;
     facts.add("task", text_of(snapshot, "id"));
     facts.add("attempt", text_of(snapshot, "attempt"));
-    facts.add("kept", is_true(snapshot, "stored") ? "yes" : "no, it is no longer needed");
+    facts.add("kept", is_true(snapshot, "stored") ? "yes" : "no");
     facts.add("kept until", short_time(text_of(snapshot, "kept_until")));
     facts.add("files", format_count(count_of(snapshot, "entries")) + ", " +
                          format_bytes(number_of(snapshot, "bytes").value_or(0)));

@@ -1,0 +1,171 @@
+#include "runtime/snapshots/change_records.hpp"
+
+#include "config/fs/durable_files.hpp"
+#include "config/fs/owned_fd.hpp"
+#include "config/fs/paths.hpp"
+#include "messages/codec.hpp"
+#include "runtime/snapshots/metadata.hpp"
+#include "runtime/snapshots/places.hpp"
+#include "runtime/snapshots/trouble.hpp"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <utility>
+
+namespace overwatch::snapshots {
+
+namespace {
+
+constexpr size_t max_changed_paths = 32;
+
+using timed_paths = change_records::paths_since;
+
+bool have_common_files(const std::vector<std::string>& xs, const std::vector<std::string>& ys) {
+  return std::any_of(xs.begin(), xs.end(), [&](const std::string& x) {
+    return std::any_of(ys.begin(), ys.end(), [&](const std::string& y) { return is_within(x, y) || is_within(y, x); });
+  });
+}
+
+bool follows(const timed_paths& later, const timed_paths& earlier) {
+  return later.started > earlier.started && have_common_files(later.paths, earlier.paths);
+}
+
+// A directory's times change with its entries, which are compared themselves. Where a file system counts whole seconds,
+// a change soon after the capture may have left the times as they were.
+bool is_unchanged(const saved_entry& x, const saved_entry& y, timestamp trusted_before) {
+  if (x.kind != y.kind || x.metadata.mode != y.metadata.mode || x.metadata.owner != y.metadata.owner ||
+      x.metadata.group != y.metadata.group)
+    return false;
+  if (x.kind == captured_kind::directory || x.kind == captured_kind::absent)
+    return true;
+  return x.inode == y.inode && x.size == y.size && x.changed == y.changed &&
+         (x.changed.nanoseconds != 0 || timestamp{std::chrono::seconds{x.changed.seconds}} < trusted_before);
+}
+
+} // namespace
+
+std::vector<std::string> scope_paths_of(const manifest& x) {
+  std::vector<std::string> result;
+  for (const auto& scope : x.scopes)
+    result.push_back(scope.path);
+  return result;
+}
+
+std::vector<std::string> changed_paths(const manifest& before, const manifest& after, milliseconds recent) {
+  std::map<std::string, const saved_entry*> unmatched;
+  for (uint32_t i = 0; i < before.entries.size(); ++i)
+    unmatched.emplace(before.path_of(i), &before.entries[i]);
+  std::vector<std::string> result;
+  for (uint32_t i = 0; i < after.entries.size(); ++i) {
+    auto path = after.path_of(i);
+    const auto old = unmatched.extract(path);
+    if (old ? !is_unchanged(*old.mapped(), after.entries[i], before.started - recent)
+            : after.entries[i].kind != captured_kind::absent)
+      result.push_back(std::move(path));
+  }
+  for (const auto& [path, entry] : unmatched)
+    result.push_back(path);
+  return result.size() <= max_changed_paths ? result : scope_paths_of(before);
+}
+
+change_records::change_records(const std::string& store) : directory_{store + "/changes.d"} {
+  const owned_fd directory{::open(directory_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
+  if (!directory && errno == ENOENT)
+    return;
+  if (!directory)
+    fail("open", directory_);
+  for (const auto& name : names_in(directory.get(), directory_)) {
+    const auto bytes = read_rest(open_file(directory.get(), name).get());
+    if (paths_since x; name.find('.') == std::string::npos && bytes && decoder{*bytes}(x.started, x.paths))
+      records_.emplace(name, std::move(x));
+  }
+}
+
+void change_records::add_snapshot(const std::string& name, timestamp started, std::vector<std::string> scopes,
+                                  bool is_open) {
+  if (snapshots_.count(name) > 0)
+    return;
+  latest_ = std::max(started, latest_ + std::chrono::microseconds{1});
+  snapshots_.emplace(name, paths_since{latest_, std::move(scopes), is_open});
+}
+
+// Pruning compares each record with the snapshots, so it waits for as many drops as there are records.
+void change_records::remove_snapshot(const std::string& name) {
+  snapshots_.erase(name);
+  if (drops_until_pruning_ > 0 && !snapshots_.empty()) {
+    --drops_until_pruning_;
+    return;
+  }
+  std::vector<std::string> unneeded;
+  for (const auto& record : records_)
+    if (std::none_of(snapshots_.begin(), snapshots_.end(),
+                     [&](const auto& x) { return follows(record.second, x.second); }))
+      unneeded.push_back(record.first);
+  for (const auto& record : unneeded)
+    erase_record(record);
+  drops_until_pruning_ = records_.size();
+}
+
+bool change_records::is_open(const std::string& name) const {
+  const auto own = snapshots_.find(name);
+  return own != snapshots_.end() && own->second.is_open;
+}
+
+// Names begin with the ids of tasks, so the newest snapshots, which have the fewest records, tend to come last.
+bool change_records::needs_record(const std::string& name) const {
+  if (!is_open(name))
+    return false;
+  const auto& own = snapshots_.at(name);
+  return std::any_of(snapshots_.rbegin(), snapshots_.rend(), [&](const auto& x) {
+    return follows(own, x.second) && recorded_after(x.first).size() < max_per_snapshot;
+  });
+}
+
+void change_records::close(const std::string& name, std::vector<std::string> paths) {
+  const auto own = snapshots_.find(name);
+  if (own == snapshots_.end())
+    return;
+  own->second.is_open = false;
+  if (paths.empty()) {
+    erase_record(name);
+    return;
+  }
+  auto& record = records_[name] = {own->second.started, std::move(paths)};
+  std::string bytes;
+  encoder{bytes}(record.started, record.paths);
+  if ((::mkdir(directory_.c_str(), 0700) != 0 && errno != EEXIST) || !write_atomically(directory_ + '/' + name, bytes))
+    fail("write", directory_ + '/' + name);
+}
+
+void change_records::erase_record(const std::string& name) {
+  if (records_.erase(name) > 0)
+    ::unlink((directory_ + '/' + name).c_str());
+}
+
+std::vector<std::string> change_records::open_after(const std::string& name) const {
+  std::vector<std::string> result;
+  if (const auto own = snapshots_.find(name); own != snapshots_.end())
+    for (const auto& [other, x] : snapshots_)
+      if (x.is_open && follows(x, own->second))
+        result.push_back(other);
+  return result;
+}
+
+std::vector<std::string> change_records::recorded_after(const std::string& name) const {
+  std::vector<std::string> result;
+  if (const auto own = snapshots_.find(name); own != snapshots_.end())
+    for (const auto& [other, x] : records_)
+      if (follows(x, own->second))
+        result.push_back(other);
+  return result;
+}
+
+bool change_records::overlaps(const std::string& name, const std::vector<std::string>& paths) const {
+  const auto own = snapshots_.find(name);
+  return own != snapshots_.end() && have_common_files(own->second.paths, paths);
+}
+
+} // namespace overwatch::snapshots
