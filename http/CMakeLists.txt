@@ -8,7 +8,7 @@ add_subdirectory(compat)
 
 # mcp/, page/ and status/ are compiled with the assembly, because a library of their own would cost each a translation unit.
 overwatch_library(http
-  SOURCES dispatcher.cpp openapi.cpp openapi/paths.cpp openapi/schemas.cpp routes.cpp server.cpp
+  SOURCES dispatcher.cpp openapi.cpp openapi/paths.cpp openapi/schemas.cpp reply_fields.cpp routes.cpp server.cpp
     mcp/mcp.cpp mcp/message.cpp mcp/tools.cpp mcp/wait.cpp page/page.cpp
     status/public_status.cpp status/status_routes.cpp status/status_source.cpp status/status_views.cpp
   LINK overwatch::http_compat)

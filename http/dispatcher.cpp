@@ -3,6 +3,7 @@
 #include "http/api/door_guard.hpp"
 #include "http/api/heartbeat_ping.hpp"
 #include "http/page/page.hpp"
+#include "http/reply_fields.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -152,6 +153,8 @@ response dispatcher::handle(routed_exchange& x, const route& row) {
   call.parameters.check(row.query, errors);
   if (!errors.empty() && !is_ping_route(row))
     return error_response(errors);
+  if (row.takes_own_reply)
+    drop_reply_fields(row, call.body);
   return x.fast ? row.prompt(service_, call) : run_route(service_, row, call);
 }
 

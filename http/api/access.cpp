@@ -88,6 +88,7 @@ std::vector<route> access_routes() {
       .named("getAccess", "Get the authentication mode and access keys")
       .returns(200, "Access", "All keys, without their secrets."),
     route{"PUT", "/api/overwatch/access", needs::admin, put_access}
+      .ignores_reply_fields()
       .named("setAccess", "Enable or disable authentication")
       .details("In a closed cluster, remote clients need an access key.")
       .needs_body("AccessChange")

@@ -88,6 +88,7 @@ std::vector<route> gate_routes() {
       .with_header(definition_tag_header())
       .fails_with({404}),
     route{"PUT", "/api/overwatch/gates/{name}", needs::operator_, definition_handler<put_gate>}
+      .ignores_reply_fields()
       .named("setGate", "Create or update a gate")
       .details("With `kind`, the body replaces the definition, and omitted fields get their defaults. Without it, the "
                "body only switches the gate. A new gate is manual and open by default.")

@@ -248,6 +248,7 @@ std::vector<route> receiver_routes() {
       .with_header(definition_tag_header())
       .fails_with({404}),
     route{"PUT", "/api/overwatch/receivers/{name}", needs::admin, put_receiver}
+      .ignores_reply_fields()
       .named("putReceiver", "Create or replace a managed receiver")
       .details("A name has at most 64 bytes, and a cluster at most 50 managed receivers. A new receiver, or one with a "
                "new destination, is sent the open alerts.")

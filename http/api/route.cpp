@@ -49,6 +49,7 @@ route& route::with_slashes() { return set_and_return(*this, takes_rest, true); }
 route& route::unaudited() { return set_and_return(*this, is_audited, false); }
 route& route::with_fast_path(handler fast) { return set_and_return(*this, prompt, fast); }
 route& route::untimed() { return set_and_return(*this, is_timed, false); }
+route& route::ignores_reply_fields() { return set_and_return(*this, takes_own_reply, true); }
 route& route::tagged(std::string_view tag) { return set_and_return(*this, described.tag, tag); }
 route& route::details(std::string_view text) { return set_and_return(*this, described.details, text); }
 

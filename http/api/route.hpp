@@ -92,6 +92,7 @@ struct route {
   handler prompt = nullptr; ///< does the same and never waits, for the fast path; only with an exact pattern
   bool is_timed = true;     ///< `false`: the client chooses how long `prompt` takes
   operation described{};
+  bool takes_own_reply = false; ///< see `http/reply_fields.hpp`
 
   // -- how it is served
 
@@ -100,6 +101,7 @@ struct route {
   route& unaudited();
   route& with_fast_path(handler fast);
   route& untimed();
+  route& ignores_reply_fields();
 
   // -- what it takes and returns
 

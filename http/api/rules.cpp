@@ -139,6 +139,7 @@ std::vector<route> rule_routes() {
       .with_header(definition_tag_header())
       .fails_with({404}),
     route{"PUT", "/api/overwatch/rules/{name}", needs::operator_, definition_handler<put_rule>}
+      .ignores_reply_fields()
       .named("putRule", "Create, replace or update a rule")
       .details("With `make` or `task`, the body is a complete definition. Otherwise only the given fields change.")
       .takes({dry_run_parameter(), if_match_parameter(), if_none_match_parameter()})

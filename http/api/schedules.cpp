@@ -148,6 +148,7 @@ std::vector<route> schedule_routes() {
       .with_header(definition_tag_header())
       .fails_with({404}),
     route{"PUT", "/api/overwatch/schedules/{name}", needs::operator_, definition_handler<put_schedule>}
+      .ignores_reply_fields()
       .named("putSchedule", "Create or replace a schedule")
       .details("Runs that were due before the change are not caught up.")
       .takes({dry_run_parameter(), if_match_parameter(), if_none_match_parameter()})

@@ -82,6 +82,7 @@ std::vector<route> silence_routes() {
       .with_header(definition_tag_header())
       .fails_with({404}),
     route{"PUT", "/api/overwatch/silences/{name}", needs::operator_, definition_handler<put_silence>}
+      .ignores_reply_fields()
       .named("putSilence", "Create or replace a silence")
       .takes({dry_run_parameter(), if_match_parameter(), if_none_match_parameter()})
       .needs_body("NewSilence")

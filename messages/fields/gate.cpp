@@ -132,8 +132,8 @@ const table<time_window>& window_fields() {
 const table<set_gate_request>& gate_switch_fields() {
   static const auto rows = {
     field<&set_gate_request::open>("open", "Opens or closes a manual gate. Omitted: unchanged."),
-    author_field<&set_gate_request::by>(),
-    field<&set_gate_request::reason>("reason", "The reason.").bytes(0, gate_reason_bytes),
+    author_field<&set_gate_request::by>().takes_null(),
+    field<&set_gate_request::reason>("reason", "The reason.").bytes(0, gate_reason_bytes).takes_null(),
   };
   static const table<set_gate_request> all{"gate_switch", rows, check_gate_switch};
   return all;
