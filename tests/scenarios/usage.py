@@ -1,6 +1,6 @@
 """What a server process uses, for benchmarks."""
 
-import os
+import time
 import urllib.error
 from pathlib import Path
 
@@ -8,13 +8,12 @@ from fleet import Server
 
 
 def cpu_s(server: Server) -> float:
-    fields = Path(f"/proc/{server.process.pid}/stat").read_text().rpartition(")")[2].split()
-    return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+    return time.clock_gettime(~server.process.pid << 3 | 2)  # the clock that clock_getcpuclockid(3) returns
 
 
-def memory_mb(server: Server) -> float:
+def memory_mb(server: Server, field: str = "VmRSS") -> float:
     status = Path(f"/proc/{server.process.pid}/status").read_text()
-    return int(status.partition("VmRSS:")[2].split()[0]) * 1024 / 1e6
+    return int(status.partition(f"{field}:")[2].split()[0]) * 1024 / 1e6
 
 
 def is_ready(server: Server) -> bool:
