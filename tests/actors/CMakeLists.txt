@@ -154,6 +154,7 @@ overwatch_test(actors
     state/settlement_rule_test.cpp
     state/settlement_test.cpp
     state/entities_test.cpp
+    state/step_keys_test.cpp
     state/step_replay_test.cpp
     state/steps_test.cpp
     front/retry_answers_test.cpp
@@ -169,5 +170,9 @@ overwatch_test(actors
     front/actor_probe_test.cpp
     state/task_template_test.cpp
     scheduling/start_rule_test.cpp
-  LINK overwatch::actors overwatch_test_support overwatch::replication dep::rapidcheck)
+    automation/generator_lua_test.cpp
+    scheduling/edge_scheduling_test.cpp
+  LINK overwatch::actors overwatch::rules overwatch::http overwatch_test_support overwatch::replication dep::rapidcheck)
+set_source_files_properties(automation/generator_lua_test.cpp scheduling/edge_scheduling_test.cpp
+  PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 target_compile_definitions(test_actors PRIVATE PROJECT_DIRECTORY="${PROJECT_SOURCE_DIR}")

@@ -13,6 +13,5 @@ overwatch_test(edge
     ../actors/edge/host_test.cpp
     ../actors/edge/session_test.cpp
     ../actors/rollouts/rollout_book_test.cpp
-    ../actors/scheduling/edge_scheduling_test.cpp
-  LINK overwatch::actors overwatch::edge overwatch::series overwatch::snapshots overwatch_test_support)
+  LINK overwatch::actors_rollouts overwatch::edge overwatch::series overwatch::snapshots overwatch_test_support)
 target_compile_definitions(test_edge PRIVATE RELEASED_RECORDS="${CMAKE_CURRENT_SOURCE_DIR}/released")

@@ -3,4 +3,6 @@ overwatch_test(mcp
   LINK overwatch::mcp overwatch_process_support)
 target_compile_definitions(test_mcp PRIVATE TOOL_SERVER="${CMAKE_CURRENT_SOURCE_DIR}/tool_server.py"
   FAULTY_SERVER="${CMAKE_CURRENT_SOURCE_DIR}/faulty_server.py")
-add_dependencies(test_mcp overwatch)
+if(NOT OVERWATCH_SANITIZE) # tests/run.sh runs the tests that start a node without the sanitizers, which saves compiling it twice
+  add_dependencies(test_mcp overwatch)
+endif()
