@@ -4,7 +4,8 @@
 #
 #   tests/run.sh                 builds one configuration and runs every test once, except those that build packages
 #   tests/run.sh --dev FOLDER... the incremental build, and the tests of these folders (such as `cli`) or of all
-#   tests/run.sh --ci            --format, --lint, and every test once; code that parses input runs under ASan and UBSan
+#   tests/run.sh --ci            --format, --lint with clang-tidy only on what has changed since the last release, and every
+#                                test once except the longest suites; code that parses input runs under ASan and UBSan
 #   tests/run.sh --asan          only the unit tests, under AddressSanitizer and UBSan
 #   tests/run.sh --whole         only the tests of whole nodes and programs, without sanitizers
 #   tests/run.sh --format        only clang-format
@@ -12,8 +13,9 @@
 #   tests/run.sh --tsan          only the tests of actors and threads under ThreadSanitizer
 #   tests/run.sh --tidy          only clang-tidy over all sources
 #   tests/run.sh --all           all of the above, with more seeds and files in the largest tests
-#   tests/run.sh --release       builds the packages; runs the whole-node tests, the kill -9 rounds and the whole rehearsal
-#                                on their binary, and the simulations and other random tests with new seeds
+#   tests/run.sh --release       --lint; builds the packages; runs the whole-node tests, the kill -9 rounds, the whole rehearsal
+#                                and the benchmark of growth on their binary, the suites that --ci leaves out, and the
+#                                simulations and other random tests with new seeds
 #   tests/run.sh --release FILE  the same with an existing overwatch package (.deb) or binary
 #   tests/run.sh --release --previous BINARY   also upgrades a cluster of the previous release, node by node, runs that
 #                                release's library tests and examples against the new libraries and node, and compares
@@ -34,8 +36,23 @@ readonly sanitized=(messages storage config http socketio handlers system health
   replication fuzz vehicles obd2 edge rules cli mcp notify)
 # Likewise, but only with --asan: these tests are slow to build and to run there, and parse no outside input.
 readonly sanitized_apart=(actors simulation)
-# Of these, what measures its own memory, or is killed a hundred times: too slow there.
-readonly unsanitized='backup\.(LargeTest|CrashTest|ManyFilesTest|CreateTest\.KeepsManyRandomTrees)|storage\.ReplacementCrashTest|user_task\.UserTaskTest\.(Flood|HugeLine)|simulation\.NodeSimulationTest\.(Finds|Nothing|Runs)'
+# Of these, what measures its own memory, or is killed a hundred times: too slow there. The tests of mcp that start a node
+# are here because the sanitized build has none.
+readonly unsanitized='backup\.(LargeTest|CrashTest|ManyFilesTest|CreateTest\.KeepsManyRandomTrees)|storage\.ReplacementCrashTest|user_task\.UserTaskTest\.(Flood|HugeLine)|simulation\.NodeSimulationTest\.(Finds|Nothing|Runs)|mcp\.AgentTest|mcp\.FaultyServerNodeTest'
+# What --ci leaves to --release; a run without options has these too. Each must be in a folder that run_release tests.
+# CTest accepts only nine pairs of parentheses in one expression.
+readonly long_suites=(
+  'package\.lives$'
+  'clients\.(python_long|python_frameworks|python_django_tasks|typescript\.tools|typescript\.guide|typescript\.orders)$'
+  'page\.(looks|day|jobs|task_views|forms|status_views|public_status|delivery|receivers|routing|orders)$'
+  'scenarios\.(sysadmin|van|upkeep|server_rollouts)$'
+  'cluster\.(original_system|large_values)$'
+  'simulation\.[A-Za-z]*\.(Finds|RunsDoWhatTheyAreFor)' # these test the simulations, not the product
+  'series\.SeriesStoreTest\.TwoYears'
+  'backup\.(LargeTest|ManyFilesTest)'
+)
+# The last release, all of whose files have passed clang-tidy. Raise it after each release.
+readonly linted_commit=1cd5fe08
 readonly threaded=(messages actors http handlers system health user_task)
 # Of these, what needs threads of CAF's: their synchronisation is invisible to it, so its reports would be false.
 readonly real_scheduler='PoolTest|JournalTest\.Checkpoint'
@@ -67,7 +84,7 @@ test_folders() {
 }
 
 # configure(preset folders...): sets `compile` to the command that builds the tests of these folders and what they need, or
-# everything without one.
+# everything without one. The name of a test program, such as test_bench, builds only that program.
 configure() {
   local folder
   say "building $1 with $jobs compiler(s)"
@@ -76,7 +93,11 @@ configure() {
   # In a fresh clone nearly every file misses the compiler cache. The depend mode spares each miss a run of the preprocessor.
   [[ ${CI:-} != true ]] || compile=(env CCACHE_DEPEND=1 "${compile[@]}")
   for folder in "${@:2}"; do
-    compile+=(--target "$(test_folders | grep "/$folder\$")/all")
+    if [[ $folder == test_* ]]; then
+      compile+=(--target "$folder")
+    else
+      compile+=(--target "$(test_folders | grep "/$folder\$")/all")
+    fi
   done
 }
 
@@ -113,7 +134,7 @@ test_sanitized() {
 
 run_bytes() {
   finish_job asan-build
-  start_job lint tests/tidy/lint.sh # these tests leave a third of the processor time unused
+  start_job lint tests/tidy/lint.sh --since "$linted_commit" # these tests leave a third of the processor time unused
   test_sanitized "${sanitized[@]}"
 }
 
@@ -138,9 +159,10 @@ whole_folders() {
 }
 
 run_whole() {
-  local folders
+  local folders left_out=()
   mapfile -t folders < <(whole_folders)
-  at_once=4 run_tests once -R "$(tests_of "${folders[@]}")|$unsanitized" -LE benchmark
+  ! has bytes || left_out=(-E "$(IFS='|' && printf '%s' "${long_suites[*]}")")
+  at_once=4 run_tests once -R "$(tests_of "${folders[@]}")|$unsanitized" -LE benchmark "${left_out[@]}"
 }
 
 # Replaces the node's binary in the `once` build with the packaged one while the tests run. Test programs and scripts
@@ -166,7 +188,7 @@ run_release() (
   build once "${folders[@]}" "${randomized[@]}" simulation package
   start_job simulation-seeds tests/release/new_seeds.sh "$root/.build/once/tests/simulation/simulation"
   run_tests once -L package # these package the debug build
-  run_tests once -R "$(tests_of "${randomized[@]}")"
+  run_tests once -R "$(tests_of "${randomized[@]}" simulation)"
   mv -- "$node" "$work/built"
   trap 'stop_jobs; mv -- "$work/built" "$node"' EXIT
   mv -- "$work/packaged" "$node"
@@ -192,6 +214,8 @@ run_release() (
   say "new model seeds"
   "$root/tests/release/new_model_seeds.sh" "$root/.build/once/tests"
   finish_job simulation-seeds
+  say "the benchmark of growth"
+  env --chdir="$work" "$root/tests/bench/growth/run.py" "$node" ${previous_file:+--previous "$previous_file"}
   at_once=4 run_tests once -R "$(tests_of "${folders[@]}")"
 )
 
@@ -272,7 +296,7 @@ main() {
         ;;
       --changed) steps+=(lint) ;;
       --release)
-        steps+=(release)
+        steps+=(lint release)
         if [[ ${2:--} != -* ]]; then
           [[ -f $2 ]] || reject "--release takes an overwatch package or binary, and $2 is not a file"
           release_file=$(realpath -- "$2")
@@ -302,7 +326,7 @@ main() {
   ((${#steps[@]} > 0)) || steps=(once)
   [[ -z $previous_file ]] || has release || reject "--previous needs --release"
 
-  if has tidy || has format || has lint || [[ -n $previous_file || ${CI:-} == true ]]; then
+  if has tidy || has format || has lint || [[ ${CI:-} == true ]]; then
     "$root/config/install_packages.sh" tidy
   else
     "$root/config/install_packages.sh" tests
@@ -317,8 +341,8 @@ main() {
   elif has once; then
     build once
   elif has whole; then
-    mapfile -t folders < <(whole_folders)
-    build once "${folders[@]}" backup storage user_task # the latter for what is too large under the sanitizers
+    mapfile -t folders < <(whole_folders | sed 's/^bench$/test_bench/') # no test of this run needs overwatch-bench
+    build once "${folders[@]}" backup storage user_task mcp            # the latter for `unsanitized`
     export OVERWATCH_BUILD=$root/.build/once
   fi
   ! has tidy || run_tidy

@@ -23,7 +23,7 @@ overwatch_test(bench
   LINK overwatch_process_support)
 
 # A run with tiny sizes, so that the benchmark keeps working. It saturates the processors for minutes, so CI leaves it
-# to `tests/run.sh --dev` and `--release`.
+# to `tests/run.sh --dev` and `--release`, and does not build the program.
 if(TARGET overwatch)
   add_test(NAME bench.Smoke
     COMMAND overwatch-bench --overwatch $<TARGET_FILE:overwatch> --seconds 1 --tasks 2000 --deep 10000

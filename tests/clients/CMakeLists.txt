@@ -6,8 +6,10 @@ if(Python3_FOUND)
   set_tests_properties(clients.task_executor PROPERTIES LABELS process TIMEOUT 300)
 
   add_test(NAME clients.python
-    COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/python/run.py $<TARGET_FILE:overwatch>)
-  set_tests_properties(clients.python PROPERTIES LABELS process TIMEOUT 1200 PROCESSORS 2 COST 200)
+    COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/python/run.py $<TARGET_FILE:overwatch> --short)
+  add_test(NAME clients.python_long
+    COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/python/run.py $<TARGET_FILE:overwatch> --long)
+  set_tests_properties(clients.python clients.python_long PROPERTIES LABELS process TIMEOUT 1200 PROCESSORS 2 COST 200)
 endif()
 
 # Debian installs Django, SQLAlchemy and the other frameworks for its own interpreter, which may not be first on the PATH.

@@ -3,6 +3,7 @@
 #
 #   tests/tidy/lint.sh            every file that is not in tests/tidy/lint_baseline.txt, tracked or not
 #   tests/tidy/lint.sh FILE...    these files, given relative to the top of the tree
+#   tests/tidy/lint.sh --since C  like the first form, but clang-tidy leaves out the files that are as in the commit C
 #
 # C and C++: clang-tidy. Python: ruff. JavaScript and TypeScript: Biome. Shell: shellcheck.
 # Outside folders named `tests`, Python also gets mypy --strict; TypeScript, and JavaScript below a tsconfig.json, tsc --strict.
@@ -188,11 +189,24 @@ linters_of() {
   esac
 }
 
+# unchanged_files COMMIT: the files that clang-tidy checked in that commit and that have not changed. None if the clone
+# lacks the commit, or if the checks have changed.
+unchanged_files() {
+  git cat-file -e "$1^{commit}" 2>/dev/null && git diff --quiet "$1" -- .clang-tidy tests/tidy/judge.sh || return 0
+  git ls-tree -r --name-only "$1" |
+    grep -vxF -f <(git diff --name-only --no-renames "$1" && git show "$1:$baseline") || true
+}
+
 main() {
-  local files=("${@#./}") file linter linters list status failed=() missing=()
-  local -A work=() exempt=()
+  local since='' file files linter linters list status failed=() missing=()
+  local -A work=() exempt=() unchanged=()
+  if [[ ${1:-}:$# == --since:2 ]]; then
+    since=$2
+    shift 2
+  fi
+  files=("${@#./}")
   if [[ ${1:-} == -* ]]; then
-    sed -n '2,12s/^# \{0,1\}//p' "$here/lint.sh"
+    sed -n '2,13s/^# \{0,1\}//p' "$here/lint.sh"
     [[ $1 == -h || $1 == --help ]] || return 2
     return 0
   fi
@@ -207,6 +221,9 @@ main() {
     list=$(tree_files)
     mapfile -t files <<<"$list"
   fi
+  if [[ -n $since ]]; then
+    while IFS= read -r file; do unchanged[$file]=1; done < <(unchanged_files "$since")
+  fi
   for file in "${files[@]}"; do
     [[ -f $file && $file != /* ]] || {
       printf 'lint: %s is not a file relative to %s\n' "$file" "$PWD" >&2
@@ -215,6 +232,7 @@ main() {
     [[ -z ${exempt[$file]:-} ]] || continue
     linters_of "$file"
     for linter in "${linters[@]}"; do
+      [[ $linter != clang_tidy || -z ${unchanged[$file]:-} ]] || continue
       [[ /$file == */tests/* && $linter =~ ^(mypy|tsc)$ ]] || work[$linter]+=$file$'\n'
     done
   done

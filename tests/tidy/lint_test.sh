@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs lint.sh on small repositories without history: each linter must reject a bad file, and only new files count.
+# Runs lint.sh on a small repository: each linter must reject a bad file, and only new files count.
 # Exit codes: 0 passed; 77 skipped, because a linter is not available; anything else failed.
 set -euo pipefail
 
@@ -79,6 +79,22 @@ reports 'web/unchecked.js: is not type-checked'
 reports 'web/untyped.js.*TS7006'
 reports 'In new/script line 2'
 lint 2 no/such.py
+
+# With --since, clang-tidy checks what was changed, added or taken out of the baseline. The other linters check everything.
+rm -r web new/stray.ts new/untyped.py new/good.py library new/good.mjs tests/{bad.mjs,untyped.ts} old/moved.js
+git add --all
+git -c user.name=test -c user.email=test@example.com commit --quiet --message=first
+echo '// changed' >>new/bad.hpp
+put new/added.cpp 'int* added() { return 0; }'
+put tests/tidy/lint_baseline.txt old/bad.py
+lint 1 --since HEAD
+reports '^lint: clang-tidy, 3 file'
+reports 'new/bad.hpp:.*modernize-use-nullptr'
+reports 'new/added.cpp:.*modernize-use-nullptr'
+reports 'old/bad.hpp:.*modernize-use-nullptr'
+reports 'tests/bad.py:.*F401'
+lint 1 --since 0123abc # not in this clone
+reports 'tests/bad.cpp:.*modernize-use-nullptr'
 
 # A machine without shellcheck.
 mkdir "$work/bin"

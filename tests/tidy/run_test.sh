@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Tests the two guards of tests/run.sh against real CMake and CTest: unexpected skips, and sources that nothing compiles.
+# Tests the guards of tests/run.sh against real CMake and CTest: unexpected skips, lost output, and sources that nothing compiles.
 set -euo pipefail
 
 here=$(cd -- "$(dirname -- "${BASH_SOURCE[0]}")" && pwd)
@@ -59,3 +59,11 @@ expect fail '^FAILED: b.node skipped a case' run_ctest true 'a.* why' 'b.p* why'
 expect fail '^FAILED: c.disabled did not run' run_ctest true 'a.* why' 'b.* why'
 expect fail '^FAILED: c.\* has no reason' run_ctest true 'a.* why' 'b.* why' 'c.*'
 expect pass 'c.disabled \(Disabled\)' tail -n 1 <<<"$output"
+
+cat >>"$work/source/CMakeLists.txt" <<'END'
+add_test(NAME e.fails COMMAND sh -c "seq 500; echo 'not ok 7 - the cause'; seq 500; echo the last line; exit 1")
+END
+cmake "$work/build" >/dev/null
+expect fail '^not ok 7 - the cause$' run_ctest true '* why'
+expect pass '^the last line$' cat <<<"$output"
+expect pass 'e.fails \(Failed\)' tail -n 9 <<<"$output"

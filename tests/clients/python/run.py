@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
-"""run.py OVERWATCH [FOLDER]: runs the test modules of this folder, or of one below it.
+"""run.py OVERWATCH [FOLDER | --long | --short]: runs the test modules of this folder, or of one below it.
 
+--long selects the modules that CI leaves out, and --short the others.
 Each has its own process. Several run at once, because they often wait for leases.
 """
 
@@ -14,6 +15,7 @@ from pathlib import Path
 HERE = Path(__file__).resolve().parent
 LIBRARY = HERE.parents[2] / "http/clients/python/overwatch"
 AT_ONCE = 4 * len(os.sched_getaffinity(0))  # with more, a module gets too little processor time for its deadlines
+LONG = ("test_endings_property", "test_entity_examples", "test_offline")
 
 
 def run(module):
@@ -24,6 +26,7 @@ def run(module):
 
 
 if __name__ == "__main__":
+    part = sys.argv.pop() if sys.argv[-1] in ("--long", "--short") else None
     if len(sys.argv) not in (2, 3):
         sys.exit(__doc__)
     os.environ["OVERWATCH_BINARY"] = os.path.abspath(sys.argv[1])
@@ -32,5 +35,7 @@ if __name__ == "__main__":
     # The tests write no bytecode, so each of their many processes would compile the library again.
     compileall.compile_dir(LIBRARY, quiet=2)
     modules = sorted(HERE.joinpath(*sys.argv[2:]).glob("test_*.py"))
+    if part:
+        modules = [module for module in modules if (module.stem in LONG) == (part == "--long")]
     with ThreadPoolExecutor(AT_ONCE) as pool:
         sys.exit(0 if all(list(pool.map(run, modules))) else 1)
