@@ -1,0 +1,154 @@
+"""Compares every operation that the previous release describes."""
+
+import contextlib
+import re
+import urllib.parse
+
+from bodies import BODIES, CHANGES_THE_NODE, DEFINITIONS, HAS_ONLY_A_SHAPE, PATH_VALUES, UPDATES
+from findings import COUNTS, add_finding, compare, message
+from fixtures import NUMBERS, Fixtures, hold_builtin_tasks, store_definitions
+from node import API
+from sloppy import OMITTED, changed, field_names, variants
+
+
+def operations(document):
+    """Yields (name, method, path with `$name`s, description)."""
+    for pattern, item in document["paths"].items():
+        for method, described in item.items():
+            if method != "parameters":
+                name = line = f"{method.upper()} {pattern[len(API) :] if pattern.startswith(API) else '/' + pattern}"
+                while match := re.search(r"{\w+}", line):
+                    value = next(
+                        v
+                        for p, v in PATH_VALUES
+                        if re.search(p, line[: match.end()]) or "{id}" == match[0] and re.search(p, line)
+                    )
+                    line = line[: match.start()] + value + line[match.end() :]
+                yield name, *line.replace("/series", "/series?resource=node/a&name=up").split(), described
+
+
+def valid_bodies(method, path, described):
+    media = described.get("requestBody", {}).get("content", {}).get("application/json", {})
+    kind = path.split("/")[1]
+    if kind in DEFINITIONS and method in ("PUT", "PATCH"):
+        return DEFINITIONS[kind] if method == "PUT" else [UPDATES[kind][1]], media
+    examples = [media["example"]] if "example" in media else [x["value"] for x in media.get("examples", {}).values()]
+    return BODIES.get(f"{method} {path}") or examples or [{} if media else None], media
+
+
+def queries(described, document):
+    for parameter in described.get("parameters", []):
+        parameter = (
+            document["components"]["parameters"][parameter["$ref"].split("/")[-1]] if "$ref" in parameter else parameter
+        )
+        if parameter["in"] == "query":
+            choices = parameter.get("schema", {}).get("enum", [])
+            waits = parameter["name"] == "wait"
+            for value in ["", "0", "-1", "x", *choices] + (
+                []
+                if waits
+                else ["1", "1.5", "100000", "true", "True", "no", "-1h", "1m", "a,b", "failed", "FAILED", "high", "now"]
+            ):
+                yield urllib.parse.urlencode({parameter["name"]: value})
+    yield "unknown=1"
+
+
+def send_to_both(nodes, operation, label, *requests, only_shape=False, then_delete=None):
+    """Sends each request to each node, and compares the answers until one is a refusal. Returns the last ones."""
+    number = next(NUMBERS)
+    fixtures = [Fixtures(node, number) for node in nodes]
+    for method, path, body in requests:
+        answers = [x.node.ask(method, x.fill(path), x.fill(body)) for x in fixtures]
+        compare(operation, label, *answers, only_shape)
+        if max(status for status, _ in answers) >= 300:
+            break
+    for x in fixtures:
+        if then_delete:
+            x.node.ask("DELETE", x.fill(then_delete))
+        if "/rollouts" in path:  # only 100 may be running
+            for rollout in x.node.ask("GET", "/rollouts?limit=2")[1]["rollouts"]:
+                x.node.ask("POST", f"/rollouts/{rollout['id']}/cancel")
+        if "worker" in x:
+            x.node.ask("DELETE", f"/workers/{x['worker']}")
+    return answers
+
+
+def write_back(nodes, kind, body):
+    """A program reads a definition, drops the fields that OLD refuses, and stores it again."""
+    fixtures = [Fixtures(node, 0) for node in nodes]
+    path = f"/{kind}/n0"
+    read = [x.node.ask("PUT", path, x.fill(body)) and x.node.ask("GET", path)[1] for x in fixtures]
+    for _ in range(5):
+        answers = [node.ask("PUT", path, x) for node, x in zip(nodes, read, strict=True)]
+        if answers[0][0] != 422:
+            break
+        for at in {tuple(x["field"].split("/")[1:]) for x in answers[0][1]["error"]["errors"]}:
+            with contextlib.suppress(LookupError, TypeError):
+                read = [changed(x, at, OMITTED) for x in read]
+    compare(f"PUT /{kind}/{{name}}", "written back", *answers)
+    if answers[0][0] >= 300:
+        add_finding("UNTRIED", "OLD refuses the valid request", f"{path} written back: {message(answers[0][1])}")
+    for node in nodes:
+        node.ask("DELETE", path)
+
+
+def generated_names(document):
+    """What a generated client calls fixtures."""
+    names = {name: [x["operationId"], *x["tags"]] for name, _, _, x in operations(document)}
+    return {"operations": names, "schemas": dict.fromkeys(document["components"]["schemas"])}
+
+
+def compare_api(nodes, only=""):
+    document = nodes[0].ask("GET", "/openapi.json")[1]
+    compare("GET /openapi.json", "", *((200, generated_names(node.ask("GET", "/openapi.json")[1])) for node in nodes))
+    for node in nodes:
+        store_definitions(node)
+        hold_builtin_tasks(node)
+    for name, method, path, described in sorted(
+        operations(document), key=lambda x: (bool(CHANGES_THE_NODE.search(f"{x[1]} {x[2]}")), x[1] != "GET")
+    ):
+        if not re.search(only, name) or "openapi" in name:
+            continue
+        COUNTS["operations"] += 1
+        bodies, media = valid_bodies(method, path, described)
+        names, kind, only_shape = (
+            field_names(media.get("schema", {}), document),
+            path.split("/")[1],
+            bool(HAS_ONLY_A_SHAPE.search(f"{method} {path}")),
+        )
+        is_definition = kind in DEFINITIONS and method in ("PUT", "PATCH")
+        new = f"/{kind}/$new"
+        for i, body in enumerate(bodies):
+            for label, x in variants(body, names) if method != "PATCH" or not is_definition else ():
+                if is_definition:
+                    answers = send_to_both(
+                        nodes, name, f"#{i} {label}", ("PUT", new, x), ("GET", new, None), then_delete=new
+                    )
+                else:
+                    if "spare" in path:
+                        for node in nodes:
+                            store_definitions(node, ["spare"])
+                    answers = send_to_both(nodes, name, f"#{i} {label}", (method, path, x), only_shape=only_shape)
+                if label == "valid" and answers[0][0] >= 300:
+                    add_finding("UNTRIED", "OLD refuses the valid request", f"{name} #{i}: {message(answers[0][1])}")
+            if is_definition and method == "PUT":
+                write_back(nodes, kind, body)
+        if is_definition and UPDATES.get(kind, [None])[0] == method:
+            for label, x in variants(UPDATES[kind][1], names):
+                send_to_both(
+                    nodes,
+                    name,
+                    f"update {label}",
+                    ("PUT", new, DEFINITIONS[kind][0]),
+                    (method, new, x),
+                    ("GET", new, None),
+                    then_delete=new,
+                )
+        for query in queries(described, document) if method != "DELETE" or "$edge" not in path else ():
+            send_to_both(
+                nodes,
+                name,
+                "?" + query.replace("=", ": ", 1),
+                (method, path + "&?"["?" not in path] + query, bodies[0]),
+                only_shape=only_shape,
+            )
