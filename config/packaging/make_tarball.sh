@@ -85,6 +85,7 @@ credit libcli11-dev
 credit_compiled_sources
 cp -- /usr/share/common-licenses/* "$licenses/common-licenses/"
 cp -r -- "$root/LICENSE" "$root/README.md" "$root/docs" "$documents/"
+"$root/config/packaging/unlink_missing.sh" "$documents"
 cp -- "$root"/config/overwatch.{service,sysusers,rules,conf} "$top/share/overwatch/"
 
 glibc=$("$tools-readelf" --version-info "$top/bin/overwatch" "$libraries"/* |

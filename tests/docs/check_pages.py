@@ -1,8 +1,11 @@
 #!/usr/bin/env python3
-"""Checks the manual as a whole: its links and anchors, its index, and the README's figures."""
+"""Checks the manual: its links and anchors, also when it is installed, its index, and the README's figures."""
 
 import re
+import shutil
+import subprocess
 import sys
+import tempfile
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -10,6 +13,7 @@ ROOT = Path(__file__).resolve().parents[2]
 README = ROOT / "README.md"
 INDEX = ROOT / "docs/README.md"
 PAGES = sorted((ROOT / "docs").glob("*.md"))
+FOR_CONTRIBUTORS = {"contributing.md", "design.md", "performance.md"}
 
 
 def prose(page: Path) -> str:
@@ -36,11 +40,25 @@ def table_figures(text: str) -> set[str]:
     return set(re.findall(r"\b\d+(?:[,.]\d+)*\b", rows))
 
 
-def problems() -> Iterator[str]:
-    for page in [README, *PAGES]:
+def broken_links(top: Path) -> Iterator[str]:
+    for page in [top / "README.md", *sorted((top / "docs").glob("*.md"))]:
         for file, anchor in links(page):
             if not file.exists() or (anchor and anchor not in anchors(file)):
-                yield f"{page.relative_to(ROOT)}: broken link to {file.name}#{anchor}"
+                yield f"{page.relative_to(top)}: broken link to {file.name}#{anchor}"
+
+
+def problems() -> Iterator[str]:
+    yield from broken_links(ROOT)
+    with tempfile.TemporaryDirectory() as installed:
+        shutil.copy(README, installed)
+        shutil.copytree(ROOT / "docs", Path(installed, "docs"))
+        subprocess.run([ROOT / "config/packaging/unlink_missing.sh", installed], check=True)
+        yield from (f"{problem}, when it is installed" for problem in broken_links(Path(installed)))
+
+    for page in (page for page in PAGES if page.name not in FOR_CONTRIBUTORS):
+        for file, _ in links(page):
+            if file.name == "README.md" and file not in (README, INDEX) and ROOT / "examples" not in file.parents:
+                yield f"{page.relative_to(ROOT)}: move what users need from {file.relative_to(ROOT)} into the manual"
 
     for page in sorted(set(PAGES) - {INDEX} - {file for file, _ in links(INDEX)}):
         yield f"docs/README.md: no link to {page.relative_to(ROOT)}"
