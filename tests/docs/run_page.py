@@ -24,6 +24,11 @@ TIMEOUT_SECONDS = 240  # reached only when a page waits for something that never
 PR_SET_CHILD_SUBREAPER = 36
 FENCE = re.compile(r"^```(\w*)\n(.*?)^```$", re.MULTILINE | re.DOTALL)
 FILE_NAME = re.compile(r"# (\w+\.py)\n")
+# What differs between runs: ids, times, dates, durations and versions. A page shows any example of these.
+VARYING = re.compile(
+    r"[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}|\d{4}-\d\d-\d\d \d\d:\d\d:\d\d UTC|\w{3} \w{3} \d\d \d{4}\b"
+    r"|\b\d+(\.\d+)? (us|ms|s)\b|\b\d+m \d\ds\b|(?<![\d.])\d+\.\d+\.\d+(?![\d.])"
+)
 ROOT = Path(__file__).resolve().parents[2]
 PYTHON_LIBRARY = ROOT / "http/clients/python"
 DEBIAN_PYTHON = "/usr/bin/python3"  # it has pip and Django without a download
@@ -56,11 +61,15 @@ def parse_steps(page: str) -> list[Step]:
     return steps
 
 
+def normalized(text: str) -> str:
+    return VARYING.sub("#", " ".join(text.split()))
+
+
 def first_missing(expected: list[str], output: str) -> str | None:
     """Returns the first expected line that does not occur in order. `...` matches any text within a line."""
-    remaining = (" ".join(line.split()) for line in output.splitlines())
+    remaining = (normalized(line) for line in output.splitlines())
     for line in expected:
-        pattern = ".*".join(re.escape(" ".join(part.split())) for part in line.split("..."))
+        pattern = ".*".join(re.escape(normalized(part)) for part in line.split("..."))
         if not any(re.fullmatch(pattern, actual) for actual in remaining):
             return line
     return None
