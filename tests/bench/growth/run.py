@@ -53,19 +53,19 @@ def measure_row(row: Row, size: int) -> Figures:
     node = row.node
     with node.concurrent_submits():
         row.add(range(size))
-    node.settle(0, limit_s=8)
+    node.restart()  # this flushes what was written, which would otherwise count as idle work
+    works_while_idle = "idle" in row.linear
+    node.settle(0, limit_s=5 if works_while_idle else 30)
 
     began = time.monotonic()
     idle_seconds = [node.cost_s(lambda: time.sleep(1)) for _ in range(IDLE_S)]
-    idle_share = median(idle_seconds)
+    idle_share = median(idle_seconds) if works_while_idle else 0
     figures = {"idle": mean(idle_seconds) * 60e3}
     if gap_s := row.check_gap_s(began):
         figures["gap"] = gap_s * 1e3
     figures["task"] = unit_cost_us(node, lambda _: row.run_task(), range(TASKS), idle_share)
     figures["item"] = unit_cost_us(node, row.add_and_remove, range(size, size + row.sample), idle_share)
 
-    node.restart()  # this one also replays and flushes what was written above
-    node.settle(idle_share, limit_s=3)
     node.restart()
     with node.concurrent_submits():
         node.settle(idle_share, limit_s=30)
