@@ -199,6 +199,8 @@ run_release() (
     python3 -B "$root/tests/cluster/upgrade_test.py" "$previous_file" "$node"
     python3 -B "$root/tests/cluster/large_values_test.py" "$node" "$previous_file"
     python3 -B "$root/tests/release/going_back.py" "$node" "$previous_file"
+    say "the API, commands, options and metrics of both releases"
+    python3 -B "$root/tests/release/api/compare.py" "$previous_file" "$node"
     say "library tests and examples of $("$previous_file" --version)"
     python3 -B "$root/tests/release/previous_programs.py" "$previous_file" "$node" "$root/.build/once"
     say "the same handlers on the libraries of the releases and of the tree"
