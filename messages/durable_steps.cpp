@@ -80,37 +80,51 @@ private:
   bool was_in_step_;
 };
 
-// Holds a step whose function goes on after the attempt was told to stop, so that its undo waits for it.
-class step_holder {
+// Reports a step whose function takes long as running. If that goes on after the attempt was told to stop, it holds a
+// step that `has_undo`, so that the undo waits for it.
+class step_watcher {
 public:
-  step_holder(const durable_steps::host& host, const std::string& name)
-    : thread_{[this, &host, name] { renew(host, name); }} {}
-  ~step_holder() {
+  step_watcher(const durable_steps::host& host, const std::string& name, bool has_undo) {
+    if (has_undo || host.task.further.get(accepts_step_keys))
+      thread_ = std::thread{[this, &host, name, has_undo] { watch(host, name, has_undo); }};
+  }
+  ~step_watcher() {
     {
       const std::lock_guard lock{mutex_};
       ended_ = true;
     }
     changed_.notify_one();
-    thread_.join();
+    if (thread_.joinable())
+      thread_.join();
   }
-  step_holder(const step_holder&) = delete;
-  step_holder& operator=(const step_holder&) = delete;
+  step_watcher(const step_watcher&) = delete;
+  step_watcher& operator=(const step_watcher&) = delete;
 
 private:
-  void renew(const durable_steps::host& host, const std::string& name) {
+  void watch(const durable_steps::host& host, const std::string& name, bool has_undo) {
+    const auto begin = std::chrono::steady_clock::now();
+    step_write report{step_kind::run, name};
+    report.operation = step_operation::running;
     step_write hold{step_kind::run, name};
     hold.operation = step_operation::update;
     hold.duration = step_limits::hold;
     std::unique_lock lock{mutex_};
-    while (!changed_.wait_for(lock, step_limits::hold / 4, [this] { return ended_; }))
-      if (host.wait_for(milliseconds{0}) && !host.transport.write({host.task.id, host.fence, {hold}}))
+    while (!changed_.wait_for(lock, step_limits::hold / 4, [this] { return ended_; })) {
+      report.execution =
+        std::chrono::duration_cast<std::chrono::microseconds>(std::chrono::steady_clock::now() - begin);
+      if (!host.wait_for(milliseconds{0})) {
+        if (host.task.further.get(accepts_step_keys))
+          host.transport.write({host.task.id, host.fence, {report}}); // the next report makes up for a lost one
+      } else if (has_undo && !host.transport.write({host.task.id, host.fence, {hold}})) {
         host.log(log_level::warning, step_called(name) + " is still running, and the node could not be notified");
+      }
+    }
   }
 
   std::mutex mutex_;
   std::condition_variable changed_;
   bool ended_ = false;
-  std::thread thread_; // last, because it uses the other members
+  std::thread thread_;
 };
 
 } // namespace
@@ -160,7 +174,7 @@ void durable_steps::load() {
     auto page = send(host_.transport.read, steps_request{host_.task.id, after, {}, host_.fence});
     if (replaying_ && after == 0)
       original_payload_ = std::move(page.payload);
-    key_prefix_ = to_string(page.scope) + ':';
+    scope_ = page.scope;
     for (auto& step : page.steps) {
       after = step.number;
       step_key key{step.kind, step.name};
@@ -168,6 +182,16 @@ void durable_steps::load() {
     }
     loaded_ = page.steps.empty() || after >= page.total;
   }
+}
+
+// See `step_page`.
+task_id durable_steps::scope_of(const std::string& name, bool registers_undo) const {
+  auto found = stored_.find({step_kind::run, name});
+  if (found == stored_.end())
+    found = stored_.find({step_kind::key, name});
+  if (found == stored_.end() && !registers_undo)
+    found = stored_.find({step_kind::key, ""});
+  return found == stored_.end() || found->second.scope.is_nil() ? scope_ : found->second.scope;
 }
 
 // -- steps -----------------------------------------------------------------------
@@ -400,8 +424,11 @@ std::string durable_steps::run_step(const std::string& name, const step_options&
 step_write durable_steps::try_step(const std::string& name, const step_options& options, const action& function,
                                    std::exception_ptr& error) {
   step_write step{step_kind::run, name};
-  std::optional<step_holder> holder;
-  if (extended_ && !options.undo_name.empty()) {
+  const auto registers_undo = extended_ && !options.undo_name.empty();
+  const auto key_scope = scope_of(name, registers_undo);
+  if (key_scope != scope_)
+    step.scope = key_scope;
+  if (registers_undo) {
     auto begin = step;
     begin.operation = step_operation::begin;
     begin.undo = options.undo_name;
@@ -409,12 +436,12 @@ step_write durable_steps::try_step(const std::string& name, const step_options& 
       step.result = std::move(stored.result); // an earlier attempt has ended it meanwhile
       return step;
     }
-    holder.emplace(host_, name);
   }
+  const step_watcher watcher{host_, name, registers_undo};
   const auto begin = std::chrono::steady_clock::now();
   const step_scope scope{options.timeout};
   try {
-    auto result = function(key_prefix_ + name);
+    auto result = function(to_string(key_scope) + ':' + name);
     if (result.size() > task_limits::result_bytes)
       throw attempt_failed{"the result of " + step_called(name) + " has " + std::to_string(result.size()) +
                              " bytes; at most " + std::to_string(task_limits::result_bytes) +
@@ -483,7 +510,7 @@ void durable_steps::roll_back(const handler& function) {
     } else {
       try {
         const step_scope scope{std::nullopt};
-        undo(step->result, key_prefix_ + step->name + ":undo");
+        undo(step->result, to_string(scope_of(step->name, true)) + ':' + step->name + ":undo");
       } catch (const std::exception& error) {
         if (!step->in_doubt)
           throw;

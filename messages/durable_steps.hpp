@@ -176,6 +176,7 @@ private:
   step_page send(const std::function<caf::expected<step_page>(const Request&)>& through, const Request& request);
   std::vector<step_record> store(std::vector<step_write> steps);
   void load();
+  task_id scope_of(const std::string& name, bool registers_undo) const;
   void require_settlement(const std::string& call) const;
   void set_child_options(step_write& step, const child_options& options) const;
   std::string next_name(step_kind kind, const std::string& name);
@@ -205,7 +206,7 @@ private:
 
   std::mutex load_mutex_; // the members below do not change once `loaded_` is set
   bool loaded_ = false;
-  std::string key_prefix_;
+  task_id scope_;
   std::map<step_key, step_record> stored_; // before this attempt's first step
 
   std::mutex mutex_;

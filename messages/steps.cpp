@@ -13,7 +13,22 @@ constexpr std::string_view record_extension_marker{"\0\xFF\x01", 3};
 // Older nodes refuse a write of this kind. Its `signal` has the real kind and signal, and the extensions.
 constexpr auto extended_write_kind = static_cast<step_kind>(0x7F);
 
-bool has_step_reports(const step_record& x) { return x.undo_skipped || x.unreached || x.deferred; }
+template <class Step>
+bool has_key_details(const Step& x) {
+  return !x.scope.is_nil() || x.refused;
+}
+
+template <class Coder, class Step>
+bool code_key_details(Coder& coder, Step& x) {
+  if constexpr (Coder::writes_state)
+    return coder.rest().empty() || coder(x.scope, x.refused);
+  else
+    return !has_key_details(x) || coder(x.scope, x.refused);
+}
+
+bool has_step_reports(const step_record& x) {
+  return x.undo_skipped || x.unreached || x.deferred || has_key_details(x);
+}
 
 // A record without reports has the bytes that older replicas store.
 template <class Coder, class Record>
@@ -21,9 +36,12 @@ bool code_record_extensions(Coder coder, Record& x) {
   if (!coder(x.note, x.is_final, x.in_doubt, x.position, x.message_id))
     return false;
   if constexpr (Coder::writes_state)
-    return coder.rest().empty() || (coder(x.undo_skipped, x.unreached) && (coder.rest().empty() || coder(x.deferred)));
+    return coder.rest().empty() || (coder(x.undo_skipped, x.unreached) &&
+                                    (coder.rest().empty() || (coder(x.deferred) && code_key_details(coder, x))));
   else
-    return !has_step_reports(x) || (coder(x.undo_skipped, x.unreached) && (!x.deferred || coder(x.deferred)));
+    return !has_step_reports(x) ||
+           (coder(x.undo_skipped, x.unreached) &&
+            ((!x.deferred && !has_key_details(x)) || (coder(x.deferred) && code_key_details(coder, x))));
 }
 
 template <class Coder, class Write>
@@ -31,9 +49,10 @@ bool code_write_extensions(Coder coder, Write& x) {
   if (!coder(x.kind, x.signal, x.operation, x.note, x.is_final, x.in_doubt, x.position, x.group))
     return false;
   if constexpr (Coder::writes_state)
-    return coder.rest().empty() || coder(x.deferred, x.keep_locks);
+    return coder.rest().empty() || (coder(x.deferred, x.keep_locks) && code_key_details(coder, x));
   else
-    return (!x.deferred && !x.keep_locks) || coder(x.deferred, x.keep_locks);
+    return (!x.deferred && !x.keep_locks && !has_key_details(x)) ||
+           (coder(x.deferred, x.keep_locks) && code_key_details(coder, x));
 }
 
 } // namespace
@@ -57,7 +76,7 @@ void unpack_extensions(step_record& x) {
 
 bool is_extended(const step_write& x) {
   return x.kind > step_kind::undo || x.operation != step_operation::put || !x.note.empty() || x.is_final.has_value() ||
-         x.in_doubt || x.position != 0 || x.group != 0 || x.deferred || x.keep_locks;
+         x.in_doubt || x.position != 0 || x.group != 0 || x.deferred || x.keep_locks || has_key_details(x);
 }
 
 bool is_step_report(const step_write& x) { return x.kind == step_kind::hold || x.operation > step_operation::abandon; }
@@ -66,6 +85,8 @@ bool needs_settlement(const step_write& x) {
   return x.kind == step_kind::value || x.operation == step_operation::cancel || x.deferred || x.keep_locks ||
          (x.kind == step_kind::rollback && x.operation == step_operation::begin);
 }
+
+bool needs_step_keys(const step_write& x) { return has_key_details(x) || x.operation == step_operation::running; }
 
 std::pair<step_kind, std::string> packed_kind_and_signal(const step_write& x) {
   if (!is_extended(x))

@@ -39,7 +39,8 @@ inline constexpr size_t message_ids = 10'000;           ///< of delivered signal
 inline constexpr size_t page_steps = 1'000;
 inline constexpr size_t page_bytes = size_t{4} << 20; ///< a page ends with the step that exceeds this
 inline constexpr milliseconds duration = std::chrono::hours{24 * 3650};
-inline constexpr milliseconds hold{15'000}; ///< for which a step that outlives its task counts as running
+inline constexpr milliseconds hold{15'000};           ///< for which a step that outlives its task counts as running
+inline constexpr milliseconds running_report{15'000}; ///< for which the report of a running step is valid
 inline constexpr milliseconds rollback_delay = std::chrono::minutes{10}; ///< at most, for steps that are still running
 } // namespace step_limits
 
@@ -58,10 +59,11 @@ enum class step_kind : uint8_t {
   continuation, ///< the payload with which the task starts over, without steps, when this attempt suspends
   rollback,     ///< the rollback callback has ended, with `error` if it failed; only `begin` stores a record
   hold,         ///< only in a write: if this attempt fails and is not retried, the task is held
-  value         ///< published for clients; the last write wins, and `position` counts the changes
+  value,        ///< published for clients; the last write wins, and `position` counts the changes
+  key           ///< only a retry creates it: the `scope` of the `run` step with this name; see `step_page::scope`
 };
-inline constexpr std::array<std::string_view, 11> step_kind_names{
-  "run", "sleep", "wait", "child", "signal", "undo", "mark", "continue", "rollback", "hold", "value"};
+inline constexpr std::array<std::string_view, 12> step_kind_names{
+  "run", "sleep", "wait", "child", "signal", "undo", "mark", "continue", "rollback", "hold", "value", "key"};
 inline std::string_view name_of(step_kind x) { return step_kind_names.at(static_cast<size_t>(x)); }
 
 /// `started`: a `run` step with an undo has begun, and has not reported its end.
@@ -105,6 +107,33 @@ inline constexpr further_field<std::vector<std::string>> skipped_undos{56};
 /// The names of the first stored steps that a handler ended without reaching.
 inline constexpr further_field<std::vector<std::string>> unreached_steps{57};
 
+/// Only in the spec that an attempt gets: the cluster accepts the step writes for which `needs_step_keys` is true.
+inline constexpr further_field<bool> accepts_step_keys{150};
+
+struct running_step {
+  std::string name;
+  timestamp since; ///< the begin of its current try
+};
+template <class Inspector>
+typename Inspector::result_type inspect(Inspector& f, running_step& x) {
+  return f(x.name, x.since);
+}
+
+/// Only in a running task that is asked for: the first steps that its worker reports as running, the oldest first.
+inline constexpr further_field<std::vector<running_step>> running_steps{151};
+
+struct entity_loss {
+  bool state = false;   ///< it has handled a message, or has continued as new
+  uint32_t signals = 0; ///< that it had not taken
+};
+template <class Inspector>
+typename Inspector::result_type inspect(Inspector& f, entity_loss& x) {
+  return f(x.state, x.signals);
+}
+
+/// Of an entity that a client has cancelled: what the next holder of its unique key does not get.
+inline constexpr further_field<entity_loss> cancel_discards{152};
+
 struct step_record {
   uint32_t number = 0; ///< from 1, in the order of their first write
   step_kind kind = step_kind::run;
@@ -129,6 +158,8 @@ struct step_record {
   bool undo_skipped = false; ///< extension: it has `undone_at`, but its undo did not run
   bool unreached = false;    ///< extension: a handler ended without reaching it
   bool deferred = false;     ///< extension: its undo is a cleanup, which is owed at every ending
+  task_id scope{};           ///< extension: of its idempotency key; nil: that of the page
+  bool refused = false;      ///< extension: it has failed, and none of its stored tries had an effect
 };
 
 /// Whether a rollback has to undo the step.
@@ -163,10 +194,11 @@ enum class step_operation : uint8_t {
   abandon,   ///< cancels a sleep or a wait, even one that has ended; its signal counts as not delivered
   skip,      ///< of an `undo`: the rollback goes on without running it
   unreached, ///< the handler is about to end without having reached this step
-  cancel     ///< of a child: cancels its task
+  cancel,    ///< of a child: cancels its task
+  running    ///< of a `run` step: its function has been running for `execution`; the leader keeps that in memory
 };
-inline constexpr std::array<std::string_view, 7> step_operation_names{"put",  "begin",     "update", "abandon",
-                                                                      "skip", "unreached", "cancel"};
+inline constexpr std::array<std::string_view, 8> step_operation_names{"put",  "begin",     "update", "abandon",
+                                                                      "skip", "unreached", "cancel", "running"};
 
 /// Creates a step unless it exists: the first write wins, except over a `run` step that has only started, or has failed
 /// and is not final.
@@ -194,6 +226,8 @@ struct step_write {
   uint32_t group = 0;      ///< extension, child: the task wakes when all awaited children of one group have ended
   bool deferred = false;   ///< extension, run with `undo`: the undo is owed even if the task completes
   bool keep_locks = false; ///< extension, sleep: the task keeps its exclusive names and keys with a limit of 1
+  task_id scope{};         ///< extension, run: of the idempotency key that it ran with; nil: that of the page
+  bool refused = false;    ///< extension, with `error`: this try certainly had no effect
 };
 
 /// Whether the write has an extension or a kind that needs `has_step_extensions`.
@@ -204,6 +238,9 @@ bool is_step_report(const step_write& x);
 
 /// Whether the write needs `accepts_settlement`; see `messages/settlement.hpp`.
 bool needs_settlement(const step_write& x);
+
+/// Whether the write needs `accepts_step_keys`.
+bool needs_step_keys(const step_write& x);
 
 /// Returns `kind` and `signal` as they are sent and stored. `unpack_extensions` reverses that.
 std::pair<step_kind, std::string> packed_kind_and_signal(const step_write& x);
@@ -224,7 +261,8 @@ typename Inspector::result_type inspect(Inspector& f, step_write& x) {
   }
 }
 
-/// Returns the steps as they are stored, in the order of the request, once they are durable. Idempotent.
+/// Returns the steps as they are stored, in the order of the request, once they are durable. Idempotent. A request that
+/// has a `step_operation::running` has no other operation, and returns no steps.
 ///
 /// `conflict`: the attempt has ended. `invalid` and `too_large` name the step; steps before it may be stored.
 struct write_steps_request {
@@ -255,10 +293,19 @@ typename Inspector::result_type inspect(Inspector& f, steps_request& x) {
 }
 
 /// Only `steps` is set in the reply to a write.
+///
+/// A step's idempotency key is `<scope>:<name>`. A retry that repeats an undone step has a new `scope`, and libraries
+/// before 0.7.0 use that for every step. Later ones use the first of:
+///
+/// 1. the scope of the step's own record;
+/// 2. that of the `key` record with its name;
+/// 3. for a step that does not register an undo before its effect, that of the `key` record without a name, because
+///    such a step may have begun in an earlier run and left no record;
+/// 4. `scope`.
 struct step_page {
   std::vector<step_record> steps{};
   uint32_t total = 0;      ///< the highest number: more pages follow until a step has it
-  task_id scope{};         ///< `<scope>:<name>` is a step's idempotency key; a retry that resumes keeps it
+  task_id scope{};         ///< a retry keeps it unless a step was undone
   task_id rollback_task{}; ///< the newest one that runs this task's undos; nil: none
   std::string payload{};   ///< first page of a rollback task: the payload of the task that it rolls back
 };

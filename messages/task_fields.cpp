@@ -7,6 +7,7 @@
 #include "messages/flow_control.hpp"
 #include "messages/held_tasks.hpp"
 #include "messages/owed_undo.hpp"
+#include "messages/replacement.hpp"
 #include "messages/retry.hpp"
 #include "messages/settlement.hpp"
 #include "messages/task_history.hpp"
@@ -14,6 +15,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <map>
 #include <type_traits>
 #include <utility>
 
@@ -21,78 +23,64 @@ namespace overwatch {
 
 namespace {
 
-// A row, and its description if the row alone gives its JSON, its check and its schema.
+// A row of the table. `described` gives the field's JSON, its check and its schema, unless it has code of its own.
 struct task_row : task_field {
-  std::optional<fields::row> described;
+  std::optional<fields::row> described{};
   bool is_checked_only_in_requests = false;
-
-  task_row(std::string_view field_name, uint32_t field_number, field_type field_kind = field_type::binary,
-           unsigned field_uses = 0, std::string_view text = {}, int64_t low = 0, int64_t high = 0)
-    : task_field{field_name, field_number, field_kind, field_uses, text, low, high} {}
-
-  task_row(task_field listed) : task_field{std::move(listed)} {}
-
-  task_row(task_field listed, fields::row x) : task_field{std::move(listed)} {
-    x.name = name;
-    x.text = summary;
-    x.choices = choices;
-    if (x.access->type >= fields::value_type::list)
-      x.entries(0, static_cast<size_t>(max)).bytes(x.is(fields::trait::store_key) ? 1 : 0, task_limits::label_bytes);
-    else if (max > 0)
-      x.between(static_cast<double>(min), static_cast<double>(max));
-    described = std::move(x);
-  }
 };
 
+field_type type_of_task_row(const fields::row& x) {
+  using fields::value_type;
+  switch (x.access->type) {
+  case value_type::text:
+    return field_type::string;
+  case value_type::choice:
+    return field_type::choice;
+  case value_type::boolean:
+    return field_type::boolean;
+  case value_type::duration:
+    return field_type::duration;
+  case value_type::time:
+    return field_type::time;
+  case value_type::id:
+    return field_type::id;
+  case value_type::list:
+    return x.access->entries->type == value_type::id ? field_type::ids : field_type::strings;
+  default:
+    return field_type::object;
+  }
+}
+
+// A field that clients set. `uses` are bits of `taken_by`, and `number` is that of its extension field.
+task_row described(unsigned uses, const fields::row& x, uint32_t number = 0) {
+  task_row row{{x.name, number, type_of_task_row(x), uses, x.text}, x};
+  row.choices = x.choices;
+  if (x.access->type >= fields::value_type::list) {
+    row.max = static_cast<int64_t>(x.max_entries);
+  } else if (row.type == field_type::string || row.type == field_type::duration) {
+    row.min = static_cast<int64_t>(x.min);
+    row.max = static_cast<int64_t>(x.max);
+  }
+  if (const task_spec usual{}; row.type == field_type::choice || row.type == field_type::duration)
+    row.usual = x.access->get(x.member.in(&usual)).integer;
+  return row;
+}
+
 // See `task_request_fields`.
-task_row in_requests(task_row row) {
+task_row in_requests(unsigned uses, const fields::row& x) {
+  auto row = described(uses, x);
   row.is_checked_only_in_requests = true;
   return row;
 }
 
-// A field that is a member of the spec. `traits` are bits of `fields::trait`.
-template <auto Member>
-task_row spec_member(task_field row, unsigned traits = 0) {
-  return {std::move(row), fields::field<Member>({}, {}).with(traits)};
+// An object that clients set, and that has no row of `messages/fields`.
+task_row with_own_code(unsigned uses, std::string_view name, std::string_view text, uint32_t number = 0) {
+  return {{name, number, field_type::object, uses, text}};
 }
 
-template <auto Member>
-task_row spec_member(task_field row, const fields::any_table& parts, unsigned traits = 0) {
-  return {std::move(row), fields::field<Member>({}, {}).of(parts).with(traits)};
-}
-
-template <size_t N>
-task_field choice_field(std::string_view name, uint32_t number, unsigned uses, std::string_view summary,
-                        const std::array<std::string_view, N>& names, int64_t usual = 0) {
-  return {name, number, field_type::choice, uses, summary, 0, 0, usual, {names.begin(), names.end()}};
-}
-
-template <class T>
-option_value to_option(const T& x) {
-  if constexpr (std::is_same_v<T, std::string>)
-    return {0, x};
-  else if constexpr (std::is_same_v<T, milliseconds>)
-    return {x.count()};
-  else
-    return {static_cast<int64_t>(x)};
-}
-
-template <class T>
-T from_option(option_value x) {
-  if constexpr (std::is_same_v<T, std::string>)
-    return std::move(x.text);
-  else
-    return static_cast<T>(x.number);
-}
-
-// A plain option that is a member of the spec.
-template <auto Member>
-task_row plain_member(task_field row, unsigned traits = 0) {
-  row.plain.get = [](const task_spec& spec) { return to_option(spec.*Member); };
-  row.plain.set = [](task_spec& spec, option_value x) {
-    spec.*Member = from_option<std::decay_t<decltype(spec.*Member)>>(std::move(x));
-  };
-  return spec_member<Member>(std::move(row), traits);
+// An extension field that REST clients cannot set.
+task_row internal(std::string_view name, uint32_t number, unsigned uses = 0) {
+  return {{name, number, field_type::binary, uses}};
 }
 
 template <const auto& Field>
@@ -116,13 +104,9 @@ void set_exhaustion_policy(task_spec& spec, exhaustion_policy x) {
     spec.further.set(on_exhausted, x);
 }
 
-// A plain option that is an extension field.
 template <const auto& Field, auto Set = set_extension<Field>>
-task_row plain_extension(task_field row, unsigned traits = 0) {
-  row.number = Field.number;
-  row.plain.get = [](const task_spec& spec) { return to_option(get_extension<Field>(spec)); };
-  row.plain.set = [](task_spec& spec, option_value x) { Set(spec, from_option<extension_type<Field>>(std::move(x))); };
-  return {std::move(row), fields::view<get_extension<Field>, Set>({}, {}).with(traits)};
+fields::row extension_field(std::string_view name, std::string_view text) {
+  return fields::view<get_extension<Field>, Set>(name, text);
 }
 
 template <auto Member>
@@ -140,162 +124,219 @@ void set_conflict_option(task_spec& spec, typename fields::member_path<Member>::
 
 // A member of the extension field `on_conflict`.
 template <auto Member>
-task_row conflict_option(task_field row) {
-  return {std::move(row),
-          fields::view<get_conflict_option<Member>, set_conflict_option<Member>>({}, {}).takes_null().if_set()};
+fields::row conflict_field(std::string_view name, std::string_view text) {
+  return fields::view<get_conflict_option<Member>, set_conflict_option<Member>>(name, text).takes_null().if_set();
 }
 
 std::vector<task_row> make_task_rows() {
-  using type = field_type;
-  namespace trait = fields::trait;
+  using namespace std::chrono_literals;
   using namespace taken_by;
+  using fields::field;
+  using spec = task_spec;
   constexpr auto once = submits | clients | imports; // describes one run
   constexpr auto option = once | retries | templates;
   constexpr auto carried = submits | retries;
-  constexpr int64_t label = task_limits::label_bytes;
-  constexpr int64_t entries = task_limits::list_entries;
-  constexpr int64_t month = task_limits::max_timeout.count();
+  constexpr size_t label = task_limits::label_bytes;
+  constexpr size_t entries = task_limits::list_entries;
+  constexpr milliseconds month = task_limits::max_timeout;
   return {
-    spec_member<&task_spec::id>(
-      {"id", 0, type::id, submits | clients, "A client-chosen UUID that makes the submit idempotent."},
-      trait::takes_null),
-    spec_member<&task_spec::name>(
-      {"name", 0, type::string, option, "A short display name.", 1, task_limits::name_bytes}, trait::required),
-    spec_member<&task_spec::description>({"description", 0, type::string, option,
-                                          "A longer, human-readable description.", 0, task_limits::description_bytes}),
-    spec_member<&task_spec::task_type>(
-      {"task_type", 0, type::string, option | filters, "Selects the handler.", 1, task_limits::type_bytes}),
-    {"payload", 0, type::object, option, "Input for the handler. Its fields depend on the task type."},
-    spec_member<&task_spec::importance>(
-      choice_field("priority", 0, option | filters, "Critical tasks run before all others.", priority_names, 2)),
-    spec_member<&task_spec::subsystem>(
-      {"subsystem", 0, type::string, option | filters, "A label for routing and filtering.", 0, label}),
-    spec_member<&task_spec::tags>({"tags", 0, type::strings, option | filters, "Labels for filtering.", 0, entries}),
-    spec_member<&task_spec::assigned_to>({"assigned_to", 0, type::string, option | filters, "The assignee.", 0, label},
-                                         trait::takes_null),
-    spec_member<&task_spec::context>({"context", 0, type::object, option,
-                                      "Named strings, such as a session id, that are added to every log line.", 0,
-                                      entries},
-                                     trait::empty_names),
-    in_requests(spec_member<&task_spec::origin>({"origin", 0, type::object, submits | clients | filters,
-                                                 "The task that submits this one: kind task, and its id."},
-                                                fields::origin_fields())),
-    in_requests(spec_member<&task_spec::scheduled_at>({"scheduled_at", 0, type::time, once, "Earliest start time."},
-                                                      trait::nullable)),
-    in_requests(spec_member<&task_spec::deadline>(
-      {"deadline", 0, type::time, once | templates, "The task fails if it has not finished by this time."},
-      trait::nullable)),
-    plain_member<&task_spec::timeout>(
-      {"timeout", 0, type::duration, option, "Timeout per attempt.", 1, month, task_spec{}.timeout.count()}),
-    spec_member<&task_spec::retry>({"retry", 0, type::object, option, "Retry policy for failed attempts."},
-                                   fields::retry_policy_fields()),
-    plain_extension<on_exhausted, set_exhaustion_policy>(
-      choice_field("on_exhausted", 0, option,
-                   "After the last attempt: fail, or hold the task until it is retried or cancelled.",
-                   exhaustion_policy_names),
-      trait::read_last),
-    spec_member<&task_spec::required_gates>(
-      {"required_gates", 0, type::strings, option,
-       "Gates that must be open for the task to start. An approval gate opens for this task when a person approves it.",
-       0, entries},
-      trait::store_key),
-    plain_member<&task_spec::on_closed_gate>(
-      choice_field("on_closed_gate", 0, option, "What to do if a required gate is closed.", gate_policy_names)),
-    plain_member<&task_spec::cancel_on_gate_close>(
-      {"cancel_on_gate_close", 0, type::boolean, option, "Cancel the task if a required gate closes while it runs."}),
-    spec_member<&task_spec::depends_on>(
-      {"depends_on", 0, type::ids, option, "Ids of tasks that must finish first.", 0, task_limits::workflow_tasks}),
-    plain_member<&task_spec::on_dependency_failure>(
-      choice_field("on_dependency_failure", 0, option, "What to do if a dependency fails.", dependency_policy_names)),
-    spec_member<&task_spec::unique_key>({"unique_key", 0, type::string, once | retries | filters,
-                                         "Deduplication key: while a task holds it, another submit returns that task.",
-                                         0, label},
-                                        trait::nullable | trait::store_key),
-    in_requests(spec_member<&task_spec::unique_for>(
-      {"unique_for", 0, type::duration, once | retries,
-       "How long the unique key is held; by default, until the task finishes.", 1, month},
-      trait::nullable)),
+    described(submits | clients,
+              field<&spec::id>("id", "A client-chosen UUID that makes the submit idempotent.").takes_null()),
+    described(option, field<&spec::name>("name", "A short display name.").bytes(1, task_limits::name_bytes).required()),
+    described(option, field<&spec::description>("description", "A longer, human-readable description.")
+                        .bytes(0, task_limits::description_bytes)),
+    described(option | filters,
+              field<&spec::task_type>("task_type", "Selects the handler.").bytes(1, task_limits::type_bytes)),
+    with_own_code(option, "payload", "Input for the handler. Its fields depend on the task type."),
+    described(option | filters,
+              field<&spec::importance>("priority", "Critical tasks run before all others.").one_of(priority_names)),
+    described(option | filters,
+              field<&spec::subsystem>("subsystem", "A label for routing and filtering.").bytes(0, label)),
+    described(option | filters,
+              field<&spec::tags>("tags", "Labels for filtering.").entries(0, entries).bytes(0, label)),
+    described(option | filters, field<&spec::assigned_to>("assigned_to", "The assignee.").bytes(0, label).takes_null()),
+    described(option,
+              field<&spec::context>("context", "Named strings, such as a session id, that are added to every log line.")
+                .entries(0, entries)
+                .bytes(0, label)
+                .empty_names()),
+    in_requests(submits | clients | filters,
+                field<&spec::origin>("origin", "The task that submits this one: kind task, and its id.")
+                  .of(fields::origin_fields())),
+    in_requests(once, field<&spec::scheduled_at>("scheduled_at", "Earliest start time.").or_null()),
+    in_requests(once | templates,
+                field<&spec::deadline>("deadline", "The task fails if it has not finished by this time.").or_null()),
+    described(option, field<&spec::timeout>("timeout", "Timeout per attempt.").between(1ms, month)),
+    described(option,
+              field<&spec::retry>("retry", "Retry policy for failed attempts.").of(fields::retry_policy_fields())),
+    described(option,
+              extension_field<on_exhausted, set_exhaustion_policy>(
+                "on_exhausted", "After the last attempt: fail, or hold the task until it is retried or cancelled.")
+                .one_of(exhaustion_policy_names)
+                .read_last(),
+              on_exhausted.number),
+    described(option, field<&spec::required_gates>("required_gates",
+                                                   "Gates that must be open for the task to start. An approval gate "
+                                                   "opens for this task when a person approves it.")
+                        .entries(0, entries)
+                        .bytes(1, label)
+                        .store_key()),
+    described(option, field<&spec::on_closed_gate>("on_closed_gate", "What to do if a required gate is closed.")
+                        .one_of(gate_policy_names)),
+    described(option, field<&spec::cancel_on_gate_close>("cancel_on_gate_close",
+                                                         "Cancel the task if a required gate closes while it runs.")),
+    described(option, field<&spec::depends_on>("depends_on", "Ids of tasks that must finish first.")
+                        .entries(0, task_limits::workflow_tasks)
+                        .bytes(0, label)),
+    described(option, field<&spec::on_dependency_failure>("on_dependency_failure", "What to do if a dependency fails.")
+                        .one_of(dependency_policy_names)),
+    described(once | retries | filters,
+              field<&spec::unique_key>("unique_key",
+                                       "Deduplication key: while a task holds it, another submit returns that task.")
+                .bytes(0, label)
+                .or_null()
+                .store_key()),
+    in_requests(once | retries, field<&spec::unique_for>(
+                                  "unique_for", "How long the unique key is held; by default, until the task finishes.")
+                                  .between(1ms, month)
+                                  .or_null()),
     // A retry must not displace newer work.
-    conflict_option<&conflict_rule::policy>(choice_field("on_conflict", on_conflict.number, once | templates,
-                                                         "What to do if another task holds the unique key.",
-                                                         conflict_policy_names)),
-    conflict_option<&conflict_rule::max_delay>({"max_delay", 0, type::duration, once | templates,
-                                                "How long replacements can postpone the start in total.", 0, month}),
-    {"signal", submit_signal.number, type::object, submits | clients,
-     "A signal (name, data, message_id) for the holder of the unique key, or else for the new task."},
-    spec_member<&task_spec::resources>(
-      {"resources", 0, type::object, option,
-       "What an attempt reserves: cpu and io (0 to 1), memory_mb, and exclusive names."},
-      fields::reservation_fields()),
-    {"concurrency", more_concurrency.number, type::object, option, "At most limit running tasks share key."},
-    plain_extension<keep_locks>({"keep_locks", 0, type::boolean, option,
-                                 "Keep exclusive names and concurrency keys with limit 1 while the task waits."}),
-    {"rate", more_rates.number, type::object, option, "At most limit tasks with key start in each period per."},
-    plain_member<&task_spec::fairness_key>({"fairness_key", 0, type::string, option | filters,
-                                            "The tenant. Tenants take turns within a priority.", 0, label},
-                                           trait::nullable | trait::store_key),
-    spec_member<&task_spec::cache>(
-      {"cache", 0, type::object, option,
-       "Completes at once with the result of an earlier task with key, if younger than ttl."},
-      fields::cache_fields(), trait::nullable),
-    spec_member<&task_spec::placement>(
-      {"placement", 0, type::object, option, "Runs only on the given node, or on nodes with the given labels."},
-      fields::placement_fields(), trait::nullable),
-    spec_member<&task_spec::snapshot>(
-      {"snapshot", 0, type::object, option, "The KV keys and files that are restored if an attempt fails."},
-      fields::snapshot_fields(), trait::nullable),
-    plain_member<&task_spec::keep_snapshot>(
-      {"keep_snapshot", 0, type::duration, option, "How long a completed task can be rolled back.", 0, month}),
+    described(once | templates,
+              conflict_field<&conflict_rule::policy>("on_conflict", "What to do if another task holds the unique key.")
+                .one_of(conflict_policy_names),
+              on_conflict.number),
+    described(once | templates, conflict_field<&conflict_rule::max_delay>(
+                                  "max_delay", "How long replacements can postpone the start in total.")
+                                  .between(0ms, month)),
+    with_own_code(submits | clients, "signal",
+                  "A signal (name, data, message_id) for the holder of the unique key, or else for the new task.",
+                  submit_signal.number),
+    described(option, field<&spec::resources>(
+                        "resources", "What an attempt reserves: cpu and io (0 to 1), memory_mb, and exclusive names.")
+                        .of(fields::reservation_fields())),
+    with_own_code(option, "concurrency", "At most limit running tasks share key.", more_concurrency.number),
+    described(option,
+              extension_field<keep_locks>(
+                "keep_locks", "Keep exclusive names and concurrency keys with limit 1 while the task waits."),
+              keep_locks.number),
+    with_own_code(option, "rate", "At most limit tasks with key start in each period per.", more_rates.number),
+    described(option | filters,
+              field<&spec::fairness_key>("fairness_key", "The tenant. Tenants take turns within a priority.")
+                .bytes(0, label)
+                .or_null()
+                .store_key()),
+    described(option, field<&spec::cache>(
+                        "cache", "Completes at once with the result of an earlier task with key, if younger than ttl.")
+                        .of(fields::cache_fields())
+                        .or_null()),
+    described(option,
+              field<&spec::placement>("placement", "Runs only on the given node, or on nodes with the given labels.")
+                .of(fields::placement_fields())
+                .or_null()),
+    described(option, field<&spec::snapshot>("snapshot", "The KV keys and files that are restored if an attempt fails.")
+                        .of(fields::snapshot_fields())
+                        .or_null()),
+    described(option, field<&spec::keep_snapshot>("keep_snapshot", "How long a completed task can be rolled back.")
+                        .between(0ms, month)),
 
-    // Extension fields that REST clients cannot set.
-    {"relative_times", relative_times.number, type::binary, carried},
-    {"imported_at", imported_at.number, type::binary, submits},
-    {"past_attempts", past_attempts.number},
-    {"task_rank", task_rank.number, type::binary, carried},
-    {"parent_task", parent_task.number, type::binary, submits},
-    {"rollback_of", rollback_of.number},
-    {"has_step_extensions", has_step_extensions.number},
-    {"task_generation", task_generation.number},
-    {"resumed_from", resumed_from.number},
-    {"earlier_children", earlier_children.number, type::binary, carried},
-    {"skipped_undos", skipped_undos.number},
-    {"unreached_steps", unreached_steps.number},
-    {"retry_of", retry_of.number},
-    {"retried_by", retried_by.number},
-    {"retry_ancestors", retry_ancestors.number},
-    {"kept_since", kept_since.number},
-    {"compensating_task", compensating_task.number, type::binary, submits},
-    {"compensates", compensates.number},
-    {"compensated_by", compensated_by.number},
-    {"on_each_node", on_each_node.number, type::binary, carried},
-    {"held_task", held_task.number},
-    {"accepts_step_reports", accepts_step_reports.number},
-    {"succession_of_key", succession_of_key.number},
-    {"unsettled", unsettled.number},
-    {"accepts_settlement", accepts_settlement.number},
-    {"undo_owed", undo_owed.number},
-    {"kept_for_workflow", kept_for_workflow.number},
-    {"later_changes", later_changes.number},
-    {"restores_automatically", restores_automatically.number},
-    {"may_owe", may_owe.number, type::binary, retries},
-    {"signal_successor", signal_successor.number},
-    {"has_kept_locks", has_kept_locks.number},
-    {"earlier_failures", earlier_failures.number},
+    internal("relative_times", relative_times.number, carried),
+    internal("imported_at", imported_at.number, submits),
+    internal("past_attempts", past_attempts.number),
+    internal("task_rank", task_rank.number, carried),
+    internal("parent_task", parent_task.number, submits),
+    internal("rollback_of", rollback_of.number),
+    internal("has_step_extensions", has_step_extensions.number),
+    internal("task_generation", task_generation.number),
+    internal("resumed_from", resumed_from.number),
+    internal("earlier_children", earlier_children.number, carried),
+    internal("skipped_undos", skipped_undos.number),
+    internal("unreached_steps", unreached_steps.number),
+    internal("retry_of", retry_of.number),
+    internal("retried_by", retried_by.number),
+    internal("retry_ancestors", retry_ancestors.number),
+    internal("kept_since", kept_since.number),
+    internal("compensating_task", compensating_task.number, submits),
+    internal("compensates", compensates.number),
+    internal("compensated_by", compensated_by.number),
+    internal("on_each_node", on_each_node.number, carried),
+    internal("held_task", held_task.number),
+    internal("accepts_step_reports", accepts_step_reports.number),
+    internal("succession_of_key", succession_of_key.number),
+    internal("unsettled", unsettled.number),
+    internal("accepts_settlement", accepts_settlement.number),
+    internal("undo_owed", undo_owed.number),
+    internal("kept_for_workflow", kept_for_workflow.number),
+    internal("later_changes", later_changes.number),
+    internal("restores_automatically", restores_automatically.number),
+    internal("may_owe", may_owe.number, retries),
+    internal("signal_successor", signal_successor.number),
+    internal("has_kept_locks", has_kept_locks.number),
+    internal("earlier_failures", earlier_failures.number),
+    internal("accepts_step_keys", accepts_step_keys.number),
+    internal("running_steps", running_steps.number),
+    internal("cancel_discards", cancel_discards.number),
 
     // The state machine removes these itself, from storage format 13 on.
-    {"replaced_by", 120, type::binary, carried},
-    {"first_replaced", 121, type::binary, carried},
-    {"key_version", 122, type::binary, carried},
+    internal("replaced_by", replaced_by.number, carried),
+    internal("first_replaced", first_replaced.number, carried),
+    internal("key_version", key_version.number, carried),
 
     // These are declared in `actors/state`.
-    {"submitting_key", 58, type::binary, carried},
-    {"forced_retry", 59},
-    {"starts_once", 85, type::binary, carried},
-    {"started_in_incarnation", 86, type::binary, carried},
-    {"reached_gate_at", 137},
-    {"has_counted_turn", 138},
-    {"was_interrupted", 139},
+    internal("submitting_key", 58, carried),
+    internal("forced_retry", 59),
+    internal("starts_once", 85, carried),
+    internal("started_in_incarnation", 86, carried),
+    internal("reached_gate_at", 137),
+    internal("has_counted_turn", 138),
+    internal("was_interrupted", 139),
   };
+}
+
+template <class T>
+option_value to_option(const T& x) {
+  if constexpr (std::is_same_v<T, std::string>)
+    return {0, x};
+  else if constexpr (std::is_same_v<T, milliseconds>)
+    return {x.count()};
+  else
+    return {static_cast<int64_t>(x)};
+}
+
+template <class T>
+T from_option(option_value x) {
+  if constexpr (std::is_same_v<T, std::string>)
+    return std::move(x.text);
+  else
+    return static_cast<T>(x.number);
+}
+
+template <auto Member>
+option_access access_to_member() {
+  using type = typename fields::member_path<Member>::type;
+  return {[](const task_spec& spec) { return to_option(spec.*Member); },
+          [](task_spec& spec, option_value x) { spec.*Member = from_option<type>(std::move(x)); }};
+}
+
+template <const auto& Field, auto Set = set_extension<Field>>
+option_access access_to_extension() {
+  return {[](const task_spec& spec) { return to_option(get_extension<Field>(spec)); },
+          [](task_spec& spec, option_value x) { Set(spec, from_option<extension_type<Field>>(std::move(x))); }};
+}
+
+// Empty for a field that is no plain option.
+option_access plain_access_to(std::string_view name) {
+  const std::map<std::string_view, option_access> all{
+    {"timeout", access_to_member<&task_spec::timeout>()},
+    {"on_exhausted", access_to_extension<on_exhausted, set_exhaustion_policy>()},
+    {"on_closed_gate", access_to_member<&task_spec::on_closed_gate>()},
+    {"cancel_on_gate_close", access_to_member<&task_spec::cancel_on_gate_close>()},
+    {"on_dependency_failure", access_to_member<&task_spec::on_dependency_failure>()},
+    {"keep_locks", access_to_extension<keep_locks>()},
+    {"fairness_key", access_to_member<&task_spec::fairness_key>()},
+    {"keep_snapshot", access_to_member<&task_spec::keep_snapshot>()},
+  };
+  const auto found = all.find(name);
+  return found != all.end() ? found->second : option_access{};
 }
 
 std::vector<fields::row> described_task_rows(bool checked_only_in_requests) {
@@ -311,7 +352,10 @@ std::vector<fields::row> described_task_rows(bool checked_only_in_requests) {
 const std::vector<task_field>& task_fields() {
   static const auto table = [] {
     const auto rows = make_task_rows();
-    return std::vector<task_field>{rows.begin(), rows.end()};
+    std::vector<task_field> result{rows.begin(), rows.end()};
+    for (auto& x : result)
+      x.plain = plain_access_to(x.name);
+    return result;
   }();
   return table;
 }

@@ -322,17 +322,28 @@ struct sync_request {
   milliseconds wait{0};                     ///< 0 to 60 s
   bool withdraw = false;                    ///< first ends the worker's waiting claims
   access_limits limits{};                   ///< of the caller; attempts outside them count as someone else's
+  bool takes_poisoned = false; ///< asks for `sync_reply::poisoned`; not serialized, so it stays within the node
 };
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, sync_request& x) {
   return f(x.worker, x.outcomes, x.running, x.claims, x.wait, x.withdraw, x.limits);
 }
 
+/// A task that has failed or is held as `poison`. Its worker did not live to log that.
+struct poisoned_task {
+  task_id id;
+  std::string name;
+  std::string task_type;
+  uint32_t attempt = 0;
+  std::string message;
+};
+
 struct sync_reply {
   milliseconds lease{0};
   std::vector<finish_receipt> receipts{}; ///< in the order of `outcomes`
   std::vector<claimed_attempt> attempts{};
   std::vector<attempt_stop> stops{};
+  std::vector<poisoned_task> poisoned{}; ///< only with claims; each goes to one worker of its type; not serialized
 };
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, sync_reply& x) {

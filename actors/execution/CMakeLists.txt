@@ -15,6 +15,7 @@ overwatch_library(actors_execution
     worker_sessions_claims.cpp
     worker_sessions_concurrency.cpp
     worker_sessions_outcomes.cpp
+    worker_sessions_poison.cpp
     worker_sessions_requests.cpp
     worker_sessions_failover.cpp
   LINK overwatch::actors_seams overwatch::actors_state overwatch::actors_interfaces overwatch::messages)

@@ -198,6 +198,11 @@ private:
   void watch_finishes(time_point time);
   void keep_ticking();
 
+  // worker_sessions_poison.cpp
+  void follow_loss(const attempt_name& which, uint32_t reads_left);
+  void watch_losses();
+  void add_poisoned(const session& to, exchange& x);
+
   // worker_sessions_failover.cpp
   size_t partitions_without_leader() const;
   bool no_partition_has_leader() const;
@@ -223,8 +228,10 @@ private:
   std::map<attempt_name, attempt> attempts_;
   std::map<attempt_name, bool> settled_; // the newest outcomes that became durable: completed?
   std::deque<attempt_name> settled_order_;
-  std::vector<exchange_ptr> finishes_; // with outcomes; pruned at each tick
-  std::vector<report_ptr> reports_;    // likewise
+  std::vector<exchange_ptr> finishes_;      // with outcomes; pruned at each tick
+  std::vector<report_ptr> reports_;         // likewise
+  std::map<attempt_name, uint32_t> losses_; // that may have made their task poison, with the reads that are left
+  std::deque<std::pair<task_spec, poisoned_task>> poisoned_; // that no worker has been told of, the oldest first
   time_point next_drain_check_;
   bool drained_ = false; // by an operator, and another node can take its workers
   bool ticking_ = false;

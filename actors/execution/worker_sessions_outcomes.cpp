@@ -81,6 +81,9 @@ void worker_sessions_state::give_up(session& owner, const attempt_name& which, v
   constexpr uint32_t max_excused_starts = 20;
   how.released =
     kind == violation::lost && owner.leaving && !owner.what.program && which.fence.attempt <= max_excused_starts;
+  constexpr uint32_t reads_after_a_loss = 100;
+  if (kind == violation::lost && !how.released && !owner.what.program && which.fence.attempt > 1)
+    follow_loss(which, reads_after_a_loss);
   auto& served = take_from(owner, which);
   ++served.failed;
   served.ended.push_back({which.id, std::move(how), since,
@@ -287,6 +290,7 @@ void worker_sessions_state::watch_finishes(time_point time) {
 void worker_sessions_state::tick() {
   ticking_ = false;
   auto time = self_->clock().now();
+  watch_losses();
   std::vector<std::string> ended;
   for (auto& [id, session] : sessions_) {
     if (session.until > time) {
@@ -303,7 +307,7 @@ void worker_sessions_state::tick() {
   pursue_reports();
   if (!sessions_.empty() && time >= next_drain_check_)
     check_drained([] {});
-  if (!sessions_.empty() || !attempts_.empty() || !finishes_.empty() || !reports_.empty())
+  if (!sessions_.empty() || !attempts_.empty() || !finishes_.empty() || !reports_.empty() || !losses_.empty())
     keep_ticking();
 }
 

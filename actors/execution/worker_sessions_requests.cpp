@@ -201,9 +201,11 @@ void worker_sessions_state::report(const attempt_context& to, const attempt_beat
 void worker_sessions_state::count_down(const exchange_ptr& x) {
   if (--x->missing > 0 || !x->done)
     return;
-  if (const auto* session = find(x->request.worker))
+  if (const auto* session = find(x->request.worker)) {
     for (const auto& which : session->stopping)
       x->reply.stops.push_back({which.id, which.fence, reason_of(attempts_.at(which).context->stop_cause())});
+    add_poisoned(*session, *x);
+  }
   std::exchange(x->done, nullptr)(std::move(x->reply));
   x->request = {};
 }

@@ -83,6 +83,12 @@ failure check_step_extensions(const step_write& x) {
     return {ec::invalid, "/op", "only put is valid for a step of kind value"};
   if (x.deferred && (x.kind != step_kind::run || x.undo.empty()))
     return {ec::invalid, "/defer", "is valid only for a step of kind run that has an undo"};
+  if (x.operation == step_operation::running && x.kind != step_kind::run)
+    return {ec::invalid, "/op", "running is valid only for a step of kind run"};
+  if (x.refused && (x.kind != step_kind::run || x.error.empty() || x.in_doubt))
+    return {ec::invalid, "/refused", "is valid only for a step of kind run that has an error and is not in doubt"};
+  if (!x.scope.is_nil() && x.kind != step_kind::run)
+    return {ec::invalid, "/scope", "is valid only for a step of kind run"};
   if (x.keep_locks && x.kind != step_kind::sleep)
     return {ec::invalid, "/keep_locks", "is valid only for a step of kind sleep"};
   if (x.operation == step_operation::skip && x.kind != step_kind::undo)
@@ -277,9 +283,13 @@ failure check_request(const write_steps_request& x) {
     return {ec::invalid, "/steps",
             "has " + std::to_string(x.steps.size()) + " steps; one request takes 1 to " +
               std::to_string(step_limits::writes)};
-  for (size_t i = 0; i < x.steps.size(); ++i)
+  const auto is_report = [&](size_t i) { return x.steps[i].operation == step_operation::running; };
+  for (size_t i = 0; i < x.steps.size(); ++i) {
     if (auto fault = check_step_write(x.steps[i]))
       return step_failure(x, i, fault);
+    if (is_report(i) != is_report(0))
+      return step_failure(x, i, {ec::invalid, "/op", "running cannot be mixed with other operations: send it apart"});
+  }
   return {};
 }
 

@@ -138,6 +138,8 @@ caf::result<step_page> step_answers::write(write_steps_request& x) {
     step.execution = std::clamp<std::chrono::microseconds>(step.execution, {}, task_limits::max_timeout);
     step.submitted = {};
   }
+  if (x.steps.front().operation == step_operation::running)
+    return gateway_.read<step_page>(gateway_.links.replica, x);
   auto promise = gateway_.self->make_response_promise<step_page>();
   if (std::none_of(x.steps.begin(), x.steps.end(), [](const auto& step) {
         return step.task.spec != nullptr || step.kind == step_kind::continuation;

@@ -130,6 +130,7 @@ struct runnable_page {
     uint64_t count = 0;
     timestamp oldest{};        ///< when that task was queued
     double oldest_seconds = 0; ///< its age, which the replica adds
+    uint64_t queues = 0;       ///< its ready queues; a lower bound if they have thousands of tenants
   };
   std::vector<of_type> types;
 };
@@ -227,6 +228,8 @@ struct role_report {
   std::vector<std::string> closed_gates;                         ///< for everybody
   std::vector<std::shared_ptr<const workflow_record>> workflows; ///< that are being compensated
   clock_record clock;
+  std::vector<blocking_class> blocking_classes;
+  bool has_work_left = false; ///< see `applied_entry`
 };
 
 /// To the scheduler: what the nodes of the cluster know, when that changes.
@@ -286,6 +289,8 @@ struct leader_report {
   std::set<std::string> draining; ///< nodes that are being drained, as this partition knows it
   uint32_t format = first_format; ///< that is in force in this partition
   uint32_t partitions = 1;        ///< of the cluster
+  std::string receiving_from{};   ///< the node whose Raft snapshot is arriving here; empty: none
+  double received_bytes = 0;      ///< of that snapshot, up to 10 s ago
 };
 
 using leader_listener = caf::typed_actor<caf::reacts_to<leader_report>>;
@@ -340,6 +345,8 @@ using replica_actor = caf::typed_actor<
   caf::replies_to<control_state_request>::with<control_state>, caf::replies_to<statuses_request>::with<statuses_reply>,
   caf::replies_to<receipts_request>::with<submit_reply>, caf::replies_to<steps_request>::with<step_page>,
   caf::replies_to<values_request>::with<values_reply>,
+  // Only reports of running steps, which are not replicated.
+  caf::replies_to<write_steps_request>::with<step_page>,
   caf::replies_to<remote_parents_request>::with<remote_parents_page>,
   // Who wants every applied entry, beside those that were told when it started.
   caf::reacts_to<caf::subscribe_atom, caf::strong_actor_ptr>,

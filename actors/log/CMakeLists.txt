@@ -5,6 +5,7 @@ overwatch_library(actors_log LOOPS
     journal.cpp
     log_driver.cpp
     mirror.cpp
+    odd_id_search.cpp
     outline_search.cpp
     output_reader.cpp
     ready_reader.cpp
@@ -12,6 +13,7 @@ overwatch_library(actors_log LOOPS
     replica_group.cpp
     replica_store.cpp
     replica_values.cpp
+    running_step_table.cpp
     snapshot_changes.cpp
     snapshot_failures.cpp
     state_receiver.cpp

@@ -46,6 +46,8 @@ void report_role(replica_pointer self) {
   report.parked = state.machine->admission().parked_reasons();
   report.freed = state.machine->admission().free_reasons();
   report.clock = state.machine->clock();
+  report.blocking_classes = state.machine->admission().blocking_classes();
+  report.has_work_left = state.machine->has_work_left();
   report.closed_gates = state.machine->admission().closed_gates();
   for (auto& workflow : state.machine->workflows().unfinished())
     if (workflow.compensation == compensation_status::running)
@@ -379,9 +381,11 @@ replica_interface::behavior_type replica(replica_pointer self, replica_options o
           self->state.machine->local_tasks().set_progress(attempt.id, attempt.fence, attempt.percent, attempt.message);
     },
     [=](const get_request& x) -> caf::result<task_record> {
-      if (auto record = self->state.machine->find(x.id))
-        return std::move(*record);
-      return no_task(x.id);
+      auto record = self->state.machine->find(x.id);
+      if (!record)
+        return no_task(x.id);
+      self->state.running_steps.add_to(*record, *self->state.machine, self->state.options.clock());
+      return std::move(*record);
     },
     [=](const get_fields_request& x) -> caf::result<task_record> {
       if (auto task = self->state.machine->tasks().peek(x.id))
@@ -439,6 +443,11 @@ replica_interface::behavior_type replica(replica_pointer self, replica_options o
     [=](const statuses_request& x) { return self->state.machine->tasks().statuses(x.ids); },
     [=](const receipts_request& x) { return submit_reply{self->state.machine->tasks().statuses_of(x.ids).tasks}; },
     [=](const steps_request& x) -> caf::result<step_page> { return self->state.machine->steps(x); },
+    [=](const write_steps_request& x) -> caf::result<step_page> {
+      if (auto fault = self->state.running_steps.report(x, *self->state.machine, self->state.options.clock()))
+        return make_error(fault);
+      return step_page{};
+    },
     [=](const values_request& x) { return wait_for_value(self, x); },
     [=](const remote_parents_request& x) { return read_remote_parents(*self->state.machine, x); },
     [=](caf::subscribe_atom, const caf::strong_actor_ptr& who) {
@@ -452,7 +461,7 @@ replica_interface::behavior_type replica(replica_pointer self, replica_options o
       state.ticking = false;
       expire_waits(self);
       expire_value_waits(self);
-      if (state.machine->local_tasks().extend_failure_index())
+      if (state.machine->local_tasks().extend_indexes())
         keep_ticking(self);
       if (state.machine->dirty())
         flush(self);

@@ -7,6 +7,7 @@
 #include "actors/log/log_retention.hpp"
 #include "actors/log/member_disks.hpp"
 #include "actors/log/member_progress.hpp"
+#include "actors/log/running_step_table.hpp"
 #include "actors/log/snapshot_failures.hpp"
 #include "actors/log/state_receiver.hpp"
 #include "actors/log/stuck_members.hpp"
@@ -31,6 +32,7 @@ struct replica_state {
   scheduler_actor scheduler;
   std::unique_ptr<log_driver> log;
   std::unique_ptr<partition_state> machine;
+  running_step_table running_steps;
 
   struct wait {
     caf::typed_response_promise<task_record> promise;
@@ -83,11 +85,18 @@ struct replica_state {
     state_offer offer;
     double bytes = 0;
     bool installing = false; ///< the receiver writes
+    log_time told{0};        ///< when the progress was last logged and reported
   };
   struct {
     std::map<std::string, peer_report> peers; ///< by node
     std::map<member_id, shipment> shipments;
     std::optional<arrival> arriving;
+    struct {
+      std::string sender;                   ///< of the newest transfer
+      std::optional<timestamp> advanced_at; ///< see `group_status::received_at`
+      unsigned failures = 0;                ///< in a row
+      uint64_t most_bytes = 0;              ///< of those transfers
+    } received;
     std::map<member_id, member_progress> progress; ///< of the other members, in this leadership
     log_retention retention;
     log_time next_low_disk_cut{0};

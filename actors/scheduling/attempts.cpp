@@ -91,6 +91,8 @@ std::shared_ptr<const task_spec> attempts::spec_for_attempt(const task_change& s
     copy->further.set(accepts_step_reports, true);
   if (format >= settlement_format)
     copy->further.set(accepts_settlement, true);
+  if (format >= step_keys_format)
+    copy->further.set(accepts_step_keys, true);
   return copy;
 }
 
@@ -181,6 +183,7 @@ attempts::outcomes attempts::follow(const task_change& change, uint32_t format) 
     break;
   case change_kind::patched:
     running.state.lost_in_a_row = change.state.lost_in_a_row;
+    running.state.failures = change.state.failures;
     if (change.old->deadline == change.spec->deadline)
       break;
     running.spec = change.spec;

@@ -5,6 +5,9 @@
 #include "actors/state/shared_limit.hpp"
 #include "actors/state/scope_set.hpp"
 #include "actors/state/wait_reason.hpp"
+#include "messages/compensation.hpp"
+#include "messages/settlement.hpp"
+#include "messages/steps.hpp"
 #include "messages/vehicle.hpp"
 
 #include <algorithm>
@@ -390,11 +393,71 @@ why_reply explain_obstacle(task_record record, const scheduler_view& by) {
   return reply;
 }
 
+// A task that cannot run at all steps aside, so its own obstacle is the real one.
+void name_task_in_front(const task_record& record, const limit_record& lock, why_reply& reply) {
+  const auto level = static_cast<size_t>(record.spec.importance);
+  const auto locks = locks_of(record.spec);
+  const auto& name = record.state.waits_for;
+  constexpr std::array cannot_run{wait_kind::handler_missing, wait_kind::placement, wait_kind::pause, wait_kind::gate,
+                                  wait_kind::disk};
+  if (level >= lock.in_front.size() || lock.in_front[level].is_nil() || lock.in_front[level] == record.spec.id ||
+      std::count(locks.begin(), locks.end(), name) == 0 ||
+      std::count(cannot_run.begin(), cannot_run.end(), reply.kind) > 0)
+    return;
+  const auto id = to_string(lock.in_front[level]);
+  if (lock.running == 0) {
+    reply.kind = lock.kind == limit_kind::exclusive ? wait_kind::exclusive : wait_kind::concurrency;
+    reply.data = {{"name", lock.key}};
+    reply.sentence.clear();
+  }
+  reply.data["in_front"] = id;
+  reply.sentence += std::string{reply.sentence.empty() ? "" : " "} + "Task " + id + " is in front of it under " + name +
+                    ", where tasks start in arrival order. See `overwatch why " + id + "`.";
+}
+
+// No slot or limit is kept idle for a task, so lower priorities can take one thing while it waits for another.
+void explain_starvation(const task_record& record, const scheduler_view& by, why_reply& reply) {
+  constexpr std::chrono::seconds long_wait{5};
+  const auto& spec = record.spec;
+  const auto limits = shared_limits_of(spec);
+  constexpr std::array is_busy{wait_kind::slot, wait_kind::resources, wait_kind::concurrency, wait_kind::exclusive,
+                               wait_kind::rate};
+  auto is_stopped = [&](const limit_record& x) { return x.paused || x.held_until > by.now; };
+  if (limits.empty() || !record.state.queued_at || std::count(is_busy.begin(), is_busy.end(), reply.kind) == 0 ||
+      reply.data.count("in_front") > 0 || std::any_of(by.limits.begin(), by.limits.end(), is_stopped))
+    return;
+  const auto key = ready_key_of(spec, record.state);
+  auto has_overtaken = [&](const task_id& id) {
+    const auto& other = *by.running.find(id);
+    if (other.spec->importance <= spec.importance || other.state.started_at < record.state.queued_at)
+      return false;
+    const auto theirs = ready_limits_of(*other.spec);
+    return std::any_of(theirs.begin(), theirs.end(),
+                       [&](const auto& x) { return key.find_limit(x.name) != nullptr; }) ||
+           (other.pool != nullptr &&
+            by.nodes.competes(spec.task_type, key, *other.pool, other.demand.takes_resources()));
+  };
+  const auto running = by.running.ids();
+  // The tasks that have used up a rate may have ended.
+  const auto may_be_overtaken = spec.importance < priority::normal && limits.size() > 1 && limits.back().is_rate() &&
+                                by.now - *record.state.queued_at >= long_wait;
+  if (std::any_of(running.begin(), running.end(), has_overtaken))
+    reply.sentence += " Tasks of lower priority keep taking its limits or slots";
+  else if (may_be_overtaken)
+    reply.sentence += " Tasks of lower priority can take its limits";
+  else
+    return;
+  reply.sentence += ", because it needs all of them at once and none is kept free for it. Give it a larger number for "
+                    "the key than they have, or workers of its own.";
+}
+
 why_reply explain_limit(const task_record& record, const scheduler_view& by) {
   const auto* own = find_limit(record.state.waits_for, by);
   if (own != nullptr && (own->paused || own->held_until > by.now))
     return explain_stopped_limit(record, *own, by.now);
   auto reply = explain_obstacle(record, by);
+  if (own != nullptr)
+    name_task_in_front(record, *own, reply);
   if (own != nullptr && own->waiting > 1) {
     reply.data["limit_waiting"] = std::to_string(own->waiting);
     reply.sentence += " " + reply.data["limit_waiting"] + " tasks are queued under " + record.state.waits_for + '.';
@@ -494,6 +557,12 @@ why_reply explain_run(const task_record& record, const scheduler_view& by) {
   } else {
     reply.sentence = "Running: " + attempt + " on node " + state.node + ".";
   }
+  for (const auto& step : record.spec.further.get(running_steps).value_or(std::vector<running_step>{})) {
+    const auto age = std::chrono::floor<std::chrono::seconds>(std::max(by.now, step.since) - step.since);
+    reply.sentence += " Step \"" + step.name + "\" has been running for " + rounded_duration(age) + '.';
+    reply.data.emplace("step", step.name);
+    reply.data.emplace("step_seconds", std::to_string(age.count()));
+  }
   return reply;
 }
 
@@ -515,16 +584,21 @@ why_reply explain(const task_record& record, const scheduler_view& by) {
     return {record.spec.id,
             state.status,
             wait_kind::dependency,
-            "The task is held after a failure (" + state.error.message + "). Retry it to resume, or cancel it.",
+            "The task is held after a failure (" + state.error.message + "). Retry it to resume, or cancel it." +
+              (record.spec.further.get(may_owe) && !record.spec.unique_key.empty()
+                 ? " A cancel discards its state and its unread signals."
+                 : ""),
             {{"waits_for", state.waits_for}}};
   if (reason.cause == wait_cause::tenant ||
       (state.status == task_status::queued && by.waiting.paused().has(record.spec.fairness_key)))
     return explain_tenant(record, by);
   if (reason.suspends())
     return explain_suspension(record, by);
-  if (reason.is_limit())
-    return explain_limit(record, by);
-  return state.waits_for.empty() ? explain_queue(record, by) : explain_wait(record, by);
+  if (reason && !reason.is_limit())
+    return explain_wait(record, by);
+  auto reply = reason ? explain_limit(record, by) : explain_queue(record, by);
+  explain_starvation(record, by, reply);
+  return reply;
 }
 
 why_reply explain_wait_in_pool(const task_record& task, uint32_t waiting) {

@@ -4,6 +4,7 @@ overwatch_library(actors_state LOOPS
     attempt_verdict.cpp
     command.cpp
     constraint_class.cpp
+    creation_index.cpp
     dependency_graph.cpp
     document_name.cpp
     document_table.cpp
@@ -15,7 +16,9 @@ overwatch_library(actors_state LOOPS
     keys.cpp
     limit_queues.cpp
     limit_queues_lanes.cpp
+    limit_queues_locks.cpp
     limit_queues_older.cpp
+    lock_watches.cpp
     limit_usage.cpp
     limit_waits.cpp
     log_level_setting.cpp
@@ -44,6 +47,7 @@ overwatch_library(actors_state LOOPS
     step_commands_settlement.cpp
     step_commands_undo.cpp
     step_table.cpp
+    step_table_keys.cpp
     step_table_retries.cpp
     step_table_settlement.cpp
     step_table_signals.cpp

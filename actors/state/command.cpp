@@ -33,6 +33,14 @@ bool inspect(Inspector& f, park_command& x) {
   return f(x.id, x.node);
 }
 template <class Inspector>
+bool inspect(Inspector& f, step_aside_command& x) {
+  return f(x.blocking_class, x.steps_aside);
+}
+template <class Inspector>
+bool inspect(Inspector& /*f*/, continue_command& /*x*/) {
+  return true;
+}
+template <class Inspector>
 bool inspect(Inspector& f, promote_command& x) {
   return f(x.id);
 }
@@ -331,6 +339,11 @@ bool uses_flow_control(const command& x) {
 uint32_t needed_format(const command& x) {
   if (std::holds_alternative<overdue_undo_command>(x) || std::holds_alternative<give_up_undo_request>(x))
     return owed_undo_format;
+  if (const auto* write = std::get_if<write_steps_request>(&x);
+      write != nullptr && std::any_of(write->steps.begin(), write->steps.end(), needs_step_keys))
+    return step_keys_format;
+  if (std::holds_alternative<step_aside_command>(x) || std::holds_alternative<continue_command>(x))
+    return lock_order_format;
   if (std::holds_alternative<run_now_request>(x))
     return run_now_format;
   if (const auto* setting = std::get_if<setting_command>(&x); setting && tenant_of_setting(setting->key))

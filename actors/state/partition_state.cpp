@@ -47,7 +47,7 @@ void partition_state::settle_ended(applied_entry& out) {
         }
       }
     }
-    settle_children(id, status, out);
+    settle_watchers(dependencies_.take_first_slice(id, status), out);
   }
 }
 
@@ -66,7 +66,7 @@ command_result partition_state::run(const Command& x, applied_entry& out) {
   else if constexpr (is_one_of<Command, start_command, finish_command>)
     return lifecycle_.run(x, *task, out);
   else if constexpr (is_one_of<Command, cancel_command>)
-    return lifecycle_.cancel(*task, x.reason, out);
+    return lifecycle_.cancel_for_client(*task, x.reason, out);
   else if constexpr (is_one_of<Command, write_steps_request, signal_request>)
     return step_commands_.run(x, *task, out);
   else if constexpr (is_one_of<Command, rollback_command, overdue_undo_command, give_up_undo_request>)
@@ -100,7 +100,12 @@ applied_entry partition_state::apply(const command_batch& batch, uint64_t index)
     out.results.push_back(std::visit([&](const auto& alternative) { return run(alternative, out); }, x));
     settle_ended(out);
   }
+  if (const auto ended = dependencies_.take_next_slice()) {
+    settle_watchers(*ended, out);
+    settle_ended(out);
+  }
   admission_.settle(out);
+  out.has_work_left = has_work_left();
   tasks_.evict_unchanged();
   auto& forsaken = out.forsaken_parents;
   auto is_wanted_again = [this](const auto& id) { return dependencies_.watches_remote(id); };
@@ -197,13 +202,18 @@ command_result partition_state::run(const setting_command& x, applied_entry& out
   }
   if (x.key == format_setting) {
     const auto before = std::exchange(context_.format, format_of(settings_));
+    if (before < lock_order_format && context_.format >= lock_order_format)
+      admission_.begin_lock_order();
     if (before < kept_parents_format)
       dependencies_.count_waiting_children();
     if (before < owed_undo_format && context_.format >= owed_undo_format)
       admission_.reload_scopes(out);
   }
-  if (const auto tenant = tenant_of_setting(x.key))
+  if (const auto tenant = tenant_of_setting(x.key)) {
     admission_.set_tenant(*tenant, !x.value.empty(), out);
+    if (!x.value.empty())
+      admission_.wake_held_up_locks();
+  }
   out.settings.emplace_back(x.key, x.value);
   return {};
 }
@@ -222,6 +232,13 @@ command_result partition_state::run(const change_limit_request& x, applied_entry
   admission_.change_limit(x);
   return {};
 }
+
+command_result partition_state::run(const step_aside_command& x, applied_entry&) {
+  admission_.step_aside(x);
+  return {};
+}
+
+command_result partition_state::run(const continue_command&, applied_entry&) { return {}; }
 
 command_result partition_state::run(const lead_command& x, applied_entry&) {
   context_.totals.epoch = std::max(context_.totals.epoch, x.epoch);
@@ -263,8 +280,9 @@ void partition_state::exclude_needed(std::vector<task_id>& ids) {
   ids.erase(std::remove_if(ids.begin(), ids.end(), is_needed), ids.end());
 }
 
-void partition_state::settle_children(const task_id& parent, task_status status, applied_entry& out) {
-  for (const auto& id : dependencies_.take_children(parent))
+void partition_state::settle_watchers(const dependency_graph::slice& x, applied_entry& out) {
+  const auto& [parent, status, watchers] = x;
+  for (const auto& id : watchers)
     if (auto* child = dependencies_.child_waiting_for(parent, id))
       lifecycle_.settle_parent_of(*child, parent, status, out);
     else

@@ -37,6 +37,9 @@ public:
   /// Applies the entry at `index`, which must be the next one.
   applied_entry apply(const command_batch& batch, uint64_t index);
 
+  /// True if the next entry continues work of the earlier ones; see `continue_command`.
+  bool has_work_left() const { return admission_.has_work_left() || dependencies_.has_slices(); }
+
   uint64_t applied() const { return context_.totals.applied; }
   uint64_t epoch() const { return context_.totals.epoch; }
   uint32_t format() const { return context_.format; } ///< see `format.hpp`
@@ -50,6 +53,9 @@ public:
   std::optional<task_record> find(const task_id& id) const { return tasks_.find(id); }
   caf::expected<step_page> steps(const steps_request& x) const { return step_commands_.page(x); }
   caf::expected<values_reply> values(const values_request& x) const { return step_commands_.values(x); }
+  std::optional<step_record> peek_step(const task_id& id, const std::string& name) const {
+    return steps_.peek_run(id, name);
+  }
   stats_reply stats() const;
   type_health_reply type_health(timestamp now = {}) const; ///< an owed undo counts as unsettled at `now`
 
@@ -96,7 +102,7 @@ private:
   command_result drive(const drive_command& x, applied_entry& out);
   void announce_edge_run(task_entry& x, applied_entry& out);
   void settle_ended(applied_entry& out);
-  void settle_children(const task_id& parent, task_status status, applied_entry& out);
+  void settle_watchers(const dependency_graph::slice& x, applied_entry& out);
   void settle_replaced(const task_id& replaced, const task_entry& next, applied_entry& out);
   failure check_not_needed(const task_entry& x);
   void mirror(const mirrored_value& x, applied_entry& out);
@@ -111,6 +117,8 @@ private:
   command_result run(const remove_command& x, task_entry& task, applied_entry& out);
   command_result run(const setting_command& x, applied_entry& out);
   command_result run(const change_limit_request& x, applied_entry& out);
+  command_result run(const step_aside_command& x, applied_entry& out);
+  command_result run(const continue_command& x, applied_entry& out);
   command_result run(const lead_command& x, applied_entry& out);
   command_result run(const put_command& x, applied_entry& out);
   command_result run(const patch_command& x, task_entry& task, applied_entry& out);

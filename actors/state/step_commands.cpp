@@ -106,7 +106,11 @@ failure step_commands::write_step(task_entry& task, const step_write& x, applied
   const auto waits = x.kind == step_kind::sleep || x.kind == step_kind::wait || (x.kind == step_kind::child && x.await);
   if (!waits || x.operation != step_operation::put)
     return {};
-  return steps_.await(id, task.state.fence.attempt, number, x.group);
+  const auto deliveries = steps_.deliveries();
+  auto fault = steps_.await(id, task.state.fence.attempt, number, x.group);
+  if (lifecycle_.forget_failures(task, deliveries))
+    report_counts(task, out);
+  return fault;
 }
 
 // A step that has started, and a task that starts over, must not fail for the number of steps.
@@ -150,8 +154,12 @@ void step_commands::report_step(task_entry& task, further_field<std::vector<std:
 
 // A task that makes progress is not poison, however often its workers die.
 void step_commands::forget_losses(task_entry& task, applied_entry& out) {
-  if (std::exchange(task.state.lost_in_a_row, 0) == 0)
-    return;
+  if (std::exchange(task.state.lost_in_a_row, 0) != 0)
+    report_counts(task, out);
+}
+
+// The scheduler decides on the end of the running attempt with its own copy of the counts.
+void step_commands::report_counts(task_entry& task, applied_entry& out) {
   auto& change = tasks_.touch_and_report(change_kind::patched, task, task_status::running, out);
   change.old = task.spec;
   change.old_order = task.state.order;
@@ -216,8 +224,8 @@ caf::expected<step_page> step_commands::page(const steps_request& x) const {
 }
 
 failure step_commands::publish(const task_entry& task, const step_write& x) {
-  return steps_.publish(task.spec->id, task.state.fence.attempt, x,
-                        task.spec->further.get(task_generation).has_value());
+  return steps_.publish(task.spec->id, task.state.fence.attempt, x, task.spec->further.get(task_generation).has_value(),
+                        [&] { return lifecycle_.is_entity(*task.spec); });
 }
 
 // -- children --------------------------------------------------------------------

@@ -30,6 +30,7 @@ void set_run_outcome(stored_step& step, const step_write& x, const stored_step* 
   auto& record = step.record;
   record.undo = x.undo;
   record.deferred = x.deferred;
+  record.scope = x.scope;
   if (earlier != nullptr) {
     const auto& before = earlier->record;
     const auto is_same_try = before.status == step_status::started && before.attempt == record.attempt;
@@ -50,6 +51,8 @@ void set_run_outcome(stored_step& step, const step_write& x, const stored_step* 
     end_step(record, step_status::failed, time);
     record.error = x.error;
     record.in_doubt = x.in_doubt || step.earlier_doubt;
+    record.refused = x.refused && !record.in_doubt &&
+                     (earlier == nullptr || earlier->record.refused || earlier->record.status == step_status::started);
   }
 }
 
@@ -89,6 +92,12 @@ const stored_step* step_table::find(const task_id& id, step_kind kind, const std
   return found != nullptr ? &at(id, found->values.front()) : nullptr;
 }
 
+std::optional<step_record> step_table::peek_run(const task_id& id, const std::string& name) const {
+  const auto number = indexes_.peek(step_name_key(id, step_kind::run, name));
+  const auto step = number ? steps_.peek(step_key(id, number->values.front())) : std::nullopt;
+  return step ? std::optional{step->record} : std::nullopt;
+}
+
 void step_table::count_result(step_summary& all, const step_record& x) {
   all.bytes += x.result.size() + x.note.size();
   all.value_bytes += x.kind == step_kind::value ? x.result.size() : 0;
@@ -113,7 +122,7 @@ void step_table::append(const task_id& id, stored_step x) {
   auto& record = x.record;
   const auto number = record.number = ++all.count;
   all.signals += record.kind == step_kind::signal ? 1 : 0;
-  all.marks += record.kind == step_kind::mark ? 1 : 0;
+  all.marks += record.kind == step_kind::mark || record.kind == step_kind::key ? 1 : 0;
   count_result(all, record);
   indexes_.edit(step_name_key(id, record.kind, record.name)).values.push_back(number);
   index_signals(id, record);
@@ -121,7 +130,7 @@ void step_table::append(const task_id& id, stored_step x) {
     indexes_.edit(step_child_key(id, record.child)).values.push_back(number);
     ++all.open_children;
   }
-  if (record.kind == step_kind::value)
+  if (record.kind == step_kind::value && record.status != step_status::cancelled)
     indexes_.edit(value_list_key(id)).values.push_back(number);
   if (x.stands)
     link_standing_child(id, number, record.child);
@@ -221,6 +230,7 @@ bool step_table::end_if_due(const task_id& id, uint32_t number) {
   else if (step.due && *step.due <= context_.steady_now())
     end_step(edit(id, number).record, record.kind == step_kind::sleep ? step_status::completed : step_status::timed_out,
              *step.due + context_.clock().offset);
+  deliveries_ += record.kind == step_kind::wait && record.status == step_status::completed ? 1 : 0;
   index_signals(id, record);
   return record.status != step_status::waiting;
 }
@@ -376,6 +386,16 @@ std::vector<task_id> step_table::open_children(const task_id& id) {
 }
 
 // -- undo ------------------------------------------------------------------------
+
+bool step_table::would_owe_undos(const task_id& id) {
+  const auto* all = summary(id);
+  for (uint32_t number = 1; all != nullptr && all->open_undos + all->open_children > 0 && number <= all->count;
+       ++number)
+    if (const auto& x = at(id, number).record;
+        !x.deferred && (owes_undo(x) || (x.status == step_status::waiting && !x.undo.empty())))
+      return true;
+  return false;
+}
 
 void step_table::mark_undone(const task_id& id, uint32_t number, bool skipped) {
   if (at(id, number).record.undone_at)

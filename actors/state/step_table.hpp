@@ -6,6 +6,7 @@
 #include "messages/settlement.hpp"
 #include "messages/worker.hpp"
 
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -24,11 +25,15 @@ struct stored_step {
   bool earlier_doubt = false; ///< of a `run` step: an earlier try may have had its effect
   bool keeps_locks = false;   ///< of a sleep
   bool stands = false;        ///< of a child: it has undos that only its parent can have run
+  uint64_t dropped_write = 0; ///< of a value that was dropped in its own generation: the hash of its last write
 };
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, stored_step& x) {
   // A row without the members of a later format has the bytes that older replicas store, so digests agree.
-  if (Inspector::writes_state || x.keeps_locks || x.stands)
+  if (Inspector::writes_state || x.dropped_write != 0)
+    return f(x.record, x.due, x.awaited_in, x.grouped_in, x.groups, x.earlier_doubt, x.keeps_locks, x.stands,
+             x.dropped_write);
+  if (x.keeps_locks || x.stands)
     return f(x.record, x.due, x.awaited_in, x.grouped_in, x.groups, x.earlier_doubt, x.keeps_locks, x.stands);
   if (x.grouped_in == 0 && x.groups.empty() && !x.earlier_doubt)
     return f(x.record, x.due, x.awaited_in);
@@ -79,7 +84,7 @@ struct step_summary {
   bool woken = false;                  ///< something that it waits for has ended
   std::map<uint32_t, uint32_t> groups; ///< the awaited children of the other groups
 
-  uint32_t marks = 0;
+  uint32_t marks = 0;            ///< `key` records included
   bool annotated = false;        ///< the worker library reports which outcomes are final
   uint32_t callback_attempt = 0; ///< the newest attempt that reported its rollback callback
   std::string callback_error;
@@ -99,11 +104,19 @@ struct step_summary {
   uint32_t continuing_attempt = 0;       ///< that ended the previous generation; 0: none, or unknown
   uint64_t dropped_values = 0;           ///< how many ever; the names of the newest ones are stored
   uint32_t failed_signal = 0;            ///< of a failed task with a successor: the last signal that it took
+
+  bool has_keys = false;      ///< it has records of the kind `key`
+  bool keys_in_doubt = false; ///< an earlier run may have had an effect under the key of a step that has no record
 };
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, step_summary& x) {
-  if (Inspector::writes_state || x.taken_signals || x.continuing_attempt != 0 || x.dropped_values != 0 ||
-      x.failed_signal != 0)
+  if (Inspector::writes_state || x.has_keys || x.keys_in_doubt)
+    return f(x.scope, x.count, x.signals, x.bytes, x.open_children, x.open_undos, x.rollback_task, x.retried, x.attempt,
+             x.waits, x.awaited_children, x.woken, x.groups, x.marks, x.annotated, x.callback_attempt, x.callback_error,
+             x.waits_to_resume, x.resumed_by, x.hold_attempt, x.message_ids, x.settlement, x.seeded_signals,
+             x.value_bytes, x.locking_attempt, x.writing_attempt, x.taken_signals, x.continuing_attempt,
+             x.dropped_values, x.failed_signal, x.has_keys, x.keys_in_doubt);
+  if (x.taken_signals || x.continuing_attempt != 0 || x.dropped_values != 0 || x.failed_signal != 0)
     return f(x.scope, x.count, x.signals, x.bytes, x.open_children, x.open_undos, x.rollback_task, x.retried, x.attempt,
              x.waits, x.awaited_children, x.woken, x.groups, x.marks, x.annotated, x.callback_attempt, x.callback_error,
              x.waits_to_resume, x.resumed_by, x.hold_attempt, x.message_ids, x.settlement, x.seeded_signals,
@@ -168,6 +181,7 @@ public:
   step_summary peek_summary(const task_id& id) const { return summaries_.peek(row_name(id)).value_or(step_summary{}); }
   const stored_step* find(const task_id& id, step_kind kind, const std::string& name);
   const stored_step& at(const task_id& id, uint32_t number);
+  std::optional<step_record> peek_run(const task_id& id, const std::string& name) const;
 
   /// Whether the limits leave room for one more step with a result of this size.
   failure check_room(const task_id& id, step_kind kind, size_t result_bytes);
@@ -194,6 +208,9 @@ public:
   /// The task has passed these signals to a successor, so that neither it nor its retry owes them.
   void give_up_signals(const task_id& id, uint32_t attempt, const std::vector<uint32_t>& numbers);
 
+  /// How many waits of any task have got their signal. It is not stored, so only its change within a command counts.
+  uint64_t deliveries() const { return deliveries_; }
+
   /// Whether the handler has taken a signal and has then waited for another one.
   bool has_handled_signal(const task_id& id);
 
@@ -209,8 +226,10 @@ public:
   void set_successor_payload(const task_id& id, const std::string& payload);
 
   /// Stores a write of `step_kind::value`, within the limits. If the task `has_started_over`, the oldest values of its
-  /// earlier generations are dropped to make room.
-  failure publish(const task_id& id, uint32_t attempt, const step_write& x, bool has_started_over);
+  /// earlier generations are dropped to make room, and if it `is_entity` those of any generation. That is asked only at
+  /// the limit.
+  failure publish(const task_id& id, uint32_t attempt, const step_write& x, bool has_started_over,
+                  const std::function<bool()>& is_entity);
   std::vector<published_value> values(const task_id& id, const values_request& x) const;
 
   /// Whether the value is among the last `step_limits::message_ids` that were dropped. It may exist again since.
@@ -232,6 +251,9 @@ public:
 
   /// Whether the task or a child of it has an undo that has not run, other than a cleanup.
   bool leaves_undos(const task_id& id);
+
+  /// Whether a rollback of the unfinished task would have something to undo, other than a cleanup.
+  bool would_owe_undos(const task_id& id);
 
   /// A child of the finished task has ended. If that has made the task stand in its own parent, returns that parent.
   std::optional<task_id> pass_standing_up(const task_id& id);
@@ -273,6 +295,13 @@ public:
   /// Gives a retry the steps that it must not repeat, stale ones included, and if asked all signals. Returns whether a
   /// step was undone.
   bool copy_finished(const task_id& from, const task_id& to, bool with_signals = true);
+
+  /// Lets `to`, which has its scope and the steps that it takes over, repeat the other steps of `from` with their
+  /// idempotency keys, unless they were undone or refused. `was_interrupted`: a try may have left no record.
+  void pass_on_keys(const task_id& from, const task_id& to, bool was_interrupted);
+
+  /// Lets `to` repeat all steps of the completed task `from` with their idempotency keys.
+  void repeat_with_keys(const task_id& from, const task_id& to);
   void copy_signals(const task_id& from, const task_id& to);
 
   /// Sets or clears `waits_to_resume` and `resumed_by`.
@@ -309,12 +338,15 @@ private:
   static std::string value_list_key(const task_id& id) { return row_name(id) + 'v'; }
   static std::string drop_order_key(const task_id& id) { return row_name(id) + 'o'; }
   failure check_value_room(const task_id& id, const step_write& x, size_t freed_names, size_t freed_bytes);
-  failure make_value_room(const task_id& id, uint32_t attempt, const step_write& x);
-  void drop_value(const task_id& id, uint32_t number);
+  std::vector<uint32_t> values_by_age(const task_id& id, const std::vector<uint32_t>& without);
+  failure make_value_room(const task_id& id, uint32_t attempt, const step_write& x, bool of_any_generation);
+  void drop_value(const task_id& id, uint32_t number, bool may_be_replayed);
+  void leave_drop_order(const task_id& id, uint32_t number);
   bool end_if_due(const task_id& id, uint32_t number);
   void end_due_waits(const task_id& id);
 
   partition_context& context_;
+  uint64_t deliveries_ = 0;
   stored_table<step_summary> summaries_{context_, keys::prefix(context_.partition, 'S') + 's'};
   stored_table<stored_step> steps_{context_, keys::prefix(context_.partition, 'S') + 'r'};
   stored_table<step_numbers> indexes_{context_, keys::prefix(context_.partition, 'S') + 'i'};

@@ -14,7 +14,7 @@ bool retry_keeps_step(const step_record& x, bool seems_passed) {
   const auto has_effect = x.kind == step_kind::run || x.kind == step_kind::child;
   if (x.in_doubt || (has_effect && x.status == step_status::completed))
     return true;
-  if (x.status == step_status::waiting || x.kind == step_kind::continuation)
+  if (x.status == step_status::waiting || x.kind == step_kind::continuation || x.kind == step_kind::key)
     return false;
   return x.is_final.value_or(x.status == step_status::completed ||
                              (x.status == step_status::timed_out && seems_passed));
@@ -92,7 +92,7 @@ std::string step_table::describe_stale_steps(const task_id& id) {
                              : "they may depend on the undone step \"" + undone->name + '"');
 }
 
-// What follows an undone step may depend on it, so it runs again, with new idempotency keys. If that would repeat an
+// What follows an undone step may depend on it, so it runs again; see `pass_on_keys`. If that would repeat an
 // effect, the retry was forced, and only the undone steps run again. A cleanup undoes no step, and is owed anew. A
 // timeout is kept only if the handler went on from it: otherwise it is what failed the task.
 bool step_table::copy_finished(const task_id& from, const task_id& to, bool with_signals) {
@@ -100,6 +100,9 @@ bool step_table::copy_finished(const task_id& from, const task_id& to, bool with
   const auto count = original != nullptr ? original->count : 0;
   const auto keeps_effects = context_.format >= entity_format;
   const auto is_undone = [&](const step_record& x) { return x.undone_at && !(keeps_effects && x.deferred); };
+  const auto outlasts_undos = [&](const step_record& x) { // it is about a step that keeps its key
+    return context_.format >= step_keys_format && x.kind == step_kind::mark && x.is_final == true;
+  };
   auto first_dropped = count + 1;
   uint32_t last_completed = 0;
   auto latest_start = timestamp::min();
@@ -107,7 +110,8 @@ bool step_table::copy_finished(const task_id& from, const task_id& to, bool with
     const auto& x = at(from, number).record;
     if (is_undone(x)) {
       first_dropped = number;
-    } else if (x.kind != step_kind::signal && x.kind != step_kind::value && x.status == step_status::completed) {
+    } else if (x.kind != step_kind::signal && x.kind != step_kind::value && x.kind != step_kind::key &&
+               x.status == step_status::completed) {
       last_completed = number;
       latest_start = std::max(latest_start, x.started_at);
     }
@@ -127,16 +131,16 @@ bool step_table::copy_finished(const task_id& from, const task_id& to, bool with
     const auto seems_passed = !original->annotated && number < last_completed &&
                               (context_.format < replay_format || x.finished_at <= latest_start);
     if (x.kind == step_kind::value) {
-      if (x.status == step_status::cancelled)
+      if (x.status == step_status::cancelled && (undone || step.dropped_write == 0))
         continue;
       if (undone) { // it may describe an undone step; only its version stays
         step.record.status = step_status::waiting;
         step.record.result.clear();
         step.record.note.clear();
       }
-    } else if (x.kind == step_kind::signal
-                 ? !with_signals || x.status != step_status::completed
-                 : number >= first_dropped || is_undone(x) || !retry_keeps_step(x, seems_passed)) {
+    } else if (x.kind == step_kind::signal ? !with_signals || x.status != step_status::completed
+                                           : (number >= first_dropped && !outlasts_undos(x)) || is_undone(x) ||
+                                               !retry_keeps_step(x, seems_passed)) {
       continue;
     }
     if (std::exchange(step.record.undone_at, std::nullopt)) // a cleanup

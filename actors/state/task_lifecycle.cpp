@@ -268,8 +268,11 @@ command_result task_lifecycle::run(const finish_command& x, task_entry& task, ap
   auto goes_on = x.requeue && !state.cancel_requested;
   auto suspends = goes_on && hand_back_of(x.requeue, x.message) == hand_back::suspension;
   std::optional<suspension> wait;
-  if (suspends)
+  if (suspends) {
+    const auto deliveries = steps_.deliveries();
     wait = start_over(task) ? suspension{} : steps_.suspension_of(x.id, x.fence.attempt);
+    forget_failures(task, deliveries);
+  }
   const auto holds = should_hold(task, x);
   if (wait)
     remember_attempt(task, task_status::pending, {}, x.log_lines);
@@ -389,8 +392,9 @@ void task_lifecycle::update_suspension(task_entry& x, applied_entry& out) {
   const auto& state = x.state;
   if (!wait_of(state).suspends())
     return;
+  const auto deliveries = steps_.deliveries();
   auto wait = steps_.suspension_of(x.spec->id, state.fence.attempt).value_or(suspension{});
-  if (wait.reason != wait_of(state) || wait.due != state.due)
+  if (forget_failures(x, deliveries) || wait.reason != wait_of(state) || wait.due != state.due)
     suspend(x, wait, out);
 }
 

@@ -36,10 +36,21 @@ public:
 
   /// A task that runs on a worker ends only when its attempt reports an outcome.
   command_result cancel(task_entry& x, const std::string& reason, applied_entry& out);
+
+  /// Likewise, and records what that discards of an entity.
+  command_result cancel_for_client(task_entry& x, const std::string& reason, applied_entry& out);
   void fail(task_entry& x, violation kind, std::string message, applied_entry& out);
 
   /// Gives a held task all of its attempts again.
   command_result resume(task_entry& x, const retry_command& how, applied_entry& out);
+
+  /// Whether the task got a signal through a submit, and is no saga: one that owes undos and has never continued as
+  /// new.
+  bool is_entity(const task_spec& x);
+
+  /// An entity counts its failures anew if it has taken a message since `step_table::deliveries` had this value.
+  /// Returns whether that changed the task, which the caller then touches.
+  bool forget_failures(task_entry& x, uint64_t deliveries);
 
   type_health_table& health() { return health_; }
   const type_health_table& health() const { return health_; }

@@ -5,11 +5,35 @@
 /// Held tasks; see `messages/held_tasks.hpp`.
 namespace overwatch {
 
+bool task_lifecycle::is_entity(const task_spec& x) {
+  return context_.format >= entity_format && !x.unique_key.empty() && steps_.successor_payload(x.id) != nullptr &&
+         (context_.format < step_keys_format || x.further.get(task_generation) || !steps_.would_owe_undos(x.id));
+}
+
+bool task_lifecycle::forget_failures(task_entry& x, uint64_t deliveries) {
+  if (context_.format < step_keys_format || x.state.failures == 0 || steps_.deliveries() == deliveries ||
+      !is_entity(*x.spec))
+    return false;
+  x.state.failures = 0;
+  return true;
+}
+
+command_result task_lifecycle::cancel_for_client(task_entry& x, const std::string& reason, applied_entry& out) {
+  const auto id = x.spec->id;
+  if (context_.format >= step_keys_format && !is_terminal(x.state.status) && !x.state.cancel_requested &&
+      is_entity(*x.spec)) {
+    const auto unread = steps_.untaken_signals(id, steps_.peek_summary(id).writing_attempt);
+    const entity_loss loss{would_lose_state(*x.spec), static_cast<uint32_t>(unread.size())};
+    if (loss.state || loss.signals > 0)
+      tasks_.edit_spec(x).further.set(cancel_discards, loss);
+  }
+  return cancel(x, reason, out);
+}
+
 // An entity's state is the payload of its generation, and what its handler has made of earlier messages. The next task
 // with its unique key would have neither.
 bool task_lifecycle::would_lose_state(const task_spec& x) {
-  return context_.format >= entity_format && !x.unique_key.empty() && steps_.successor_payload(x.id) != nullptr &&
-         (x.further.get(task_generation) || steps_.has_handled_signal(x.id));
+  return is_entity(x) && (x.further.get(task_generation) || steps_.has_handled_signal(x.id));
 }
 
 // After a failed restore, another attempt would begin on what this one left behind.

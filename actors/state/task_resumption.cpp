@@ -3,6 +3,7 @@
 #include "actors/state/command_replies.hpp"
 #include "actors/state/format.hpp"
 #include "messages/retry.hpp"
+#include "messages/task_history.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -25,6 +26,18 @@ bool is_same_child(const task_table& tasks, const task_entry& earlier, const sub
   const auto& spec = *earlier.spec;
   return spec.task_type == child.spec->task_type && (spec.further.get(parent_task) || spec.further.get(retry_of)) &&
          (spec.further.get(task_generation) || *tasks.payload_of(earlier) == *child.payload);
+}
+
+// Whether an attempt may have ended while a step was running.
+bool has_interrupted_attempt(const task_table& tasks, const task_entry& x) {
+  if (x.state.status != task_status::failed || x.state.error.kind != violation::exception ||
+      x.state.fence.attempt > task_history::max_entries)
+    return x.state.fence.attempt > 0;
+  const auto history = tasks.history_of(x);
+  return history && std::any_of(history->attempts.begin(), history->attempts.end(), [](const auto& attempt) {
+           return attempt->next == task_status::queued ||
+                  (attempt->error.kind != violation::none && attempt->error.kind != violation::exception);
+         });
 }
 
 } // namespace
@@ -110,6 +123,8 @@ void task_resumption::take_over(task_entry& source, task_entry& retry, bool with
   const auto source_id = source.spec->id;
   const auto has_steps = steps_.summary(source_id) != nullptr;
   const auto undone = steps_.copy_finished(source_id, retry.spec->id, with_signals);
+  if (context_.format >= step_keys_format)
+    steps_.pass_on_keys(source_id, retry.spec->id, has_interrupted_attempt(tasks_, source));
   if (context_.format >= entity_format && source.spec->further.get(may_owe)) // the spec of a child is not a copy
     tasks_.edit_spec(retry).further.set(may_owe, true);
   if (source.spec->further.get(unsettled))
@@ -186,7 +201,7 @@ command_result task_resumption::add_child(const submission& child, const earlier
   }
   if (first->state.status == task_status::completed && earlier.rolled_back &&
       (all == nullptr || !steps_.leaves_undos(id)))
-    return lifecycle_.add_task(child, false, out);
+    return repeat_child(id, child, out);
   // A parent in another partition cancels its children with a delay.
   const auto parent = source->spec->further.get(parent_task);
   const auto goes_on =
@@ -194,6 +209,18 @@ command_result task_resumption::add_child(const submission& child, const earlier
   if (status == task_status::completed || goes_on)
     return accepted(id, status, true);
   return resume_child(*source, *child.spec, out);
+}
+
+// What the child did may depend on an undone step of its parent, but was not undone itself.
+command_result task_resumption::repeat_child(const task_id& earlier, const submission& child, applied_entry& out) {
+  if (context_.format < step_keys_format || steps_.summary(earlier) == nullptr)
+    return lifecycle_.add_task(child, false, out);
+  auto spec = std::make_shared<task_spec>(*child.spec);
+  spec->further.set(resumed_from, {{earlier}, true});
+  auto added = lifecycle_.add_task({std::move(spec), child.payload}, false, out);
+  if (!added.error && !added.existing)
+    steps_.repeat_with_keys(earlier, added.id);
+  return added;
 }
 
 command_result task_resumption::resume_child(task_entry& source, task_spec spec, applied_entry& out) {

@@ -38,6 +38,7 @@ public:
 private:
   std::string describe_stale_steps(const task_id& id);
   bool is_settled(const task_entry& x);
+  command_result repeat_child(const task_id& earlier, const submission& child, applied_entry& out);
   command_result resume_child(task_entry& source, task_spec spec, applied_entry& out);
   void take_over(task_entry& source, task_entry& retry, bool with_signals);
 

@@ -24,8 +24,11 @@ access_limits limits_of_caller(const caller& who) { return who.key ? who.key->li
 
 void append_step_page(object_writer& json, const step_page& page, bool with_marks = true) {
   std::vector<const step_record*> shown;
+  std::vector<const step_record*> keys; // apart, because earlier libraries do not know their kind
   for (const auto& step : page.steps)
-    if (with_marks || (step.kind != step_kind::mark && step.kind != step_kind::rollback))
+    if (step.kind == step_kind::key)
+      keys.push_back(&step);
+    else if (with_marks || (step.kind != step_kind::mark && step.kind != step_kind::rollback))
       shown.push_back(&step);
   json.array("steps", shown,
              [](std::string& out, const step_record* x) { append_fields(out, fields::step_fields(), *x); });
@@ -37,6 +40,10 @@ void append_step_page(object_writer& json, const step_page& page, bool with_mark
   else
     json.null("next");
   json.text("scope", to_string(page.scope)).text_or_null("rollback_task", text_of(page.rollback_task));
+  if (!keys.empty())
+    json.array("keys", keys, [](std::string& out, const step_record* x) {
+      object_writer{out}.text_or_null("name", x->name).text("scope", to_string(x->scope)).close();
+    });
   if (!page.payload.empty())
     json.raw("payload", checked_json(page.payload));
 }

@@ -178,11 +178,12 @@ void append_claimed(std::string& out, const claimed_attempt& x) {
   auto& parents = json.member("parents");
   append_array(parents, x.parents, [&](const parent_result& parent) { append_parent(parents, parent); });
   const auto undone = spec.further.get(rollback_of);
-  json.boolean("resumed", x.fence.attempt > 1 || undone || spec.further.get(retry_of))
+  json.boolean("resumed", x.fence.attempt > 1 || undone || spec.further.get(retry_of) || spec.further.get(resumed_from))
     .text_or_null("rollback_of", text_of(undone.value_or(task_id{})))
     .integer("steps_protocol", spec.further.get(has_step_extensions) ? 2 : 1)
     .boolean("can_hold", spec.further.get(accepts_step_reports).has_value())
-    .boolean("can_settle", spec.further.get(accepts_settlement).has_value());
+    .boolean("can_settle", spec.further.get(accepts_settlement).has_value())
+    .boolean("can_keep_keys", spec.further.get(accepts_step_keys).has_value());
   if (const auto failures = spec.further.get(earlier_failures); failures || x.fence.attempt == 1)
     json.integer("failed_attempts", failures.value_or(0)).integer("max_attempts", spec.retry.max_attempts);
   if (holds_when_exhausted(spec))
@@ -480,6 +481,16 @@ constexpr std::array<field_rule<worker_report_body>, 6> sync_rules{{
   {"withdraw", [](const input& in, worker_report_body& x) { read_boolean(in, x.rest.withdraw); }},
 }};
 
+void append_poisoned(std::string& out, const poisoned_task& x) {
+  object_writer{out}
+    .text("id", to_string(x.id))
+    .text("name", x.name)
+    .text("task_type", x.task_type)
+    .integer("attempt", x.attempt)
+    .text("message", x.message)
+    .close();
+}
+
 response sync_response(const caf::expected<sync_reply>& reply, const std::vector<listed_attempt>& outcomes,
                        const rejected_items& rejected) {
   if (!reply)
@@ -491,6 +502,8 @@ response sync_response(const caf::expected<sync_reply>& reply, const std::vector
   append_receipts(json.member("finished"), outcomes, reply->receipts);
   append_attempts(json, reply->attempts);
   append_stops(json, reply->stops);
+  if (!reply->poisoned.empty())
+    json.array("poisoned", reply->poisoned, append_poisoned);
   append_rejected(json, rejected);
   json.close();
   return out;
@@ -516,6 +529,7 @@ response sync_worker(service& s, const request& x) {
   if (x.who.key)
     message.limits = x.who.key->limits;
   message.worker = *worker;
+  message.takes_poisoned = true;
   message.outcomes = body.outcomes.take_valid();
   message.running = body.beats.take_valid();
   rejected_items rejected;

@@ -52,6 +52,12 @@ void append_links(object_writer& json, const task_spec& spec) {
   json.texts("skipped_undos", further.get(skipped_undos).value_or(std::vector<std::string>{}))
     .texts("unreached_steps", further.get(unreached_steps).value_or(std::vector<std::string>{}));
   add_fields(json, fields::unsettled_fields(), all_unsettled_of(spec));
+  if (const auto steps = further.get(running_steps))
+    json.array("running_steps", *steps, [](std::string& out, const running_step& x) {
+      object_writer{out}.text("name", x.name).time("since", x.since).close();
+    });
+  if (const auto loss = further.get(cancel_discards))
+    object_writer{json.member("discards")}.boolean("state", loss->state).integer("signals", loss->signals).close();
 }
 
 // The members that a list has too.

@@ -25,7 +25,8 @@ const table<published_value>& published_value_fields() {
 const table<step_record>& step_fields() {
   static const auto rows = {
     field<&step_record::number>("number", "From 1, in the order of the first write."),
-    field<&step_record::kind>("kind", "Never `undo` or `hold`, which are only written.").one_of(step_kind_names),
+    field<&step_record::kind>("kind", "Never `undo` or `hold`, which are only written, or `key`.")
+      .one_of(step_kind_names),
     field<&step_record::name>("name", "Unique among the task's steps of this kind, except for signals."),
     field<&step_record::status>(
       "status", "`started`: a `run` step with an undo has begun and has not reported its end, or a `rollback` callback "
@@ -54,6 +55,9 @@ const table<step_record>& step_fields() {
       .if_set(),
     field<&step_record::undo_skipped>("undo_skipped", "The step has `undone_at`, but its undo did not run.").if_set(),
     field<&step_record::unreached>("unreached", "A handler ended without reaching the step.").if_set(),
+    field<&step_record::scope>("scope", "Of the step's idempotency key, if it differs from the page's.").if_set(),
+    field<&step_record::refused>("refused", "The step has failed, and none of its stored tries had an effect.")
+      .if_set(),
     field<&step_record::is_final>("final", "Whether the handler has moved past this outcome.").if_set(),
     field<&step_record::note>("note", "What the worker library stored with the step.")
       .spelled_as(notation::json)
@@ -72,7 +76,7 @@ const table<step_write>& step_write_fields() {
               "step with `defer`. `mark`: a value for the replay. `continue`, with the name `continue`: the task "
               "starts over with `result` as its payload when this attempt suspends. `rollback`: the attempt's rollback "
               "callback has ended, with `error` if it failed. `hold`: if this attempt fails and is not retried, the "
-              "task is held. `value`: publishes `result`; the last write wins.")
+              "task is held. `value`: publishes `result`; the last write wins. `key` and `signal` cannot be written.")
       .one_of(step_kind_names),
     field<&step_write::name>("name", "Unique among the task's steps of this kind.")
       .bytes(1, step_limits::name_bytes)
@@ -94,12 +98,18 @@ const table<step_write>& step_write_fields() {
       "op", "`begin`: registers the `undo` of a `run` step before its effect, or the `rollback` callback. `update`: "
             "changes only `note`, `final` and the `duration` of a `run` step. `abandon`: cancels a sleep or a wait. "
             "`skip`, for `undo`: the rollback goes on without running it. `unreached`: the handler is about to end "
-            "without having reached this step. `cancel`: cancels the task of a `child`.")
+            "without having reached this step. `cancel`: cancels the task of a `child`. `running`, alone in its "
+            "request: the function of a `run` step has been running for `execution_time`; the task lists it in "
+            "`running_steps` for 15 s, and nothing is stored.")
       .one_of(step_operation_names),
     field<&step_write::note>("note", "Any JSON up to 4 KiB; it replaces the step's note.").spelled_as(notation::json),
-    field<&step_write::is_final>(
-      "final", "True: the handler has moved past this outcome, so it stays. False: a retry repeats it."),
+    field<&step_write::is_final>("final", "True: the handler has moved past this outcome, so it stays. False: a retry "
+                                          "repeats it. A final `mark` stays even if an earlier step is undone."),
     field<&step_write::in_doubt>("in_doubt", "With `error`: the effect may have happened, so the undo is owed."),
+    field<&step_write::scope>("scope", "For `run`: that of its idempotency key, if it differs from the page's.")
+      .without_default(),
+    field<&step_write::refused>("refused", "With `error`: this try certainly had no effect, so a retry of the task may "
+                                           "give the step a new idempotency key."),
     field<&step_write::position>("position", "For `wait`: which signal of that name it takes. Default: the next one.")
       .between(1, UINT32_MAX)
       .without_default(),

@@ -161,6 +161,7 @@ overwatch_test(actors
     front/edge_runs_test.cpp
     front/handler_table_test.cpp
     log/failure_search_test.cpp
+    log/odd_id_search_test.cpp
     state/retry_links_test.cpp
     state/state_tables_test.cpp
     state/replacement_test.cpp
@@ -170,6 +171,7 @@ overwatch_test(actors
     front/actor_probe_test.cpp
     state/task_template_test.cpp
     scheduling/start_rule_test.cpp
+    scheduling/lock_order_test.cpp
     automation/generator_lua_test.cpp
     scheduling/edge_scheduling_test.cpp
   LINK overwatch::actors overwatch::rules overwatch::http overwatch_test_support overwatch::replication dep::rapidcheck)

@@ -325,6 +325,17 @@ void print_tasks(const console& console, const boost::json::array& tasks, timest
   result.print(console);
 }
 
+std::string discarded_by_cancel(const boost::json::value& task) {
+  const auto* loss = find_field(task, "discards");
+  if (loss == nullptr)
+    return {};
+  std::string text = is_true(*loss, "state") ? "the entity's state" : "";
+  if (const auto signals = count_of(*loss, "signals"); signals > 0)
+    text += (text.empty() ? "" : " and ") + std::to_string(signals) +
+            (signals == 1 ? " unread signal" : " unread signals") + " (a repeat needs a new message id)";
+  return text;
+}
+
 void print_task(const console& console, const boost::json::value& task) {
   const auto status = text_of(task, "status");
   fact_list facts;
@@ -344,6 +355,10 @@ void print_task(const console& console, const boost::json::value& task) {
   add_unsettled_facts(facts, task);
   facts.add("skipped undos", joined_field(task, "skipped_undos"), colour::red);
   facts.add("unreached steps", joined_field(task, "unreached_steps"), colour::yellow);
+  facts.add("cancel discards", discarded_by_cancel(task), colour::yellow);
+  for (const auto& step : list_of(task, "running_steps"))
+    facts.add("running step", text_of(step, "name") + " since " + short_time(text_of(step, "since")) + " (" +
+                                time_since_field(step, "since", now()) + ")");
   facts.add("progress", progress_of(task));
   facts.add("type", text_of(task, "task_type"));
   facts.add("priority", text_of(task, "priority"));

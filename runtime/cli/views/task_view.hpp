@@ -22,6 +22,9 @@ std::string shown_status(const boost::json::value& task);
 /// A list of tasks as a table; a console that is too narrow gets the most important columns.
 void print_tasks(const console& console, const boost::json::array& tasks, timestamp now);
 
+/// What the cancel of an entity has discarded, as a phrase; empty for any other task.
+std::string discarded_by_cancel(const boost::json::value& task);
+
 /// Everything a task says, without what is empty or default.
 void print_task(const console& console, const boost::json::value& task);
 

@@ -588,6 +588,56 @@ TEST_F(WorkerSessionsTest, TaskThatMakesEveryWorkerLeaveEndsAsPoison) {
   EXPECT_EQ(get(id).state.error.kind, violation::poison);
 }
 
+TEST_F(WorkerSessionsTest, OneWorkerIsToldOfAPoisonTask) {
+  ask<leave_reply>(gateway_handle, leave_request{attach()}); // declares the type
+  auto id = submit_resize();
+  for (int starts = 0; starts < 10 && status_of(id) != task_status::failed; ++starts) {
+    claim_one(attach());
+    pass(20s);
+  }
+  ASSERT_EQ(get(id).state.error.kind, violation::poison);
+  sync_request request{attach()};
+  request.takes_poisoned = true;
+  EXPECT_TRUE(sync(request).poisoned.empty()) << "without a claim";
+  request.claims = {{"resize", 1}};
+  request.limits.subsystem = "other";
+  EXPECT_TRUE(sync(request).poisoned.empty());
+  request.limits = {};
+  const auto told = sync(request).poisoned;
+  ASSERT_EQ(told.size(), 1u);
+  EXPECT_EQ(told.front().id, id);
+  EXPECT_EQ(told.front().message, get(id).state.error.message);
+  EXPECT_TRUE(sync(request).poisoned.empty());
+}
+
+TEST_F(WorkerSessionsTest, ARunningStepIsShownUntilItEndsOrItsReportExpires) {
+  auto worker = attach_with(60s);
+  auto id = submit_resize();
+  auto attempt = claim_one(worker);
+  const auto write = [&](std::vector<step_write> steps, failure* fault = nullptr) {
+    ask<step_page>(gateway_handle, write_steps_request{id, attempt.fence, std::move(steps)}, fault);
+  };
+  const auto report = [](std::string name) {
+    step_write x{step_kind::run, std::move(name)};
+    x.operation = step_operation::running;
+    x.execution = 30s;
+    return x;
+  };
+  const auto running = [&] { return get(id).spec.further.get(running_steps).value_or(std::vector<running_step>{}); };
+  write({report("call"), report("mail")});
+  EXPECT_EQ(running().size(), 2u);
+  EXPECT_TRUE(ask<step_page>(gateway_handle, steps_request{id}).steps.empty());
+  EXPECT_EQ(ask<why_reply>(gateway_handle, why_request{id}).data["step"], "call");
+  write({{step_kind::run, "mail", "1"}});
+  ASSERT_EQ(running().size(), 1u);
+  EXPECT_LE(running().front().since, time() - 30s);
+  failure fault;
+  write({report("call"), {step_kind::run, "ship", "1"}}, &fault);
+  EXPECT_EQ(fault.field, "/steps/1/op");
+  pass(step_limits::running_report + 1s);
+  EXPECT_TRUE(running().empty());
+}
+
 TEST_F(WorkerSessionsTest, RetryAfterReplacesTheBackoff) {
   for (auto fails_over : {false, true}) {
     auto worker = attach();

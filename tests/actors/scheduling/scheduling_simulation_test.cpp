@@ -115,6 +115,7 @@ constexpr std::string_view irrelevant_fields =
   " relative_times imported_at past_attempts parent_task rollback_of has_step_extensions task_generation resumed_from"
   " earlier_children retry_of retried_by retry_ancestors kept_since compensating_task compensates compensated_by"
   " on_each_node on_exhausted held_task accepts_step_reports skipped_undos unreached_steps"
+  " accepts_step_keys running_steps cancel_discards"
   " undo_owed kept_for_workflow later_changes restores_automatically"
   " submit_signal keep_locks has_kept_locks unsettled accepts_settlement may_owe signal_successor"
   " replaced_by first_replaced key_version earlier_failures ";
@@ -138,9 +139,8 @@ protected:
     parked_at_start.clear();
     history.clear();
     uniform = seed % 4 == 0;
-    model.has_default_window = seed % 3 == 0;
     scheduling.waiting.ready = {2 + dice.below(6), dice.below(4) == 0 ? 0s : 2s};
-    if (model.has_default_window)
+    if (seed % 3 == 0)
       scheduling.waiting.ready = {};
     model.ageing_step = scheduling.waiting.ready.ageing_step;
     scheduling.waiting.timer_window = 4;
@@ -321,6 +321,7 @@ protected:
     for (auto& [node, worker] : played)
       worker.pool = nullptr;
     is_recovering = true;
+    model.workers_awaited_until = time() + scheduling.adopt_timeout + 100ms;
     for (const auto& [node, worker] : model.workers)
       connect(worker);
   }
@@ -484,6 +485,7 @@ protected:
       check_order(before, node, x.task.spec->id, started.size() == 1);
       if (!common.concurrency.key.empty() && common.concurrency.limit == 1)
         check_arrival_order(model.tasks.at(x.task.spec->id));
+      check_lock_order(before, model.tasks.at(x.task.spec->id));
     }
   }
 
@@ -528,7 +530,8 @@ protected:
         continue;
       const auto fitted = before.workers.count(node) == 0 || before.fits(other, before.workers.at(node));
       EXPECT_FALSE(fitted && !is_recovering && model.fits(later, worker) && before.obstacle(other, 100ms).empty() &&
-                   model.obstacle(later, 100ms).empty())
+                   model.obstacle(later, 100ms).empty() && before.in_front_of(other, true).empty() &&
+                   model.in_front_of(later, true).empty())
         << "task " << task.spec.name << " has started before " << other.spec.name;
     }
   }
@@ -552,6 +555,17 @@ protected:
             if (limit.reason == own.reason)
               return true;
     return false;
+  }
+
+  // An older task counts if it was queued before the action. The tasks of a resumed tenant return only after it.
+  void check_lock_order(const scheduling_model& before, const model_task& task) {
+    auto both = model;
+    for (auto& [id, other] : both.tasks)
+      if (before.tasks.at(id).state.status != task_status::queued ||
+          before.paused_tenants.count(other.spec.fairness_key) > 0)
+        other.state.status = task_status::pending;
+    EXPECT_EQ(has_earlier_format ? "" : both.in_front_of(task, false), "")
+      << "task " << task.spec.name << " has passed it under a lock";
   }
 
   void check_arrival_order(const model_task& task) {
@@ -590,12 +604,13 @@ TEST_F(SchedulingSimulationTest, TheSchedulerFollowsTheModel) {
 // tenant that is passed three times after it has started ahead of its turn, one that arrives behind admitted tasks,
 // younger tasks of another class that started while a page was on its way, a reservation that a turn took away,
 // reservations that overrode a rank or a turn, a young task that used an aged one's pass, older tasks that were hidden
-// behind another tenant, a full page or another pool, and two contested classes in one queue.
+// behind another tenant, a full page or another pool, and two contested classes in one queue. The last one
+// has an order between sizes that is not promised.
 TEST_F(SchedulingSimulationTest, SeedsThatFoundFaultsPass) {
   for (const uint64_t seed :
        {2221,      2385,      770,       3301,      5743,      7509,      23108,     23627,     31709,
         33010,     33127,     476409127, 473511068, 478005188, 119060191, 783083098, 783083497, 783083646,
-        783084334, 783084501, 783084763, 411000393, 411000671, 512000315, 512000542}) {
+        783084334, 783084501, 783084763, 411000393, 411000671, 512000315, 512000542, 613000747}) {
     SCOPED_TRACE("seed " + std::to_string(seed));
     run_seed(seed);
   }

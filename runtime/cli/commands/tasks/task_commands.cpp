@@ -103,8 +103,11 @@ exit_code cancel_tasks(const command_context& context, const std::vector<std::st
   if (!reason.empty())
     body["reason"] = reason;
   return for_each_task(context, ids, "POST", "/cancel", json_of(body), [](const rest_reply& reply) {
-    const auto status = text_of(content_of(reply), "status");
-    return status == "cancelled" ? status : printable(status) + ", cancelling";
+    const auto task = content_of(reply);
+    const auto status = text_of(task, "status");
+    const auto discarded = discarded_by_cancel(task);
+    return (status == "cancelled" ? status : printable(status) + ", cancelling") +
+           (discarded.empty() ? "" : "; this discards " + discarded);
   });
 }
 
