@@ -1,7 +1,8 @@
 """When a task ends, every effect, cleanup and signal that it still owes is settled, or is listed on the task.
 
 Each seed gives a handler with steps, children, defers and signals. It is ended in every way, before each of its calls
-and after the last, and some are then retried. Each seed also gives entities, whose steps fail while concurrent callers
+and after the last, and some are then retried. Two endings come from a step that has had its effect: it times out, or
+it never reports. Each seed also gives entities, whose steps fail while concurrent callers
 wait. A ledger of what really ran, by idempotency key, is the oracle. `ENDING_SEEDS=FIRST:COUNT` selects other seeds.
 """
 
@@ -24,9 +25,10 @@ from overwatch._bridge import pause, run_inline  # isort: skip
 from overwatch.testing import FakeContext, run_task  # isort: skip
 
 WAITING = ("cancel", "deadline", "replace")  # these end a task that waits
-ENDINGS = ("return", "raise", "stop", "timeout", "hold", "poison", "continue", *WAITING)
+IN_DOUBT = ("step timeout", "unreported")
+ENDINGS = ("return", "raise", "stop", "timeout", "hold", "poison", "continue", *IN_DOUBT, *WAITING)
 COMPLETING = ("return", "continue")
-RETRIED = ("raise", "poison", "cancel")
+RETRIED = ("raise", "poison", "cancel", *IN_DOUBT)
 DEADLINE_SECONDS = 4
 
 
@@ -159,7 +161,28 @@ async def interpret(ctx, run, number, child, program, prefix):
                     await resolved(ctx.wait_for_child(await resolved(ctx.submit(path, spec, undo_with_parent=asks))))
 
 
+async def charge(ctx, run):
+    """It has no undo, and has its effect before it fails."""
+
+    async def pay():
+        run.note_key("plain", "/charge")()
+        if run.is_retried:
+            return
+        run.arrived.set()
+        if run.ending == "step timeout":
+            raise TimeoutError("the response is lost")
+        while not ctx.stopping.is_set():
+            await pause(0.05)
+        raise asyncio.CancelledError
+
+    await resolved(ctx.step("/charge", pay if run.is_async else lambda: run_inline(pay())))
+
+
 async def end(ctx, run):
+    if run.ending in IN_DOUBT:
+        while not run.signalled.is_set():
+            await pause(0.02)
+        await charge(ctx, run)
     if run.is_retried:
         return
     if not ctx.rolling_back:
@@ -242,9 +265,9 @@ class EndingsPropertyTest(NodeTestCase):
                 run.signals = message
                 break
         run.signalled.set()
-        if run.ending in ("stop", "cancel", "replace", "hold"):
+        if run.ending in ("stop", "unreported", "cancel", "replace", "hold"):
             self.assertTrue(run.arrived.wait(WAIT), run.label)
-            if run.ending != "stop":
+            if run.ending not in ("stop", "unreported"):
                 eventually(lambda: (task := handle.info())["waits_for"] == "signal:never" or task["held"])
             if run.ending == "replace":
                 self.roots[True].options(**options["replace"], on_conflict="cancel").submit(None)

@@ -88,6 +88,26 @@ class ChildProcessTest(ProcessTestCase):
         eventually(lambda: not any(map(is_running, pids.split())))
 
 
+class PoisonTest(NodeTestCase):
+    node_arguments = ("--tasks-task-types=poison", "--tasks-max-lost=1")
+
+    def test_the_next_worker_logs_the_failure_of_a_poison_task(self):
+        handle = self.client.submit("poison")
+
+        def is_poison_after_a_loss():
+            worker = self.client.request("POST", "/workers", {"name": "dies", "types": {"poison": 1}, "lease": 1})
+            self.client.request("POST", f"/workers/{worker['id']}/claim", {"wait": 0.5})
+            return handle.info()["status"] == "failed"
+
+        eventually(is_poison_after_a_loss)
+        self.app.task("poison")(lambda ctx: None)
+        with self.assertLogs("overwatch.worker", "ERROR") as logs:
+            self.start_worker(self.app, lease=6)
+            [record] = eventually(lambda: logs.records)
+        self.assertIn(f"({handle.id}) failed: poison: attempts were lost", record.getMessage())
+        self.assertIsInstance(record.exc_info[1], overwatch.TaskFailedError)
+
+
 class LeaseTest(ProcessTestCase):
     def test_a_held_interpreter_lock_keeps_its_lease_and_a_crash_loses_it(self):
         """The two share one test because each has to outlast the lease."""

@@ -142,6 +142,26 @@ describe('a failed attempt', { concurrency: true }, () => {
     await assert.rejects(crashed, { stderr: new RegExp(`attempt 1 of task crashes \\(${id}\\) is lost: the worker's process exits with code 1`) });
   });
 
+  test('that makes its task poison is logged by the next worker', async (t) => {
+    const own = await LocalNode.start({ args: ['--tasks-max-lost', '1'] });
+    defer(t, own.stop);
+    const errors = [];
+    const app = new App({ url: own.url, timeout: '90s', onError: (error) => errors.push(error) });
+    app.task('poison', () => {});
+    await app.client.declareTaskType('poison');
+    const handle = await app.client.submit('poison');
+    await until(async () => {
+      const { id } = await app.client.request('POST', '/workers', { name: 'dies', types: { poison: 1 }, lease: 1 });
+      await app.client.request('POST', `/workers/${id}/claim`, { wait: 0.5 });
+      return (await handle.info()).status === 'failed';
+    });
+    const worker = new Worker(app, { lease: '6s' });
+    defer(t, () => worker.stop({ now: true }));
+    await worker.start();
+    await until(() => errors.length);
+    assert.deepEqual(errors.map(({ taskId, kind }) => [taskId, kind]), [[handle.id, 'poison']]);
+  });
+
   test('of a child process is logged by the worker, also if the child has crashed', async (t) => {
     const endings = { throw: /RangeError: thrown in a child\n.*app\.mjs/, 'throw later': /SyntaxError.*app\.mjs/s, exit: /exited with code 3/ };
     for (const [how, expected] of Object.entries(endings)) {

@@ -687,7 +687,7 @@ class AsyncClient:
         if ctx and not ctx.rolling_back and _is_failed(found) and (place := place_in(ctx._steps.history)):
             for own in place.task_ids.intersection([found["id"], found.get("workflow")]):
                 place.task_ids.discard(own)
-                stored = ctx._steps.history.post({"kind": "mark", "name": _FAILED_MARK + own})
+                stored = ctx._steps.history.post({"kind": "mark", "name": _FAILED_MARK + own, "final": True})
                 await self._call(wait_at_most(stored, None))
 
     async def _has_failed(self, path: str) -> bool:

@@ -55,6 +55,9 @@ class Listener(Protocol):
     def on_unseen_failure(self, attempt: Attempt, message: str | None) -> None:
         """The node has not accepted a handler's success. Without a message, the task's history has the reason."""
 
+    def on_poisoned(self, task: Mapping[str, Any]) -> None:
+        """A task of one of its types has failed as poison. No other worker learns of it."""
+
 
 class Session:
     """A worker's dealings with the cluster. Its attempts outlive registrations and nodes.
@@ -396,6 +399,8 @@ class Session:
             if attempt := self.attempts.get(key_of(receipt)):
                 self._apply_receipt(attempt, receipt["error"])
         claim.brought = len(reply["attempts"])
+        for task in reply.get("poisoned", ()):  # first, because the next attempt may end the process again
+            self._listener.on_poisoned(task)
         self._accept(reply["attempts"], claim, sent_at)
         self._apply_stops(reply["stop"])
 

@@ -49,6 +49,8 @@ class _TaskBody(TypedDict, total=False):
     settling: bool
     successor: str | None
     replaced_by: str | None
+    running_steps: list[dict[str, str]]
+    discards: dict[str, Any]
 
 
 class TaskInfo(_TaskBody):

@@ -54,7 +54,7 @@ class Defers:
         for name, place, function in functions:
             history.raise_if_stopped()
             try:
-                with inside(history, place, f"{history.scope}:{name}"):
+                with inside(history, place, f"{history.scope_of(name)}:{name}"):
                     await new_execution().run(function)
             except Exception as error:
                 return name, error

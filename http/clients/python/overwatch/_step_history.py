@@ -33,6 +33,8 @@ _AFTER_ALL = 2**31  # as `since`: the call waits for no other delivery
 _ORDER_MARK = "order "
 _RECORD_BYTES = 1000  # in memory, apart from its result
 _FIELDS_OF_PROTOCOL_2 = {"note", "in_doubt", "position", "group"}
+_ONE_TRY = threading.Event()  # as `stopping`
+_ONE_TRY.set()
 
 
 class StepStore(Protocol):
@@ -87,6 +89,7 @@ class History:
         self.has_journal: bool = attempt.get("steps_protocol", 1) >= 2
         self.can_hold: bool = attempt.get("can_hold", False)  # also for reports of skipped and unreached steps
         self.can_settle: bool = attempt.get("can_settle", False)  # the cluster has 0.5.0 on every node
+        self.can_keep_keys: bool = attempt.get("can_keep_keys", False)  # likewise 0.7.0
         self.newest_time = ""  # at which a known record ended
         self.may_be_stale = False  # another attempt has run since the records were read
         self.records: dict[Key, Record] = {}
@@ -95,6 +98,7 @@ class History:
         self.hook: Record | None = None  # the registration of the rollback hook
         self.entries: dict[str, Entry] = {}  # of earlier attempts, by the label of the call
         self.left_open: dict[str, int] = {}  # the `since` of calls that earlier attempts made and did not deliver
+        self._scopes: dict[str | None, str] = {}  # of a retry's steps that have no record yet
         self._attempt = attempt
         self._stop = stop
         self._lock = threading.RLock()
@@ -132,6 +136,7 @@ class History:
         is_next, scope, known = self.precedes(attempt), self.scope, len(self.records)
         self._attempt, self.can_hold = attempt, attempt.get("can_hold", False)
         self.can_settle = attempt.get("can_settle", False)
+        self.can_keep_keys = attempt.get("can_keep_keys", False)
         if is_next:
             return [], {}
         self.may_be_stale = True
@@ -184,9 +189,20 @@ class History:
             page = await self._reply(self._send(b'"after":%d' % after))
             payload = page.get("payload") or payload
             self.scope, after = page["scope"], page["next"]
-            self.values |= {x["name"]: x for x in page["steps"] if x["kind"] == "value" and x["status"] == "completed"}
+            self._scopes |= {x["name"]: x["scope"] for x in page.get("keys", ())}
+            values = (x for x in page["steps"] if x["kind"] == "value")
+            self.values |= {x["name"]: x for x in values if x["status"] == "completed" or note_of(x)}  # or dropped
             self._read_up_to = max([self._read_up_to, *(step["number"] for step in page["steps"])])
         return payload
+
+    def scope_of(self, name: str, registers_undo: bool = True) -> str:
+        """Returns the first part of a step's idempotency key.
+
+        A step that does not register an undo may have begun before a retry without leaving a record.
+        """
+        if record := self.records.get(("run", name)):
+            return str(record.get("scope", self.scope))
+        return self._scopes.get(name) or (not registers_undo and self._scopes.get(None)) or self.scope
 
     def has_ended(self, key: Key) -> bool:
         return key in self.records and self.records[key]["status"] != "waiting"
@@ -305,6 +321,15 @@ class History:
         """Like `write_alone`, but it neither waits nor acts on a refusal."""
         return self._send(_steps_member([self._encode(write)]))
 
+    def report_running(self, seconds: Mapping[str, float]) -> None:
+        """Tells the node how long these steps have been running. The next report makes up for one that is lost."""
+        if not self.stopping.is_set():
+            steps = ({"kind": "run", "name": x, "op": "running", "execution_time": y} for x, y in seconds.items())
+            self.store.send(self._item(_steps_member(map(encode, steps))), _ONE_TRY, ())
+
+    def _item(self, members: bytes) -> bytes:
+        return b'{"id":%s,"token":%s,%s}' % (encode(self._attempt["id"]), encode(self._attempt["token"]), members)
+
     def hold(self, name: str, ended: Future[Any]) -> None:
         """Keeps the cluster from undoing a step while its function outlives its timeout or its attempt."""
 
@@ -353,8 +378,7 @@ class History:
                 settled.set_result(response.result())
             self.leave()
 
-        item = b'{"id":%s,"token":%s,%s}' % (encode(self._attempt["id"]), encode(self._attempt["token"]), members)
-        response = self.store.send(item, self.stopping, specs)
+        response = self.store.send(self._item(members), self.stopping, specs)
         self.enter()
         response.add_done_callback(settle)
         return settled

@@ -45,7 +45,8 @@ def place_in(owner: object) -> Place | None:
 def step_key() -> str:
     """Returns the idempotency key of the step whose function or undo is running.
 
-    It is the same in every try and attempt, in a retry that keeps the steps, and in the undo.
+    It is the same in every try and attempt, and in the undo. A retry of the task changes it only if the step was undone
+    or refused, or with `fresh`.
     """
     place = _place.get()
     if place is None or place.key is None:

@@ -40,7 +40,7 @@ async def roll_back(steps: Steps, handler: Callable[[], object]) -> dict[str, An
         else:
             write = {"kind": "undo", "name": name}
             try:
-                with inside(history, undo_place(step), f"{history.scope}:{name}"):
+                with inside(history, undo_place(step), f"{history.scope_of(name)}:{name}"):
                     await steps.execution().run(undo)
             except Exception as error:
                 has_result = step["status"] == "completed"

@@ -21,6 +21,7 @@ from ._step_names import NAME_BYTES, derived_name
 from ._step_order import Call, Order
 from ._step_place import inside
 from ._step_rules import Rules
+from ._step_watch import watched
 from ._text import encode, shorten
 from ._values import to_result
 
@@ -88,6 +89,8 @@ class StepRun:
         history, name = self.history, self.call.name
         write: Record = {"kind": "run", "name": name}
         earlier = history.records.get(("run", name), {})
+        if (scope := history.scope_of(name, self._registers_undo)) != history.scope:
+            write["scope"] = scope
         if self.undo:
             label = getattr(self.undo, "__name__", "")
             write["undo"] = label[: NAME_BYTES // 4] if label.isidentifier() else "undo"
@@ -103,7 +106,7 @@ class StepRun:
         started_at, has_returned = time.monotonic(), False
         try:
             history.raise_if_stopped()
-            with inside(history, f"step {name!r}", f"{history.scope}:{name}"):
+            with inside(history, f"step {name!r}", f"{scope}:{name}"), watched(history, name):
                 value = await execution.run(self.function, self.policy.timeout, name)
             has_returned = True
             result = self._encode(value)
@@ -112,6 +115,8 @@ class StepRun:
             failure = self._failure(write, error, execution, started_at, earlier if is_own else None)
             if "in_doubt" in failure and isinstance(error, Refused) and not earlier.get("in_doubt"):
                 failure["in_doubt"] = False
+            if history.can_keep_keys and isinstance(error, Refused) and not failure.get("in_doubt"):
+                failure["refused"] = True
             return error, failure
         except BaseException as error:
             if history.has_journal and (self.undo or not history.stopping.is_set()):
@@ -151,7 +156,7 @@ class StepRun:
         history = self.history
         failure: Record = {
             "kind": "run",
-            "name": write["name"],
+            **{x: write[x] for x in ("name", "scope") if x in write},
             "error": shorten(step_error_text(error)),
             "execution_time": round(time.monotonic() - started_at, 6),
             "note": {**self.note, **self.rules.failure_note(error, earlier)},

@@ -30,7 +30,8 @@ class Publications:
             self._withheld[name] = {"kind": "value", "name": name, "result": data, "note": note}
             stored = note_of(history.values.get(name))
             is_repeat = stored.get("scope") == history.scope and stored.get("count", 0) >= self._counts[name]
-            if is_repeat and stored.get("in_step"):  # a step has replaced it since
+            was_dropped = history.values.get(name, {}).get("status") == "cancelled"
+            if is_repeat and (was_dropped or stored.get("in_step")):  # the latter: a step has replaced it since
                 del self._withheld[name]
             elif name not in history.values or not (is_behind or is_repeat):
                 self._release(name)

@@ -177,6 +177,10 @@ class Steps:
         return bool(self.order.stay) or (self.order.halted and not self._dry_run and not self.order.divergence)
 
     @property
+    def took_signal(self) -> bool:
+        return self._signals.has_received
+
+    @property
     def has_left(self) -> bool:
         """Whether a suspended task has a step to run at once, on a worker that is not draining."""
         return self._has_skipped and not self._continuation

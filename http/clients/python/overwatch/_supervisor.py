@@ -13,7 +13,7 @@ import os
 import time
 import traceback
 from collections import Counter
-from collections.abc import Coroutine, Sequence
+from collections.abc import Coroutine, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 from typing import Any
@@ -214,6 +214,9 @@ class Supervisor:
             self._replaced[task_type] += 1
             assignment.keeps_slot = False
             self._session.free_slot(task_type)
+
+    def on_poisoned(self, task: Mapping[str, Any]) -> None:
+        self._main.send("failed", "", task["attempt"], task["name"], task["id"], f"poison: {task['message']}", True)
 
     def on_unseen_failure(self, attempt: Attempt, message: str | None) -> None:
         async def log() -> None:

@@ -30,6 +30,8 @@ export type Assignment = Omit<Context, 'signal' | 'progress' | 'log' | 'rollingB
   canHold?: boolean;
   /** Whether the cluster has defers, published values, the undo of children and kept locks. */
   canSettle?: boolean;
+  /** Whether it keeps the idempotency key of each step in a retry, and shows running steps. */
+  canKeepKeys?: boolean;
   onExhausted?: 'fail' | 'hold';
 };
 
@@ -43,7 +45,7 @@ export type Outcome = (
 
 /** What the worker's own log needs of a failed attempt. */
 export interface Failure extends Pick<Assignment, 'id' | 'name' | 'attempt'> {
-  kind: 'exception' | 'timeout';
+  kind: 'exception' | 'timeout' | 'poison';
   message: string;
   /** Whether it fails or holds the task; `undefined` if only the task can tell. */
   isLast: boolean | undefined;
@@ -62,7 +64,7 @@ export type Report =
 
 export type Named = { id: string; token: string };
 
-type Renamed = 'key' | 'taskType' | 'timeoutMs' | 'rollbackOf' | 'stepsProtocol' | 'canHold' | 'canSettle' | 'onExhausted' | keyof AttemptCounts;
+type Renamed = 'key' | 'taskType' | 'timeoutMs' | 'rollbackOf' | 'stepsProtocol' | 'canHold' | 'canSettle' | 'canKeepKeys' | 'onExhausted' | keyof AttemptCounts;
 
 /** An attempt in the response to a claim. */
 export type Claimed = Omit<Assignment, Renamed> & {
@@ -70,6 +72,7 @@ export type Claimed = Omit<Assignment, Renamed> & {
   max_attempts?: number;
   can_hold?: boolean;
   can_settle?: boolean;
+  can_keep_keys?: boolean;
   on_exhausted?: Assignment['onExhausted'];
   steps_protocol?: number;
   rollback_of?: string | null;
@@ -84,6 +87,8 @@ export interface SyncReply {
   attempts: Claimed[];
   stop: (Named & { reason: StopReason })[];
   rejected: { field: string; error: Problem }[];
+  /** Tasks of the worker's types that have failed as poison. No other worker learns of them. */
+  poisoned?: Pick<Failure, 'id' | 'name' | 'attempt' | 'message'>[];
 }
 
 /** What the supervisor needs of an attempt that the event loop has claimed, to renew it and to log its end. */
@@ -109,6 +114,7 @@ export function assignmentOf(claimed: Claimed): Assignment {
     stepsProtocol: claimed.steps_protocol ?? 1,
     canHold: claimed.can_hold,
     canSettle: claimed.can_settle,
+    canKeepKeys: claimed.can_keep_keys,
     onExhausted: claimed.on_exhausted,
     failedAttempts: claimed.failed_attempts,
     maxAttempts: claimed.max_attempts,
@@ -150,7 +156,7 @@ export function packAssignments(assignments: readonly Assignment[]): unknown[] {
     values.push(x.id, x.token, x.attempt, x.taskType, x.name, x.subsystem, x.priority, x.timeoutMs, x.resumed);
     values.push(x.rollbackOf, x.payload, x.tags.length ? x.tags : undefined, x.parents.length ? x.parents : undefined);
     values.push(Object.keys(x.context).length ? x.context : undefined, x.stepsProtocol, x.canHold, x.canSettle, x.onExhausted);
-    values.push(x.failedAttempts, x.maxAttempts);
+    values.push(x.failedAttempts, x.maxAttempts, x.canKeepKeys);
   }
   return values;
 }
@@ -183,6 +189,7 @@ export function unpackAssignments(values: readonly unknown[]): Assignment[] {
       onExhausted: next(),
       failedAttempts: next(),
       maxAttempts: next(),
+      canKeepKeys: next(),
     });
   }
   return assignments;

@@ -64,7 +64,7 @@ export type Json<T> = T extends NonNullable<CodecTypes[keyof CodecTypes]>
 export interface StepInfo {
   /** With an item it is `charge(ann)`. A lenient task numbers repeated names: `charge`, `charge#2`. */
   readonly name: string;
-  /** An idempotency key. It is the same in every try and attempt, in a retry that keeps the steps, and in the undo. */
+  /** An idempotency key. It is the same in every try and attempt, and in the undo. A retry changes it only if the step was undone or refused. */
   readonly key: string;
   /** Aborts when the step's `timeout` has passed or the attempt must stop. */
   readonly signal: AbortSignal;

@@ -76,7 +76,7 @@ export class DirectPath {
   #receive(reply: SyncReply): void {
     const { finished, attempts, stop } = reply;
     const isDurable = finished.length === this.lane.slots && finished.every(({ durable }) => durable);
-    const isPlain = this.terms && isDurable && !stop.length && !attempts.some(({ exclusive }) => exclusive);
+    const isPlain = this.terms && isDurable && !stop.length && !reply.poisoned && !attempts.some(({ exclusive }) => exclusive);
     if (!isPlain || !this.shared.addStarts(attempts.map(begunOf))) {
       this.host.post({ reply });
       return;

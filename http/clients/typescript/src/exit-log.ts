@@ -1,4 +1,4 @@
-// Names the attempts that end with this process. A poison task fails at the node, so this is its only trace in a worker's log.
+// Names the attempts that end with this process. A poison task fails at the node, which later tells another worker.
 
 import { type Assignment, titleOf } from './attempt';
 

@@ -31,21 +31,21 @@ export function idOfOwnSubmit(name: string, tasks: readonly Fields[], read: Read
   if (!scope.place) steps.noteSubmit(name);
   const identity = steps.records.rules.derivesTaskIds ? identityInStep([name, tasks.map(contentOf)]) : undefined;
   if (identity === undefined) return undefined;
-  return chooseId(steps.records, identity, read).then((id) => {
+  return chooseId(steps.records, identity, scope.key, read).then((id) => {
     submitted.set(scope, (submitted.get(scope) ?? new Set()).add(id));
     return id;
   });
 }
 
 /** Returns the first id of the identity's sequence whose task no earlier try has seen fail. */
-async function chooseId(records: ScopeRecords, identity: string, read: Read): Promise<string> {
+async function chooseId(records: ScopeRecords, identity: string, key: string | undefined, read: Read): Promise<string> {
   const { resumed, rollbackOf } = records.assignment;
   // A rollback task cannot store what it has seen, so there every failure counts.
   const isSpent = async (id: string) => records.get('mark', markOf(id)) !== undefined || (rollbackOf && hasFailed(await read(id)));
   const former = derivedId(identity); // an attempt on version 0.5.0 may have used it
   if (resumed && (await read(former)) && !(await isSpent(former))) return former;
   for (let round = 0; ; round++) {
-    const id = derivedId(`${identity}/${round}`, records.scope);
+    const id = derivedId(`${identity}/${round}`, key);
     if (!(await isSpent(id))) return id;
   }
 }
@@ -56,5 +56,5 @@ export async function noteReading(id: string, task: { status: string; workflow?:
   const ids = scope && !scope.run.ended && hasFailed(task) ? submitted.get(scope) : undefined;
   const own = [id, task.workflow].find((each) => each && ids?.delete(each));
   const records = scope?.run.steps.records;
-  if (own && records && !records.assignment.rollbackOf) await records.write('', [encode({ kind: 'mark', name: markOf(own) })]);
+  if (own && records && !records.assignment.rollbackOf) await records.write('', [encode({ kind: 'mark', name: markOf(own), final: true })]);
 }

@@ -2,7 +2,7 @@
 
 import { setMaxListeners } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Attempt, type Begun, type Claimed, keyOf, type Outcome, type SyncReply, titleOf } from './attempt';
+import { Attempt, type Begun, type Claimed, type Failure, keyOf, type Outcome, type SyncReply, titleOf } from './attempt';
 import { decodeKeepingPayloads } from './claimed-payloads';
 import type { StopReason } from './context';
 import type { DirectEnd, DirectTerms } from './direct';
@@ -56,6 +56,8 @@ export interface SessionListener {
   onStop(attempt: Attempt, reason: StopReason): void;
   /** An attempt has ended with an error, and needs no more requests. */
   onError(attempt: Attempt): void;
+  /** A task of one of its types has failed as poison. */
+  onPoisoned(failure: Failure): void;
   onWarning(message: string): void;
 }
 
@@ -396,6 +398,9 @@ export class Session {
   }
 
   #applyReply(finished: Attempt[], claim: Claim, reply: SyncReply, sentAt: number): void {
+    for (const { id, name, attempt, message } of reply.poisoned ?? []) {
+      this.listener.onPoisoned({ id, name, attempt, kind: 'poison', message: `poison: ${message}`, isLast: true, trace: undefined });
+    }
     for (const [index, receipt] of reply.finished.entries()) {
       const sent = finished[index]; // receipts keep the order, unless one is left out
       const isSent = sent?.assignment.id === receipt.id && sent.assignment.token === receipt.token;

@@ -25,6 +25,8 @@ export interface StepPage {
   /** How many records the task has. */
   total?: number;
   scope?: string;
+  /** The scopes of a retry's steps that have no record yet. */
+  keys?: { name: string | null; scope: string }[];
   payload?: Record<string, unknown>;
 }
 
@@ -85,7 +87,7 @@ export function derivedName(name: string, suffix: string): string {
 export class StepRecords {
   /** Whether the node has protocol 2: notes, marks, begun steps and queues of signals. */
   readonly extended: boolean;
-  /** The prefix of the idempotency keys. */
+  /** The prefix of the idempotency keys, except in a retry; see `scopeOf`. */
   scope: string;
   loaded: boolean;
   /** Returns the writes that must precede the next one. */
@@ -93,6 +95,7 @@ export class StepRecords {
   /** Returns what the input schema has added to the task's payload. */
   passedDefaults: () => readonly Default[] = () => [];
   readonly #stored = new Map<string, StoredStep>();
+  readonly #scopes = new Map<string | null, string>();
   readonly #queue: Part[] = [];
   /** The results that `#resultBytes` lacks. Only a handler that is kept alive needs their size. */
   readonly #unmeasured: unknown[] = [];
@@ -139,6 +142,13 @@ export class StepRecords {
     return this.#stored.get(`${kind}:${name}`);
   }
 
+  /** The prefix of a step's idempotency key. A step that is not `announced` may have begun before a retry without leaving a record. */
+  scopeOf(name: string, announced = true): string {
+    const record = this.get('run', name);
+    if (record) return record.scope ?? this.scope;
+    return this.#scopes.get(name) ?? (announced ? undefined : this.#scopes.get(null)) ?? this.scope;
+  }
+
   /** Returns the record unless it is still waiting. */
   ended(kind: RecordKind, name: string): StoredStep | undefined {
     const record = this.get(kind, name);
@@ -180,6 +190,7 @@ export class StepRecords {
       this.#total = page.total;
       payload ??= page.payload;
       this.scope = page.scope ?? this.scope;
+      for (const { name, scope } of page.keys ?? []) this.#scopes.set(name, scope);
       this.#readUpTo = page.steps.at(-1)?.number ?? this.#readUpTo;
       after = page.next;
     }

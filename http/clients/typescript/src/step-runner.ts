@@ -13,6 +13,7 @@ import { warnOfMinifiedName } from './step-error-classes';
 import { refusedCall, StepTimeoutError, stepErrorText } from './step-errors';
 import { derivedName, isCall, NAME_BYTES, type Note, type StepRecords, type StoredStep } from './step-records';
 import { type Call, endOf, type Outcome, type Scheduler } from './step-scheduler';
+import { watchStep } from './step-watch';
 import { wasRefused } from './stored-step';
 import { shorten } from './text';
 
@@ -62,12 +63,12 @@ async function encodeResult(name: string, result: unknown, { schema }: Options):
 }
 
 /** What one try, or the undo, is told. The signal is created on demand, because most steps never read it. */
-export function stepInfo(name: string, records: StepRecords, getSignal = () => records.host.signal): StepInfo {
+export function stepInfo(name: string, records: StepRecords, scope = records.scopeOf(name), getSignal = () => records.host.signal): StepInfo {
   const get = () => {
     records.host.revealStop();
     return getSignal();
   };
-  return Object.defineProperty({ name, key: `${records.scope}:${name}` }, 'signal', { get }) as StepInfo;
+  return Object.defineProperty({ name, key: `${scope}:${name}` }, 'signal', { get }) as StepInfo;
 }
 
 export class StepRunner {
@@ -81,6 +82,8 @@ export class StepRunner {
   readonly #delayMs: (tries: number) => number | undefined;
   /** The tries that have timed out and are still running. */
   #overdue = 0;
+  /** The prefix of the idempotency key, if that is not the task's. */
+  #ownScope: string | undefined;
 
   /** Throws if the arguments are invalid. */
   constructor(
@@ -123,6 +126,8 @@ export class StepRunner {
   async run(): Promise<Outcome> {
     const stored = this.records.get('run', this.#name);
     if (stored && this.#hasEnded(stored)) return this.outcomeOf(stored);
+    const scope = this.records.scopeOf(this.#name, this.#announced);
+    this.#ownScope = scope === this.records.scope ? undefined : scope;
     let { tries = 0, pause } = stored?.note ?? {};
     for (let first = true; ; first = false) {
       if (pause) await this.backoffs.wait(this.call, pause, !first);
@@ -147,6 +152,10 @@ export class StepRunner {
       if (delayMs === undefined) return this.outcomeOf(this.#record as StoredStep, failure);
       if (!pause) await this.#waitFor(delayMs);
     }
+  }
+
+  get #scope(): string {
+    return this.#ownScope ?? this.records.scope;
   }
 
   get #record(): StoredStep | undefined {
@@ -177,7 +186,7 @@ export class StepRunner {
   #begin(): Promise<void> | undefined {
     const name = this.#name;
     if (!this.#announced) return this.scheduler.journal.barrier(name);
-    return this.records.write(name, [encode({ kind: 'run', name, op: 'begin', undo: this.#undo, note: this.#note })]);
+    return this.records.write(name, [encode({ kind: 'run', name, op: 'begin', undo: this.#undo, note: this.#note, scope: this.#ownScope })]);
   }
 
   /** Runs the function and stores its result, or returns why there is none. */
@@ -186,10 +195,11 @@ export class StepRunner {
     const name = this.#name;
     if (host.stopped && this.#announced) {
       const doubt = earlier?.in_doubt && { in_doubt: true, undo: this.#undo };
-      await this.records.writeAlone(encode({ kind: 'run', name, error: 'stopped before it started', ...doubt, note: { ...this.#note } }));
+      await this.records.writeAlone(encode({ kind: 'run', name, error: 'stopped before it started', ...doubt, note: { ...this.#note }, scope: this.#ownScope }));
     }
     host.throwIfStopped();
     let hasReturned = false;
+    const unwatch = watchStep(this.records, name);
     try {
       const value = await this.#invoke();
       hasReturned = true;
@@ -199,6 +209,8 @@ export class StepRunner {
       return undefined;
     } catch (error) {
       return { error, refused: !hasReturned && !host.stopped && this.records.rules.suggestsNoEffect(error) };
+    } finally {
+      unwatch();
     }
   }
 
@@ -206,7 +218,7 @@ export class StepRunner {
     const { host } = this.records;
     const name = this.#name;
     const start = (signal?: AbortSignal) => {
-      const info = stepInfo(name, this.records, signal && (() => signal));
+      const info = stepInfo(name, this.records, this.#scope, signal && (() => signal));
       return this.defers.watch(() => host.within(`step '${name}'`, () => this.action(info), info.key), signal);
     };
     if (this.#timeoutMs === undefined) return this.#announced ? this.#holding(start) : start();
@@ -257,7 +269,8 @@ export class StepRunner {
 
   #put(members: string, startedAt: number): Promise<void> {
     const seconds = ((performance.now() - startedAt) / 1000).toFixed(6);
-    const writes = [`{"kind":"run","name":${encode(this.#name)},${members},"execution_time":${seconds}}`];
+    const scope = this.#ownScope ? `"scope":"${this.#ownScope}",` : '';
+    const writes = [`{"kind":"run","name":${encode(this.#name)},${scope}${members},"execution_time":${seconds}}`];
     if (this.#overdue && this.#announced) writes.push(this.#hold(HOLD_SECONDS));
     return this.records.write(this.#name, writes);
   }
@@ -267,7 +280,8 @@ export class StepRunner {
     const { host, extended } = this.records;
     const doubt = this.#announced && { in_doubt: inDoubt, undo: this.#undo };
     const text = shorten(stepErrorText(error, this.options.errors)) || 'no message';
-    const members = encode({ error: text, ...doubt, ...(extended && { note }) }).slice(1, -1);
+    const refused = this.records.assignment.canKeepKeys && !inDoubt ? true : undefined;
+    const members = encode({ error: text, refused, ...doubt, ...(extended && { note }) }).slice(1, -1);
     try {
       if (!host.stopped || doubt) await this.#put(members, startedAt);
     } catch (refusal) {

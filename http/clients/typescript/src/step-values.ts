@@ -39,7 +39,7 @@ export class Values {
     const isReplayed = scheduler.replaying || isRepeat;
     scheduler.journal.values.delete(name);
     if (!isReplayed) return records.write(name, [write]);
-    if (isRepeat && stored?.note?.in_step) return Promise.resolve(); // a step has replaced it since
+    if (isRepeat && (stored?.note?.in_step || stored?.status === 'cancelled')) return Promise.resolve(); // replaced by a step, or dropped
     const isStored = this.isCurrent && stored?.status === 'completed' && isDeepStrictEqual(stored.result ?? null, decode(result));
     if (!isStored) scheduler.journal.values.set(name, write);
     return Promise.resolve();

@@ -50,6 +50,8 @@ export interface StoredStep {
   /** Its undo is a defer, which is owed at every ending. */
   defer?: boolean;
   in_doubt?: boolean;
+  /** The prefix of its idempotency key, if that is not the task's. */
+  scope?: string;
   /** Of a step: its function may be running until then. */
   until?: string | null;
   undone_at?: string | null;

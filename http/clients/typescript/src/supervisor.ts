@@ -83,6 +83,10 @@ class Supervisor implements SessionListener {
     this.#post({ kind: 'error', key, failure });
   }
 
+  onPoisoned(failure: Failure): void {
+    this.#post({ kind: 'error', key: '', failure });
+  }
+
   onAttempts(attempts: Attempt[], begun: boolean): void {
     const assignments = [];
     for (const attempt of attempts) {

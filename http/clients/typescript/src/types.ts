@@ -157,6 +157,10 @@ export interface TaskInfo<Result = unknown> extends TaskSummary {
   skippedUndos?: string[];
   /** The first 10 stored steps that its strict handler ended without reaching. */
   unreachedSteps?: string[];
+  /** The first 10 steps that have been running for more than a few seconds. Lists omit it. */
+  runningSteps?: { name: string; since: string }[];
+  /** Of a cancelled entity: whether it had state, and how many signals were unread. */
+  discards?: { state: boolean; signals: number };
   /** Up to 10 of each kind, once the task has ended. Nodes before version 0.5.0 lack this field and the next three. */
   unsettled?: Unsettled[];
   /** Whether the cluster is still working on `unsettled`. */
