@@ -148,6 +148,33 @@ test("steps: a task is sent its signal, opens on the failed step and resumes", a
   await worker.finish(retry);
 });
 
+test("a running step is shown, and a retry after a cleanup offers both choices", async () => {
+  const first = await start({ name: "preview", task_type: "order" });
+  await worker.steps(first, { kind: "run", name: "delete", undo: "defer", defer: true }, { kind: "run", name: "charge", result: 1 });
+  await look(page, site, `#/tasks/${first.id}`);
+  await worker.steps(first, { kind: "run", name: "call-carrier", op: "running", execution_time: 5 });
+  await timeline.getByText("call-carrier").waitFor();
+  await worker.finish(first, failure("TimeoutError: carrier"));
+  const [rollback] = await worker.claim("order");
+  await worker.steps(rollback, { kind: "undo", name: "delete" });
+  await worker.finish(rollback);
+  await page.reload();
+  await timeline.getByText("Cleanup delete").waitFor();
+
+  const seen = ann.problems.length;
+  await button("Resume").click();
+  const dialog = page.getByRole("dialog");
+  await button("Restart", dialog).waitFor();
+  match(await dialog.innerText(), /"charge".*keeps the completed steps.*new idempotency key/s);
+  const [request] = await Promise.all([page.waitForRequest(`**/tasks/${first.id}/retry`), button("Resume", dialog).click()]);
+  deepStrictEqual(request.postDataJSON(), { force: true });
+  const [retry] = await worker.claim("order");
+  await page.waitForURL(new RegExp(retry.id));
+  await worker.steps(retry, { kind: "undo", name: "delete" });
+  await worker.finish(retry);
+  deepStrictEqual(ann.problems.splice(seen).filter((problem) => !problem.includes("409")), []);
+});
+
 test("steps: a rollback shows what was undone", async () => {
   const attempt = await start({ name: "Order 8", task_type: "order" });
   await worker.steps(attempt, { kind: "run", name: "charge", result: 1, undo: "refund" });

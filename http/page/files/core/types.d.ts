@@ -37,6 +37,7 @@ export interface Task {
   compensates: string | null;
   rollback_of: string | null;
   settling?: boolean;
+  running_steps?: {name: string; since: string}[];
   /** Absent in lists, like `changes`. */
   attempts?: Attempt[];
   changes?: {time: string; status: string; attempt: number | null}[];
@@ -57,6 +58,7 @@ export interface Step {
   error?: string;
   undo?: string;
   undone_at?: string;
+  defer?: boolean;
   in_doubt?: boolean;
 }
 

@@ -117,7 +117,7 @@ export function Messages() {
 
 let question = (_) => Promise.resolve(false);
 
-/** A confirmation dialog: `{text, detail, yes, no, danger}`, or just the text. Resolves to whether the user confirmed. */
+/** A confirmation dialog: `{text, detail, yes, other, no, danger}`, or just the text. Resolves to whether the user confirmed, or to `'other'`. */
 export const confirm = (x) => question({yes: 'Confirm', no: 'Cancel', ...(typeof x === 'string' ? {text: x} : x)});
 
 export function Question() {
@@ -130,6 +130,7 @@ export function Question() {
   return open && html`<${Dialog} title=${open.text} onClose=${() => close(false)}>
     ${open.detail && html`<div class="question">${open.detail}</div>`}
     <p class="row"><button class="main ${open.danger ? 'danger' : ''}" autofocus onClick=${() => close(true)}>${open.yes}</button>
+    ${open.other && html`<button onClick=${() => close('other')}>${open.other}</button>`}
     <button onClick=${() => close(false)}>${open.no}</button></p></${Dialog}>`;
 }
 

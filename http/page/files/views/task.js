@@ -11,6 +11,7 @@ import {Action, Copy, html, Json, Loaded, say, Status, Time, useData, useEffect,
 import {Help, useReason} from './gates.js';
 import {exactDuration} from './inputs.js';
 import {Log} from './logs.js';
+import {retryWithChoice} from './retry_choice.js';
 import {awaited, awaitedSignal, isSuspended, SendSignal} from './task_actions.js';
 import {after, ended, isChange, priorities, Progress} from './task_parts.js';
 import {failedStep, TaskTimeline, useHistory} from './task_timeline.js';
@@ -83,7 +84,12 @@ function Actions({task: x, steps, reload}) {
   const hasSteps = steps.some((y) => y.status === 'completed');
   const covered = !succeeded && ['unfinished', 'completed'].includes(x.retried_by?.status);
   const verb = succeeded ? 'Run again' : hasSteps || x.workflow ? 'Resume' : 'Retry';
-  const again = async (fresh = succeeded) => go(link(['tasks', (await post(`tasks/${x.id}/retry`, fresh && hasSteps ? {fresh} : {})).id]));
+  const again = async (fresh = succeeded) => {
+    const retry = await retryWithChoice(x.name, (choice) => post(`tasks/${x.id}/retry`, fresh && hasSteps ? {fresh} : choice));
+    if (retry) go(link(['tasks', retry.id]));
+  };
+  const isEntity = x.unique_key && (x.generation || steps.some((y) => y.kind === 'signal'));
+  const loss = isEntity && 'Its state and its unread signals are discarded. The next task with its unique key starts without them.';
   const cancel = async () => {
     await post(`tasks/${x.id}/cancel`);
     reload();
@@ -109,13 +115,13 @@ function Actions({task: x, steps, reload}) {
     over ? {name: `${verb}: ${x.name}`, act: report(again)} : {name: 'Cancel task', act: report(cancel)}], [x.id, over, verb, hasSteps]);
   return html`${over && !covered && html`<${Action} class=${succeeded ? '' : 'main'} act=${again}>${verb}</${Action}>
       ${hasSteps && !succeeded && html`<${Action} act=${() => again(true)}
-        ask=${{text: `Restart ${x.name}?`, detail: 'Every step runs again, including those that completed.', yes: 'Restart'}}>Restart</${Action}>`}`}
+        ask=${{text: `Restart ${x.name}?`, detail: 'Every step runs again with a new idempotency key, including those that completed.', yes: 'Restart'}}>Restart</${Action}>`}`}
     ${x.held && html`<${Action} class="main" act=${resume}>Resume</${Action}>`}
     <a class="button" href=${edit}>Edit and run again</a>
     ${succeeded && x.snapshot_until && x.rollback === 'none' && html`<button onClick=${undo}>Roll back</button>`}
     ${over ? html`<${Action} class="danger" act=${drop} ask=${{text: `Delete ${x.name} and its log?`, yes: 'Delete'}}>Delete</${Action}>` : html`
       <select aria-label="Priority" value=${x.priority} onChange=${change}>${priorities.map((y) => html`<option value=${y}>Priority: ${y}</option>`)}</select>
-      <${Action} class="danger" act=${cancel} ask=${{text: `Cancel ${x.name}?`, yes: 'Cancel task', no: 'Keep it'}}>Cancel</${Action}>`}`;
+      <${Action} class="danger" act=${cancel} ask=${{text: `Cancel ${x.name}?`, detail: loss, yes: 'Cancel task', no: 'Keep it'}}>Cancel</${Action}>`}`;
 }
 
 const plans = {schedule: 'schedules', rule: 'rules'};
@@ -170,6 +176,7 @@ function Facts({task: x}) {
     ['CPU time', usage.cpu_seconds > 0 && length(usage.cpu_seconds)], ['Peak memory', size(usage.peak_memory_bytes)],
     ['Read', size(usage.read_bytes)], ['Written', size(usage.written_bytes)],
     ['Cached from', x.cached_from && task(x.cached_from)], ['Cancel reason', x.cancel_reason],
+    ['Discarded', [x.discards?.state && 'its state', x.discards?.signals && plural(x.discards.signals, 'unread signal')].filter(Boolean).join(', ')],
   ];
   return html`<dl class="facts">${all.filter(([, value]) => value).map(([name, value]) => html`<dt>${name}</dt><dd>${value}</dd>`)}</dl>`;
 }
@@ -199,10 +206,11 @@ export function Task({id, line, search}) {
     if (mine.length) setLive((old) => old && mine.reduce(after, old));
   }), [id]);
   const x = live?.id === id ? live : found.data;
-  useEffect(() => { // a cleanup raises no event for its task
-    const timer = x?.settling ? setInterval(found.reload, 3000) : 0;
+  const polls = x?.settling || x?.status === 'running';
+  useEffect(() => { // neither a cleanup nor a running step raises an event for its task
+    const timer = polls ? setInterval(found.reload, 3000) : 0;
     return () => clearInterval(timer);
-  }, [x?.settling]);
+  }, [polls]);
   const history = useHistory(id, x);
   const steps = history.data?.steps ?? [];
   const reload = () => {

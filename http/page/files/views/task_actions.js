@@ -6,6 +6,7 @@ import {useMay} from '../core/me.js';
 import {link} from '../core/route.js';
 import {Action, confirm, Dialog, html, say, Table, useState} from '../core/ui.js';
 import {Form} from './form.js';
+import {chooseRetry, needsChoice, retryWithChoice} from './retry_choice.js';
 
 /** @import {FailureGroup, Task, Workflow} from '../core/types.js' */
 /** @typedef {{id: string, error: {message: string}}} Rejection */
@@ -39,7 +40,16 @@ export const skippedText = ({skipped, superseded}) => [skipped && `Skipping ${pl
  * @param {{result: BulkResult, close: () => void}} props
  */
 export function Rejections({result, close}) {
+  const undecided = result.failures.filter(({error}) => needsChoice(error));
+  const choose = async () => {
+    const choice = await chooseRetry(plural(undecided.length, 'task'), undecided[0].error);
+    if (!choice) return;
+    const second = await runBulk('tasks/bulk', {ids: undecided.map(({id}) => id), action: 'retry', ...choice});
+    say(`Retrying ${plural(second.done, 'task')}. ${second.failures[0]?.error.message ?? ''}`, second.failed > 0);
+    close();
+  };
   return html`<${Dialog} title="${plural(result.failed, 'task')} not changed" onClose=${close}>
+    ${undecided.length > 0 && html`<p><${Action} class="main" act=${choose}>Resume or restart ${plural(undecided.length, 'task')}…</${Action}></p>`}
     <${Table} label="Reasons" rows=${result.failures} open=${(/** @type {Rejection} */ row) => link(['tasks', row.id])} columns=${[
       {name: 'Task', of: (/** @type {Rejection} */ row) => row.id}, {name: 'Reason', of: (/** @type {Rejection} */ row) => row.error.message}]} /></${Dialog}>`;
 }
@@ -74,7 +84,7 @@ export function RetryGroup({group, filter, done, class: look}) {
 /** @param {{workflow: Workflow, done: () => void, class?: string}} props */
 export function ResumeWorkflow({workflow, done, class: look}) {
   const resume = async () => {
-    await post(`workflows/${workflow.id}/retry`);
+    if (!(await retryWithChoice(workflow.name, (choice) => post(`workflows/${workflow.id}/retry`, choice)))) return;
     say(html`Resumed <a href=${link(['workflows', workflow.id])}>${workflow.name}</a>.`);
     done();
   };

@@ -123,8 +123,14 @@ function stepSpans(step, task, reload) {
   // A step that a retry has kept can be days old, and would squeeze the axis.
   if (end !== undefined && end < Date.parse(task.created_at)) Object.assign(span, {start: undefined, end: undefined, note: span.note || 'from the earlier run'});
   const undone = timeOf(step.undone_at);
-  return undone ? [span, {id: `undo ${step.number}`, name: `Undo ${step.name}`, kind: 'undo', status: 'undone', nested: true, start: undone, end: undone, note: step.undo}] : [span];
+  return undone ? [span, {id: `undo ${step.number}`, name: `${step.defer ? 'Cleanup' : 'Undo'} ${step.name}`, kind: step.defer ? 'cleanup' : 'undo',
+    status: 'undone', nested: true, start: undone, end: undone, note: step.defer ? undefined : step.undo}] : [span];
 }
+
+/** A step without an undo has no record while it runs. @type {(task: Task, steps: Step[]) => Span[]} */
+const runningSpans = ({status, running_steps: running = []}, steps) => (status === 'running' ? running : [])
+  .filter(({name}) => !steps.some((step) => step.kind === 'run' && step.name === name && ['started', 'completed'].includes(step.status)))
+  .map(({name, since}) => ({id: `running ${name}`, name, kind: 'step', nested: true, status: 'running', word: 'running', start: Date.parse(since)}));
 
 /** @type {(other: Task, task: Task) => Span} */
 const spawnedSpan = (other, task) => ({
@@ -142,6 +148,7 @@ function spansOf(task, history, reload) {
   /** @type {Span[]} */
   const spans = [
     ...waitSpans(task), ...attemptSpans(task), ...steps.flatMap((step) => stepSpans(step, task, reload)), ...others.map((other) => spawnedSpan(other, task)),
+    ...runningSpans(task, steps),
     ...task.approvals.map(({gate, by, reason, time}) => ({id: `approval ${gate}`, name: `Approved by ${by}`, kind: gate, status: 'completed', word: 'approved',
       start: timeOf(time), end: timeOf(time), note: reason})),
   ];

@@ -1,0 +1,41 @@
+// @ts-check
+// The choice that a retry needs if a cleanup or an undo may have made completed steps invalid.
+import {confirm, html} from '../core/ui.js';
+
+/** @typedef {{force?: true, fresh?: true}} RetryOptions */
+
+const advice = /: retry task \S+ with `force` to keep those steps, .*/s;
+
+/** Whether the node has refused a retry because it needs that choice. @type {(error: {message: string}) => boolean} */
+export const needsChoice = ({message}) => advice.test(message);
+
+/**
+ * Resolves to the options of the retry, or to nothing if the user declines.
+ * @param {string} subject such as a task's name
+ * @param {{message: string}} refusal it names the steps
+ * @returns {Promise<RetryOptions | undefined>}
+ */
+export async function chooseRetry(subject, refusal) {
+  const reason = refusal.message.replace(advice, '.').replace(/^./, (first) => first.toUpperCase());
+  const answer = /** @type {boolean | string} */ (await confirm({text: `Resume or restart ${subject}?`, yes: 'Resume', other: 'Restart', detail: html`<p>${reason}</p>
+    <p><strong>Resume</strong> keeps the completed steps, even if what they created is gone. It repeats only the steps that were undone or did not finish.</p>
+    <p><strong>Restart</strong> repeats every step with a new idempotency key. A charge that was not refunded is made again.</p>`}));
+  return answer === 'other' ? {fresh: true} : answer ? {force: true} : undefined;
+}
+
+/**
+ * Sends a retry, and sends it again with the user's choice if it needs one. Resolves to nothing if the user declines.
+ * @template T
+ * @param {string} subject
+ * @param {(options: RetryOptions) => Promise<T>} send
+ * @returns {Promise<T | undefined>}
+ */
+export async function retryWithChoice(subject, send) {
+  try {
+    return await send({});
+  } catch (error) {
+    if (!(error instanceof Error && needsChoice(error))) throw error;
+    const options = await chooseRetry(subject, error);
+    return options && send(options);
+  }
+}
