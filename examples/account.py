@@ -6,16 +6,30 @@ python3 -m overwatch worker account:app &
 python3 account.py
 """
 
+import json
+
 import overwatch
 
 app = overwatch.App(strict=True)
 
 
+def add(key: str, amount: int) -> int:
+    """The account remembers the idempotency keys of its newest changes, so a repeat changes nothing."""
+    stored = app.client.get_key(key)
+    account = json.loads(stored.value) if stored else {"balance": 0, "changes": []}
+    for change, balance in account["changes"]:
+        if change == overwatch.step_key():
+            return int(balance)
+    balance = account["balance"] + amount
+    changes = [*account["changes"][-99:], [overwatch.step_key(), balance]]
+    value = json.dumps({"balance": balance, "changes": changes})
+    app.client.set_key(key, value, version=stored.version if stored else 0)  # fails if the key has changed
+    return int(balance)
+
+
 @app.task(max_attempts=5, keep_locks=True)
 def deposit(ctx: overwatch.Context, key: str, amount: int) -> int:
-    balance = ctx.step("add", lambda: amount + int(x.value if (x := app.client.get_key(key)) else 0))
-    app.client.set_key(key, str(balance))  # a replay writes the same balance
-    return balance
+    return ctx.step("add", lambda: add(key, amount))
 
 
 def pay_in(user: str, amount: int) -> int:

@@ -62,19 +62,13 @@ class EntityExampleTest(TestCase):
     def test_a_chat_answers_every_request_once_and_keeps_its_state(self) -> None:
         chat = self.start("chat")
 
-        def ask_until_answered(number: int) -> str:
-            try:
-                return str(chat.ask("ann", f"text {number}", f"request-{number}"))
-            except overwatch.TaskHeldError as error:
-                eventually(lambda task_id=error.task_id: not self.client.handle(task_id).info()["held"])
-                return ask_until_answered(number)
-
-        calls = self.call_concurrently(ask_until_answered)
+        calls = self.call_concurrently(lambda number: chat.ask("ann", f"text {number}", f"request-{number}"))
         calls[REQUESTS // 4].result()
         self.client.set_key("model/down", "")
-        [task] = eventually(lambda: list(self.client.list_tasks(held=True)))
+        [task] = self.client.list_tasks(task_type="chat")
+        conversation = self.client.handle(task["id"])
+        eventually(lambda: "(retry 3)" in (conversation.info()["waits_for"] or ""))
         self.client.delete_key("model/down")
-        conversation = self.client.handle(task["id"]).retry()
         calls[REQUESTS // 2].result()
         self.kill_worker_and_node()
         replies = [call.result().split(": you said ") for call in calls]
@@ -82,6 +76,8 @@ class EntityExampleTest(TestCase):
         self.assertEqual(sorted(int(turn) for turn, _ in replies), list(range(REQUESTS)))
         self.assertEqual([x["id"] for x in self.client.list_tasks(task_type="chat")], [conversation.id])
         self.assertRaisesRegex(overwatch.NotFoundError, "was dropped", conversation.published, "request-0")
+        self.assertRaisesRegex(ValueError, "the message is empty", chat.ask, "ann", "", "refused")
+        self.assertEqual(chat.ask("ann", "hello", "next"), f"{REQUESTS + 1}: you said hello")
 
     def test_the_text_of_a_step_is_streamed_as_server_sent_events(self) -> None:
         self.start("stream")

@@ -33,7 +33,7 @@ prepare_project() {
   enter_temporary_project
   echo '{"private": true}' >package.json
   npm install --prefer-offline --no-audit --no-fund --silent "$1"/*.tgz
-  ln -s "$1"/node_modules/{zod,valibot} node_modules/
+  ln -s "$1"/node_modules/{zod,valibot,typescript} node_modules/
   cp "$here"/*.m[jt]s .
   compile "$1" ./*.test.mts
   cp -a . "$1/project"
@@ -70,6 +70,7 @@ run_suite() {
   cp -a "$1/project/." .
   [[ $2 != tools ]] || install_tools "$1"
   cp "$here"/*.mjs "$here/../step_cases.json" "$here"/../../../docs/{typescript,migrating}.md .
+  cp "$here/../../../examples/typescript_service/src/tasks.ts" service.txt
   if [[ -f $here/../scenario/$2.test.mjs ]]; then
     NGINX_BINARY=$(PATH=$PATH:/usr/sbin command -v nginx) || skip "nginx is not installed"
     export NGINX_BINARY PYTHONPATH=$package/../python

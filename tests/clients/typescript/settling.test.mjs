@@ -7,6 +7,7 @@ import { readFileSync } from 'node:fs';
 import { after, before, describe, test } from 'node:test';
 import { App, ConflictError, NonRetryableError, NotFoundError, ReplayError, TaskCancelledError, TaskHeldError, Worker } from '@overwatch/client';
 import { LocalNode, replayTask, runTask } from '@overwatch/client/testing';
+import ts from 'typescript';
 import * as z from 'zod';
 import { aborted, collect, defer, PATIENT_NODE, PATIENT_WORKER, proxy, serve, stepsProtocol, until } from './support.mjs';
 
@@ -296,32 +297,24 @@ describe('entities', { concurrency: true }, () => {
   });
 
   test('the chat of the manual answers 2,000 requests through an outage', async (t) => {
-    let isDown = false;
-    const answer = (turn, text) => (isDown ? assert.fail('the model is down') : `${turn}: ${text}`);
+    let errors = 0;
+    const answer = (turn, text) => {
+      if (!text) throw new NonRetryableError('the message is empty');
+      return turn === 500 && errors++ < 2 ? assert.fail('the model is down') : `${turn}: ${text}`;
+    };
     const app = createApp();
     const [, code] = /### Entities\n\n```ts\n(.*?)```/s.exec(readFileSync('typescript.md', 'utf8'));
-    const ask = new Function('app', 'answer', `${code.replace(/: (string|\{ turns: number \})|<(Question|string)>|^type .*/gm, '')}; return ask;`)(app, answer);
+    const ask = new Function('app', 'answer', 'NonRetryableError', `${ts.transpile(code, { target: 'es2022' })}; return ask;`)(app, answer, NonRetryableError);
     await start(t, app);
     const turns = [];
     let next = 0;
-    const call = async (id) => {
-      try {
-        turns.push(Number.parseInt(await ask('ann', 'hello', id), 10));
-      } catch (error) {
-        assert.ok(error instanceof TaskHeldError, error);
-        isDown = false;
-        await app.client.handle(error.taskId).retry().catch((refusal) => assert.ok(refusal instanceof ConflictError));
-        await call(id);
-      }
-    };
     const caller = async () => {
-      while (next < 2000) {
-        isDown ||= next === 500;
-        await call(`request-${next++}`);
-      }
+      while (next < 2000) turns.push(Number.parseInt(await ask('ann', 'hello', `request-${next++}`), 10));
     };
     await Promise.all(Array.from({ length: 50 }, caller));
     assert.deepEqual(turns.sort((a, b) => a - b), [...Array(2000).keys()]);
+    await assert.rejects(ask('ann', '', 'refused'), /the message is empty/);
+    assert.equal(await ask('ann', 'hello', 'next'), '2001: hello');
     await assert.rejects(ask('ann', 'hello', 'request-0'), /was dropped/);
   });
 
