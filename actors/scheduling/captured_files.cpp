@@ -35,12 +35,14 @@ std::optional<timestamp> kept_until(const task_spec& spec, const task_state& x, 
   return std::nullopt;
 }
 
-// The tasks of one workflow are undone in reverse order, and a compensating task only reverts its step.
-bool is_lasting_change(const task_record& x, const task_id& workflow) {
+// The tasks of one workflow are undone in reverse order, and a compensating task only reverts its step. The node lists
+// a task that ran earlier only if its rollback has changed the files.
+bool is_lasting_change(const task_record& x, const captured_files::attempt& restored) {
   const auto status = x.state.status;
-  return (status == task_status::completed || status == task_status::running) &&
-         x.state.rollback != rollback_status::done && !x.spec.further.get(compensates) &&
-         (workflow.is_nil() || x.spec.workflow != workflow);
+  const auto& workflow = restored.workflow;
+  const auto is_reverted = x.state.rollback == rollback_status::done && x.state.started_at >= restored.started_at;
+  return (status == task_status::completed || status == task_status::running) && !is_reverted &&
+         !x.spec.further.get(compensates) && (workflow.is_nil() || x.spec.workflow != workflow);
 }
 
 } // namespace
@@ -88,13 +90,13 @@ void captured_files::check_later_changes(const task_id& id, uint64_t request, st
   if (!unchecked.empty() && found.size() < max_later_changes) {
     const auto other = unchecked.back();
     unchecked.pop_back();
-    links_.look_up(other, [=, workflow = x.workflow](const caf::expected<task_record>& task) {
+    links_.look_up(other, [=, restored = static_cast<const attempt&>(x)](const caf::expected<task_record>& task) {
       if (!task && describe(task.error()).code != ec::not_found) {
         take_error(id, request, caf::sec::request_receiver_down);
         return;
       }
       auto all = found;
-      if (!task || is_lasting_change(*task, workflow))
+      if (!task || is_lasting_change(*task, restored))
         all.insert(all.begin(), other);
       check_later_changes(id, request, unchecked, std::move(all));
     });

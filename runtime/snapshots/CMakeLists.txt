@@ -2,6 +2,7 @@ overwatch_library(snapshots LOOPS
   SOURCES
     capture.cpp
     change_records.cpp
+    changed_paths.cpp
     content.cpp
     manifest.cpp
     mapped_writes.cpp

@@ -13,13 +13,12 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 namespace overwatch::snapshots {
 
 namespace {
-
-constexpr size_t max_changed_paths = 32;
 
 using timed_paths = change_records::paths_since;
 
@@ -33,43 +32,7 @@ bool follows(const timed_paths& later, const timed_paths& earlier) {
   return later.started > earlier.started && have_common_files(later.paths, earlier.paths);
 }
 
-// A directory's times change with its entries, which are compared themselves. Where a file system counts whole seconds,
-// a change soon after the capture may have left the times as they were.
-bool is_unchanged(const saved_entry& x, const saved_entry& y, timestamp trusted_before) {
-  if (x.kind != y.kind || x.metadata.mode != y.metadata.mode || x.metadata.owner != y.metadata.owner ||
-      x.metadata.group != y.metadata.group)
-    return false;
-  if (x.kind == captured_kind::directory || x.kind == captured_kind::absent)
-    return true;
-  return x.inode == y.inode && x.size == y.size && x.changed == y.changed &&
-         (x.changed.nanoseconds != 0 || timestamp{std::chrono::seconds{x.changed.seconds}} < trusted_before);
-}
-
 } // namespace
-
-std::vector<std::string> scope_paths_of(const manifest& x) {
-  std::vector<std::string> result;
-  for (const auto& scope : x.scopes)
-    result.push_back(scope.path);
-  return result;
-}
-
-std::vector<std::string> changed_paths(const manifest& before, const manifest& after, milliseconds recent) {
-  std::map<std::string, const saved_entry*> unmatched;
-  for (uint32_t i = 0; i < before.entries.size(); ++i)
-    unmatched.emplace(before.path_of(i), &before.entries[i]);
-  std::vector<std::string> result;
-  for (uint32_t i = 0; i < after.entries.size(); ++i) {
-    auto path = after.path_of(i);
-    const auto old = unmatched.extract(path);
-    if (old ? !is_unchanged(*old.mapped(), after.entries[i], before.started - recent)
-            : after.entries[i].kind != captured_kind::absent)
-      result.push_back(std::move(path));
-  }
-  for (const auto& [path, entry] : unmatched)
-    result.push_back(path);
-  return result.size() <= max_changed_paths ? result : scope_paths_of(before);
-}
 
 change_records::change_records(const std::string& store) : directory_{store + "/changes.d"} {
   const owned_fd directory{::open(directory_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
@@ -124,18 +87,44 @@ bool change_records::needs_record(const std::string& name) const {
   });
 }
 
-void change_records::close(const std::string& name, std::vector<std::string> paths) {
+void change_records::close(const std::string& name, const std::vector<std::string>& paths) {
+  if (const auto own = snapshots_.find(name); own != snapshots_.end()) {
+    own->second.is_open = false;
+    write_record(name, own->second.started, paths);
+  }
+}
+
+bool change_records::has_later_snapshot(const std::string& name) const {
   const auto own = snapshots_.find(name);
-  if (own == snapshots_.end())
-    return;
-  own->second.is_open = false;
-  if (paths.empty()) {
+  return own != snapshots_.end() && std::any_of(snapshots_.begin(), snapshots_.end(),
+                                                [&](const auto& x) { return follows(x.second, own->second); });
+}
+
+void change_records::add_restore(const std::string& name, const std::vector<std::string>& paths) {
+  if (const auto own = snapshots_.find(name); own != snapshots_.end())
+    own->second.is_open = false;
+  write_record(name, latest_ += std::chrono::microseconds{1}, paths);
+}
+
+// One path for each scope of an older snapshot is enough.
+void change_records::write_record(const std::string& name, timestamp time, const std::vector<std::string>& paths) {
+  std::set<std::string> scopes;
+  for (const auto& [other, x] : snapshots_)
+    if (!paths.empty() && other != name && x.started < time && overlaps(name, x.paths))
+      scopes.insert(x.paths.begin(), x.paths.end());
+  paths_since record{time, {}};
+  for (const auto& scope : scopes) {
+    const auto is_in_scope = [&](const std::string& path) { return is_within(path, scope) || is_within(scope, path); };
+    if (const auto found = std::find_if(paths.begin(), paths.end(), is_in_scope); found != paths.end())
+      record.paths.push_back(*found);
+  }
+  if (record.paths.empty()) {
     erase_record(name);
     return;
   }
-  auto& record = records_[name] = {own->second.started, std::move(paths)};
   std::string bytes;
   encoder{bytes}(record.started, record.paths);
+  records_[name] = std::move(record);
   if ((::mkdir(directory_.c_str(), 0700) != 0 && errno != EEXIST) || !write_atomically(directory_ + '/' + name, bytes))
     fail("write", directory_ + '/' + name);
 }
@@ -158,7 +147,7 @@ std::vector<std::string> change_records::recorded_after(const std::string& name)
   std::vector<std::string> result;
   if (const auto own = snapshots_.find(name); own != snapshots_.end())
     for (const auto& [other, x] : records_)
-      if (follows(x, own->second))
+      if (other != name && follows(x, own->second))
         result.push_back(other);
   return result;
 }

@@ -1,17 +1,12 @@
 #pragma once
 
-#include "runtime/snapshots/manifest.hpp"
+#include "messages/time.hpp"
 
 #include <map>
 #include <string>
 #include <vector>
 
 namespace overwatch::snapshots {
-
-std::vector<std::string> scope_paths_of(const manifest& x);
-
-/// The paths whose entries differ between two scans of the same scopes. If there are many, the paths of the scopes.
-std::vector<std::string> changed_paths(const manifest& before, const manifest& after, milliseconds recent);
 
 /// Remembers which paths an attempt has changed in the scopes of older snapshots, so that their restores do not erase
 /// its work unnoticed. Paths are resolved, so a link and its target are the same.
@@ -37,14 +32,19 @@ public:
   /// True if the snapshot is open, and an older one needs to know what its attempt has changed.
   bool needs_record(const std::string& name) const;
 
-  /// Closes the snapshot. Empty `paths` delete its record: its attempt has changed nothing, or it was restored.
-  void close(const std::string& name, std::vector<std::string> paths);
+  /// Closes the snapshot, and records the paths that its attempt has changed.
+  void close(const std::string& name, const std::vector<std::string>& paths);
   bool is_open(const std::string& name) const;
+
+  /// The snapshot was restored, which has changed these paths. That replaces the changes of its attempt. The paths
+  /// matter only if it `has_later_snapshot`.
+  void add_restore(const std::string& name, const std::vector<std::string>& paths);
+  bool has_later_snapshot(const std::string& name) const;
 
   /// The open snapshots that were captured after this one, and overlap with it.
   std::vector<std::string> open_after(const std::string& name) const;
 
-  /// The snapshots whose attempts have changed something in the scopes of this one since it was captured.
+  /// The snapshots whose attempts or restores have changed something in the scopes of this one since it was captured.
   std::vector<std::string> recorded_after(const std::string& name) const;
 
   /// True if one of the paths is in the snapshot's scopes, or above them.
@@ -58,6 +58,7 @@ public:
   };
 
 private:
+  void write_record(const std::string& name, timestamp time, const std::vector<std::string>& paths);
   void erase_record(const std::string& name);
 
   std::string directory_;

@@ -87,8 +87,8 @@ void fail_to_open_directory(const std::string& path, int error) {
   if (error == ELOOP)
     throw trouble{ec::invalid,
                   "'" + path +
-                    "' goes through a symbolic link: links are captured but not followed; use the link's target and "
-                    "add it to snapshots.roots",
+                    "' goes through a symbolic link; name the link itself, or the path below its target, which "
+                    "must be under snapshots.roots",
                   false};
   fail("open the path to", path, error);
 }

@@ -5,6 +5,7 @@
 #include "config/text/affixes.hpp"
 #include "messages/codec.hpp"
 #include "runtime/snapshots/capture.hpp"
+#include "runtime/snapshots/changed_paths.hpp"
 #include "runtime/snapshots/metadata.hpp"
 #include "runtime/snapshots/restore.hpp"
 #include "runtime/snapshots/tree_removal.hpp"
@@ -183,7 +184,8 @@ auto snapshot_store::with_changes(Use use) {
 
 // A scope that can no longer be scanned counts as changed.
 std::vector<std::string> snapshot_store::changes_since_capture(const std::string& name) {
-  const auto before = records_of(name).read_manifest();
+  const auto records = records_of(name);
+  const auto before = records.read_manifest();
   if (!before)
     return {};
   auto result = scope_paths_of(*before);
@@ -191,7 +193,7 @@ std::vector<std::string> snapshot_store::changes_since_capture(const std::string
     std::string path;
     open_store(path);
     const auto after = scan(roots_, result, options_.limits, path, [] { return false; });
-    result = changed_paths(*before, after, options_.limits.recent);
+    result = changed_paths(*before, records, after, options_.limits.recent);
   });
   return result;
 }
@@ -300,9 +302,14 @@ restore_result snapshot_store::restore(const std::string& name, const stop_check
     result.found = x.has_value();
     if (!x)
       return;
+    std::vector<std::string> reverted;
+    guarded([&] {
+      if (with_changes([&](change_records& y) { return y.has_later_snapshot(name); }))
+        reverted = changes_since_capture(name);
+    });
     restorer work{*x, records, name, roots_, options_.limits, stop};
     work.run();
-    guarded([&] { with_changes([&](change_records& y) { y.close(name, {}); }); });
+    guarded([&] { with_changes([&](change_records& y) { y.add_restore(name, reverted); }); });
     result.counts = work.counts();
     result.hook_state = std::move(x->hook_state);
   });

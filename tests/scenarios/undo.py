@@ -259,6 +259,17 @@ class UndoTest(unittest.TestCase):
         cluster.call("POST", f"tasks/{tasks['deploy']}/rollback", {})
         self.settled(tasks["deploy"])
 
+    def test_an_automatic_rollback_does_not_revert_one_by_hand(self) -> None:
+        cluster = self.cluster
+        self.assert_completes(bad := cluster.submit(self.deploy("s1", "bad", keep_snapshot="1h")))
+        workflow, tasks = self.begin_release(self.deploy("s1", "next"))
+        cluster.call("POST", f"tasks/{bad}/rollback", {})
+        self.settled(bad)
+        self.reject(tasks)
+        self.assertEqual((self.ended(workflow)["compensation"], cluster.read("s1", self.version)), ("failed", "old"))
+        self.assertIn(bad, cluster.task(tasks["deploy"])["rollback_message"])
+        cluster.call("POST", f"tasks/{tasks['deploy']}/rollback/give-up", {})
+
     def test_the_undos_behind_an_overdue_compensation_are_owed(self) -> None:
         cluster = self.cluster
         register = cluster.command("true", "edge", compensation=cluster.command("true"))

@@ -70,12 +70,33 @@ TEST_F(LaterChangesTest, ARestoredAttemptNoLongerCounts) {
   EXPECT_EQ(later_changes(), names{});
 }
 
-TEST_F(LaterChangesTest, ManyChangedFilesCountAsTheWholeScope) {
+TEST_F(LaterChangesTest, ManyChangesOutsideTheScopeDoNotCount) {
+  for (const std::string folder : {"/", "/app/"}) {
+    capture("second", {tree()});
+    for (int i = 0; i < 100; ++i)
+      write_file(tree(folder + std::to_string(i)), "new");
+    EXPECT_FALSE(store->drop("second"));
+    EXPECT_EQ(later_changes(), folder == "/" ? names{} : names{"second"});
+  }
+}
+
+TEST_F(LaterChangesTest, OnlyOtherContentMakesARewrittenFileAChange) {
+  for (const std::string content : {"1", "2"}) {
+    capture("second", {tree("/app")});
+    remove_all(tree("/app/version"));
+    write_file(tree("/app/version"), content);
+    EXPECT_FALSE(store->drop("second"));
+    EXPECT_EQ(later_changes(), content == "1" ? names{} : names{"second"});
+  }
+}
+
+TEST_F(LaterChangesTest, TheRestoreOfAnOlderSnapshotIsALaterChange) {
   capture("second", {tree("/app")});
-  for (int i = 0; i < 100; ++i)
-    write_file(tree("/app/" + std::to_string(i)), "new");
-  EXPECT_FALSE(store->drop("second"));
-  EXPECT_EQ(later_changes(), names{"second"});
+  keep("second");
+  restore("first");
+  EXPECT_FALSE(store->drop("first"));
+  reopen(at.options());
+  EXPECT_EQ(later_changes("second"), names{"first"});
 }
 
 TEST_F(LaterChangesTest, RecordsEndWithTheLastSnapshotThatNeedsThem) {
