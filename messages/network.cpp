@@ -15,18 +15,22 @@
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 
 #include <algorithm>
+#include <map>
 #include <mutex>
 #include <random>
 #include <set>
+#include <utility>
 
 namespace overwatch {
 
 namespace {
 
 constexpr std::chrono::milliseconds heartbeat{500};
-constexpr std::chrono::seconds longest_silence{2}; // then a connection ends
+constexpr std::chrono::seconds longest_silence{2};   // then a connection ends
+constexpr std::chrono::seconds longest_handshake{5}; // TLS and CAF's own together
 constexpr std::chrono::milliseconds listen_interval{200};
 constexpr uint32_t pid_limit = 1U << 22; // PID_MAX_LIMIT of Linux
 
@@ -103,12 +107,29 @@ private:
       if (x.cstate == caf::io::basp::await_payload && silent < heartbeat)
         senders.insert(std::move(peer));
     }
+    end_late_handshakes(broker, now);
     std::lock_guard lock{mutex_};
     senders_ = std::move(senders);
   }
 
+  /// CAF does not time an accepted connection before its first complete header, and every byte extends the time.
+  void end_late_handshakes(caf::io::basp_broker& broker, caf::actor_clock::time_point now) {
+    const auto earlier = std::exchange(handshakes_, {});
+    for (const auto& connection : broker.connections()) {
+      const auto socket = static_cast<int>(connection.id());
+      struct stat file {};
+      if (broker.instance.tbl().lookup_direct(connection) || ::fstat(socket, &file) != 0)
+        continue;
+      const auto known = earlier.find(file.st_ino);
+      const auto began = handshakes_[file.st_ino] = known == earlier.end() ? now : known->second;
+      if (now - began > longest_handshake)
+        ::shutdown(socket, SHUT_RDWR); // CAF then cleans up as after any lost connection
+    }
+  }
+
   caf::actor_system& system_;
   caf::actor listener_;
+  std::map<ino_t, caf::actor_clock::time_point> handshakes_; // their starts, by inode because descriptors are reused
   mutable std::mutex mutex_;
   std::set<caf::node_id> senders_; // of messages that are under way
 };
@@ -121,6 +142,10 @@ void load_network(caf::actor_system_config& config) {
   config.load<caf::io::middleman>();
   config.module_factories.emplace_back(
     [](caf::actor_system& system) -> caf::actor_system::module* { return new network_supplement{system}; });
+}
+
+bool is_handshake_timeout(const caf::error& error) {
+  return error == caf::sec::connection_timeout || error == caf::sec::request_timeout;
 }
 
 bool is_receiving(caf::actor_system& system, const caf::node_id& from) {

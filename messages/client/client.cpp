@@ -5,10 +5,10 @@
 #include "messages/network.hpp"
 #include "messages/replacement.hpp"
 #include "messages/task_spread.hpp"
+#include "messages/tls_transport.hpp"
 
 #include <caf/actor_system.hpp>
 #include <caf/actor_system_config.hpp>
-#include <caf/openssl/manager.hpp>
 #include <caf/send.hpp>
 
 #include <algorithm>
@@ -41,7 +41,7 @@ struct client_config : caf::actor_system_config {
     openssl_certificate = options.certificate;
     openssl_key = options.key;
     openssl_cafile = options.ca;
-    load<caf::openssl::manager>();
+    load_tls_network(*this);
   }
 };
 

@@ -1,6 +1,7 @@
 #include "messages/client/connection.hpp"
 
 #include "messages/client/probe.hpp"
+#include "messages/network.hpp"
 #include "messages/reply_handler.hpp"
 
 #include <caf/io/middleman.hpp>
@@ -42,8 +43,11 @@ failure describe_response(const caf::error& error) {
   return describe(error);
 }
 
-// CAF reports the same error for each of these causes.
-std::string handshake_failure(const client_options& options) {
+// Apart from a timeout, CAF reports the same error for each of these causes.
+std::string handshake_failure(const client_options& options, const caf::error& error) {
+  if (is_handshake_timeout(error))
+    return "the port is open, but the handshake timed out: either the node is frozen or overloaded, or this is not its "
+           "CAF port (--caf-port)";
   if (options.certificate.empty())
     return "the port is open, but the handshake failed: either the node requires TLS (set certificate, key and ca), "
            "or this is not its CAF port (--caf-port)";
@@ -202,7 +206,7 @@ void connection_state::probed(const std::string& obstacle, const std::string& ho
   self_->request(network, connect_timeout, caf::connect_atom::value, host, port)
     .then(
       [this](const caf::node_id&, caf::strong_actor_ptr& gateway, const std::set<std::string>&) { connected(gateway); },
-      [this](const caf::error&) { not_connected(handshake_failure(options_)); });
+      [this](const caf::error& error) { not_connected(handshake_failure(options_, error)); });
 }
 
 void connection_state::not_connected(std::string cause) {

@@ -61,9 +61,12 @@ void connect(connector_actor::pointer self, connector_options options, dial x, c
   self->request(dialler, options.connect_limit, caf::connect_atom::value, host, port)
     .then([=](const caf::node_id& there, const caf::strong_actor_ptr&,
               const std::set<std::string>&) { find_membership(self, options, x, there); },
-          [=](const caf::error&) mutable {
-            x.fail("a service is listening at " + x.address + ", but the node handshake failed" +
-                   (options.tls ? ": check that its certificate is from the same CA" : " (without TLS)"));
+          [=](const caf::error& error) mutable {
+            const auto* outcome = is_handshake_timeout(error)
+                                    ? "timed out: the node may be frozen or overloaded, or this is not its CAF port"
+                                  : options.tls ? "failed: check that its certificate is from the same CA"
+                                                : "failed (without TLS)";
+            x.fail("a service is listening at " + x.address + ", but the node handshake " + outcome);
           });
 }
 

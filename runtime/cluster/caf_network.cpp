@@ -4,11 +4,11 @@
 #include "config/settings/cluster_nodes.hpp"
 #include "http/transport/listener.hpp"
 #include "messages/network.hpp"
+#include "messages/tls_transport.hpp"
 #include "runtime/cluster/tls_errors.hpp"
 
 #include <caf/io/middleman.hpp>
 #include <caf/io/publish.hpp>
-#include <caf/openssl/manager.hpp>
 #include <caf/openssl/publish.hpp>
 
 namespace overwatch {
@@ -27,7 +27,7 @@ void load_caf_network(caf::actor_system_config& system, const settings& config) 
   system.openssl_certificate = config.cluster.certificate;
   system.openssl_key = config.cluster.key;
   system.openssl_cafile = config.cluster.ca;
-  system.load<caf::openssl::manager>();
+  load_tls_network(system);
 }
 
 namespace {
