@@ -6,6 +6,7 @@ overwatch_library(actors_cluster
     link.cpp
     membership.cpp
     membership_identity.cpp
+    membership_restored.cpp
     membership_roster.cpp
     peer_rules.cpp
     refounding.cpp

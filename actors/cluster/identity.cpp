@@ -13,6 +13,8 @@ namespace {
 // In front of what is stored, so that a later program can tell.
 constexpr char stored_version = 1;
 
+constexpr std::string_view restored_mark = "r";
+
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, node_identity& x) {
   return f(x.member, x.cluster, x.partitions, x.founder);
@@ -35,7 +37,8 @@ caf::error write_identity(store& db, const node_identity& x) {
 } // namespace
 
 bool operator==(const node_identity& x, const node_identity& y) {
-  return x.member == y.member && x.cluster == y.cluster && x.partitions == y.partitions && x.founder == y.founder;
+  return x.member == y.member && x.cluster == y.cluster && x.partitions == y.partitions && x.founder == y.founder &&
+         x.restored == y.restored;
 }
 
 std::string encode_identity(const node_identity& x) {
@@ -43,6 +46,8 @@ std::string encode_identity(const node_identity& x) {
   auto copy = x;
   encoder to{bytes};
   inspect(to, copy);
+  if (x.restored) // releases before 0.7.0 ignore it
+    bytes += restored_mark;
   return bytes;
 }
 
@@ -53,6 +58,7 @@ std::optional<node_identity> decode_identity(std::string_view bytes) {
   decoder from{bytes.substr(1)};
   if (!inspect(from, x) || x.member == 0 || (x.cluster == 0) != (x.partitions == 0))
     return std::nullopt;
+  x.restored = from.rest() == restored_mark;
   return x;
 }
 

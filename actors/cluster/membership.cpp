@@ -21,10 +21,11 @@ void membership_state::set_up(pointer self, membership_options options, connecto
 }
 
 void membership_state::start() {
-  if (identity_.settled())
-    self_->send(listener_, identity_report{identity_, {}});
   for (const auto& entry : options_.nodes)
     add_peer(entry, source::configuration);
+  waiting_for_ = why_restored_node_waits();
+  if (identity_.settled())
+    self_->send(listener_, identity_report{identity_, waiting_for_});
   settle();
 }
 
@@ -101,6 +102,8 @@ void membership_state::dial_failed(const std::string& node, uint64_t number, con
   if (!x)
     return;
   ++x->failures;
+  if (why.code != ec::overloaded)
+    note_cluster(node, names_different_clusters(why.message) ? peer_cluster::other : peer_cluster::unknown);
   // Once per reason: a node may be away for days. `overloaded`: it dials this node at the same moment.
   if (why.code != ec::overloaded && std::exchange(x->problem, why.message) != why.message)
     log_line(why.code == ec::conflict ? severity::error : severity::warning, "membership", "cannot connect to peer",
@@ -154,6 +157,8 @@ caf::result<hello> membership_state::greeted(hello& x) {
   if (succeeds(identity_.cluster, x.cluster))
     return own_hello({}, 0); // There is no session, but the old member learns that its cluster was replaced.
   if (auto refusal = judge(x); !refusal.empty()) {
+    if (names_different_clusters(refusal))
+      note_cluster(x.node, peer_cluster::other);
     if (refusals_.size() < max_refusals && refusals_.insert(refusal).second)
       log_line(severity::error, "membership", "rejected peer", {{"peer", x.node}, {"reason", refusal}});
     return make_error(ec::conflict, refusal);
@@ -230,6 +235,7 @@ void membership_state::begin_session(peer& x, hello theirs, uint64_t session) {
   x.session = session;
   self_->send(x.link, link_session{session, theirs.link});
   x.theirs = std::move(theirs);
+  note_cluster(x.theirs.node, peer_cluster::own);
   learn(x.theirs);
 }
 
@@ -335,6 +341,8 @@ peers_reply membership_state::status() const {
   if (result.problem.empty())
     result.problem = problem_of(options_.node);
   for (const auto& [node, x] : peers_) {
+    if (removed_.count(node) > 0)
+      continue;
     peer_status y;
     y.node = node;
     y.address = x.address.empty() ? x.theirs.address : x.address;

@@ -6,6 +6,7 @@
 #include "actors/cluster/peer_rules.hpp"
 
 #include <map>
+#include <optional>
 #include <random>
 #include <set>
 
@@ -43,6 +44,9 @@ private:
   /// Who says that a node belongs, and where it is. What stands later counts more.
   enum class source : uint8_t { none, peers, state, configuration };
 
+  /// What a handshake or a dial has shown: this cluster or none yet, another one, or nothing.
+  enum class peer_cluster : uint8_t { own, other, unknown };
+
   struct peer {
     std::string address;
     source known_by = source::none; ///< none: it said hello by itself
@@ -57,6 +61,8 @@ private:
     timestamp since;
     std::string problem;
     link_stats stats;
+    /// It counts as a member of another cluster until so many dials have not reached it. None: no dial has ended yet.
+    std::optional<uint32_t> foreign_for_dials;
   };
 
   void add_peer(const node_address& entry, source by);
@@ -81,6 +87,9 @@ private:
   void keep(const node_identity& next);
   void settled(const node_identity& x);
   void wait_for(const std::string& reason);
+  void forget(const std::string& node);
+  void note_cluster(const std::string& node, peer_cluster found);
+  std::string why_restored_node_waits() const; ///< empty if it may be ready, or was not restored
 
   pointer self_ = nullptr;
   membership_options options_;

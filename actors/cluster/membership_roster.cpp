@@ -24,7 +24,7 @@ void membership_state::learn(const hello& theirs) {
   if (theirs.cluster == 0)
     return;
   for (const auto& entry : theirs.roster) {
-    auto has_room = peers_.count(entry.node) > 0 || peers_.size() + 1 < max_members;
+    auto has_room = peers_.count(entry.node) > 0 || peers_.size() + 1 < max_members + removed_.size();
     if (has_room && told_to_go_.count(entry.node) == 0)
       add_peer(entry, source::peers);
   }
@@ -71,8 +71,21 @@ void membership_state::change_roster(const node_roster& x) {
       end_session(node, judge(peer.theirs)); // it came while the others agreed on it
     else if (before.count(node) > 0)
       schedule_dial(node, milliseconds{0});
+    if (removed_.count(node) != before.count(node))
+      forget(node);
     tell_news(node);
   }
+}
+
+// When a node is removed, and when it is added again. Its entry stays, because subscribers hold its link.
+void membership_state::forget(const std::string& node) {
+  auto& x = peers_.at(node);
+  x.theirs = {};
+  x.failures = 0;
+  x.since = options_.clock();
+  x.problem.clear();
+  x.stats = {};
+  note_cluster(node, peer_cluster::own);
 }
 
 } // namespace overwatch

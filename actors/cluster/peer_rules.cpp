@@ -13,6 +13,7 @@ constexpr milliseconds first_redial{100};
 constexpr milliseconds last_redial{2'000};
 constexpr double redial_jitter = 0.2;
 constexpr milliseconds patience{2'000};
+constexpr const char* different_clusters_phrase = " belong to different clusters (";
 
 std::string in_quotes(const std::string& x) { return "\"" + x + "\""; }
 
@@ -58,8 +59,8 @@ std::string different_clusters(const named_contents& one, const named_contents& 
     return in_quotes(x.first) + " holds " + (x.second.empty() ? "data that it has not described" : x.second);
   };
   const auto [first, second] = std::minmax(one, other);
-  return in_quotes(first.first) + " and " + in_quotes(second.first) + " belong to different clusters (" + holds(first) +
-         "; " + holds(second) +
+  return in_quotes(first.first) + " and " + in_quotes(second.first) + different_clusters_phrase + holds(first) + "; " +
+         holds(second) +
          "): keep the one whose data you want, and restart the other after moving its data directory aside";
 }
 
@@ -109,6 +110,10 @@ std::string why_refused(const hello& theirs, const hello_view& view) {
 std::string reword_refusal(std::string refusal, const std::string& peer, const hello_view& view) {
   const auto released = in_quotes(view.node) + " belongs to a different cluster than " + in_quotes(peer);
   return refusal.rfind(released, 0) == 0 ? different_clusters({peer, {}}, {view.node, view.contents}) : refusal;
+}
+
+bool names_different_clusters(const std::string& refusal) {
+  return refusal.find(different_clusters_phrase) != std::string::npos;
 }
 
 milliseconds dial_patience(const std::string& own, const std::string& peer) {

@@ -30,6 +30,9 @@ std::string why_refused(const hello& theirs, const hello_view& view);
 /// had dialled it, so that advice is replaced.
 std::string reword_refusal(std::string refusal, const std::string& peer, const hello_view& view);
 
+/// Whether a refusal gives that reason. A peer of any release sends only the sentence.
+bool names_different_clusters(const std::string& refusal);
+
 /// How long a node leaves the dialling to its peer: two that dial each other at once would get in each other's way.
 /// The name that sorts first dials; the other one only when it heard nothing for so long.
 milliseconds dial_patience(const std::string& own, const std::string& peer);

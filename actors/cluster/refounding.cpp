@@ -194,6 +194,7 @@ caf::expected<node_identity> refound(store& db, const refounding_options& option
       return refusal;
   }
   node_identity next{identity_number(options.random()), identity_number(options.random()), before.partitions, true};
+  next.restored = !options.replaces; // the members of a replaced cluster are fenced instead
   if (options.replaces)
     next.cluster = successor_of(before.cluster, next.cluster);
   std::set<std::string> edges; // from the control partition, which is the first

@@ -22,6 +22,16 @@ failure no_such_node(const group_status& group, const std::string& node) {
   return {ec::not_found, "/node", "there is no node " + shown(node) + " in this cluster"};
 }
 
+documents_request node_documents_request() { return {document_kind::node, {}, {}, max_members}; }
+
+std::vector<std::string> removed_in(const document_page& nodes) {
+  std::vector<std::string> names;
+  for (const auto& one : nodes.documents)
+    if (node_document x; one.value && decode(*one.value, x) && x.removed)
+      names.push_back(one.name);
+  return names;
+}
+
 node_summary summary_of(const peer_status& x) {
   node_summary y;
   y.node = x.node;
@@ -49,18 +59,13 @@ void cluster_answers::describe(caf::typed_response_promise<cluster_status> promi
     promise.deliver(std::move(*result));
   };
   auto with_documents = [this, promise, result, with_settings](const document_page& page) mutable {
-    for (const auto& one : page.documents) {
-      node_document x;
-      if (one.value && decode(*one.value, x) && x.removed)
-        result->removed.push_back(one.name);
-    }
+    result->removed = removed_in(page);
     gateway_.ask(gateway_.links.scheduler, scheduler_status_request{}, with_settings, promise);
   };
   auto with_groups = [this, promise, result, with_documents]() mutable {
     std::sort(result->partitions.begin(), result->partitions.end(),
               [](const auto& a, const auto& b) { return a.partition < b.partition; });
-    gateway_.ask(gateway_.links.replica, documents_request{document_kind::node, {}, {}, max_members}, with_documents,
-                 promise);
+    gateway_.ask(gateway_.links.replica, node_documents_request(), with_documents, promise);
   };
   auto with_group = [result, with_groups, count = gateway_.links.replicas.size()](group_status& x) mutable {
     result->partitions.push_back(std::move(x));
@@ -126,11 +131,32 @@ caf::result<lag_reply> cluster_answers::lag() {
   return promise;
 }
 
-void cluster_answers::store(command x, caf::typed_response_promise<cluster_status> promise) {
-  gateway_.change(
-    std::move(x),
-    [this, promise](const command_result&) mutable {
-      gateway_.when_mirrored([this, promise]() mutable { describe(promise); }, promise);
+// The scheduler keeps the drain of a removed node, and lists the node for it.
+caf::result<resources_reply> cluster_answers::resources(const resources_request& x) {
+  auto promise = gateway_.self->make_response_promise<resources_reply>();
+  auto with_resources = [this, promise](resources_reply& all) mutable {
+    auto with_documents = [promise, reply = std::move(all)](const document_page& page) mutable {
+      const auto removed = removed_in(page);
+      const auto has_left = [&](const node_resources& one) {
+        return !one.present && std::count(removed.begin(), removed.end(), one.node) > 0;
+      };
+      reply.nodes.erase(std::remove_if(reply.nodes.begin(), reply.nodes.end(), has_left), reply.nodes.end());
+      promise.deliver(std::move(reply));
+    };
+    gateway_.ask(gateway_.links.replica, node_documents_request(), with_documents, promise);
+  };
+  gateway_.ask(gateway_.links.scheduler, x, with_resources, promise);
+  return promise;
+}
+
+void cluster_answers::store(std::vector<command> commands, caf::typed_response_promise<cluster_status> promise) {
+  gateway_.propose(
+    std::move(commands),
+    [this, promise](const propose_reply& done) mutable {
+      if (const auto& error = done.results.front().error)
+        promise.deliver(make_error(error));
+      else
+        gateway_.when_mirrored([this, promise]() mutable { describe(promise); }, promise);
     },
     promise);
 }
@@ -145,17 +171,34 @@ caf::result<cluster_status> cluster_answers::add(const add_node_request& x) {
                         " is not a valid address: use host:port, from the node's caf.address and caf.port",
                       "/address");
   auto promise = gateway_.self->make_response_promise<cluster_status>();
-  store(put_command{document_kind::node, x.node, encode(node_document{x.address, false}), {}}, promise);
+  auto with_document = [this, promise, x](const document_page& page) mutable {
+    std::vector<command> commands{
+      put_command{document_kind::node, x.node, encode(node_document{x.address, false}), {}}};
+    // A drain outlasts the removal, because the node would otherwise get tasks until it has left every partition.
+    if (removed_in(page) == std::vector{x.node})
+      commands.emplace_back(setting_command{drain_setting(x.node), {}});
+    store(std::move(commands), promise);
+  };
+  gateway_.look_up(gateway_.links.replica, documents_request{document_kind::node, x.node, {}, 1}, with_document,
+                   promise);
   return promise;
 }
 
 caf::result<cluster_status> cluster_answers::remove(const remove_node_request& x) {
   auto promise = gateway_.self->make_response_promise<cluster_status>();
   auto with_group = [this, promise, node = x.node](const group_status& group) mutable {
-    if (auto fault = no_such_node(group, node))
-      promise.deliver(make_error(fault));
+    // The status also lists a node that was added or configured and has never joined.
+    auto with_peers = [this, promise, node, fault = no_such_node(group, node)](const peers_reply& known) mutable {
+      const auto is_it = [&](const peer_status& peer) { return peer.node == node; };
+      if (fault && std::none_of(known.peers.begin(), known.peers.end(), is_it))
+        promise.deliver(make_error(fault));
+      else
+        store({put_command{document_kind::node, node, encode(node_document{{}, true}), {}}}, promise);
+    };
+    if (gateway_.links.membership)
+      gateway_.ask(gateway_.links.membership, peers_request{}, with_peers, promise);
     else
-      store(put_command{document_kind::node, node, encode(node_document{{}, true}), {}}, promise);
+      with_peers({});
   };
   gateway_.look_up(gateway_.links.replica, x, with_group, promise);
   return promise;
@@ -173,7 +216,7 @@ caf::result<cluster_status> cluster_answers::drain(const drain_node_request& x) 
       if (fault && (page.documents.empty() || page.documents.front().name != edge))
         promise.deliver(make_error(fault));
       else
-        store(setting_command{drain_setting(node), value}, promise);
+        store({setting_command{drain_setting(node), value}}, promise);
     };
     gateway_.ask(gateway_.links.replica, documents_request{document_kind::edge, edge, {}, 1}, with_edge, promise);
   };

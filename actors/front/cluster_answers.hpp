@@ -10,14 +10,15 @@ public:
   explicit cluster_answers(gateway_context& gateway) : gateway_{gateway} {}
 
   caf::result<cluster_status> status(const cluster_request& x);
-  caf::result<lag_reply> lag(); ///< in the partitions that this node leads
+  caf::result<lag_reply> lag();                                       ///< in the partitions that this node leads
+  caf::result<resources_reply> resources(const resources_request& x); ///< without removed nodes that have left
   caf::result<cluster_status> add(const add_node_request& x);
   caf::result<cluster_status> remove(const remove_node_request& x);
   caf::result<cluster_status> drain(const drain_node_request& x);
 
 private:
   void describe(caf::typed_response_promise<cluster_status> promise);
-  void store(command x, caf::typed_response_promise<cluster_status> promise);
+  void store(std::vector<command> commands, caf::typed_response_promise<cluster_status> promise);
 
   gateway_context& gateway_;
 };

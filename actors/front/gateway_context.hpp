@@ -36,7 +36,7 @@ struct host_links {
   membership_actor membership;
   std::vector<replica_actor> replicas; ///< of all partitions; empty while the node is in no cluster
   member_id member = 0;                ///< this node in their groups
-  std::string waiting_for;             ///< why there is no replica yet
+  std::string waiting_for;             ///< why there is no replica yet, or why a restored node is not ready
   generator_actor generator;
   gate_manager_actor gates;
   health_manager_actor health;

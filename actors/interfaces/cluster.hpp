@@ -100,6 +100,7 @@ struct node_identity {
   /// It founded the cluster: a replica of it with an empty log begins as the only voter. Any other begins as nobody,
   /// and waits to be added.
   bool founder = false;
+  bool restored = false; ///< it founded the cluster from a backup
 
   bool settled() const { return cluster != 0; }
 };
@@ -107,7 +108,7 @@ struct node_identity {
 /// Who this node is; sent to its root when that is settled, and whenever it waits for somebody else.
 struct identity_report {
   node_identity identity;
-  std::string waiting_for; ///< not empty: in no cluster yet, and why
+  std::string waiting_for; ///< not empty: why it is in no cluster yet, or why a restored node is not ready
 };
 
 /// The actors of this node that its peers may talk to, and its replicas by partition. Sent again when they change.

@@ -174,7 +174,7 @@ set_tests_properties(cluster.original_system PROPERTIES LABELS process TIMEOUT 9
 
 # Requests at the limits of every writing route; clients that wait; damage and offline recovery; large values;
 # stores that have run alone; members that are behind; a graceful stop.
-foreach(name limits waiting repair large_values joining graceful_stop)
+foreach(name limits waiting repair large_values joining graceful_stop membership)
   add_test(NAME cluster.${name}
     COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py $<TARGET_FILE:overwatch>)
   set_tests_properties(cluster.${name} PROPERTIES LABELS process TIMEOUT 900)

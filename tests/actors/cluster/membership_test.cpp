@@ -1,5 +1,6 @@
 #include "actors/cluster/membership.hpp"
 
+#include "actors/state/keys.hpp"
 #include "tests/support/played_network.hpp"
 
 #include <caf/event_based_actor.hpp>
@@ -383,6 +384,77 @@ TEST_F(MembershipTest, RemovedNodeIsCutOffUntilItIsAddedAgain) {
     caf::anon_send(at(name).handle, node_roster{{}, {}});
   advance(20s);
   EXPECT_TRUE(meshed());
+}
+
+TEST_F(MembershipTest, RemovedNodeIsNotListedAndReturnsWithoutItsPast) {
+  start_all();
+  kill("b");
+  advance(10s);
+  ASSERT_FALSE(peer("a", "b").problem.empty());
+  caf::anon_send(at("a").handle, node_roster{{}, {"b"}});
+  advance(1h);
+  const auto listed = status("a").peers;
+  ASSERT_EQ(listed.size(), 1U);
+  EXPECT_EQ(listed.front().node, "c");
+  caf::anon_send(at("a").handle, node_roster{{}, {}});
+  settle();
+  const auto added = peer("a", "b");
+  EXPECT_EQ(added.member, 0U);
+  EXPECT_EQ(added.since, time());
+  EXPECT_TRUE(added.is_expected_away);
+}
+
+// -- a restored node -----------------------------------------------------------
+
+class RestoredMembershipTest : public MembershipTest {
+protected:
+  /// Replaces a member of a running cluster with the founder of a restored one.
+  void restore(const std::string& name) {
+    start_all();
+    kill(name);
+    write_batch batch;
+    batch.put(key_space::log, keys::node_identity(), encode_identity({5, 99, 1, true, true}));
+    at(name).db->write(batch, true);
+    at(name).identities.clear();
+    start(name);
+    advance(10s);
+  }
+
+  std::string waits_for(const std::string& name) { return at(name).identities.back().waiting_for; }
+};
+
+TEST_F(RestoredMembershipTest, WaitsFromItsStartUntilTheOtherNodesAreEmpty) {
+  restore("c"); // it leaves the first dials to the others
+  for (const auto& report : at("c").identities)
+    EXPECT_FALSE(report.waiting_for.empty());
+  EXPECT_THAT(waits_for("c"), ::testing::StartsWith("a, b to leave another cluster"));
+  EXPECT_EQ(status("c").waiting_for, waits_for("c"));
+  EXPECT_EQ(waits_for("a"), "") << "a node that was not restored keeps serving";
+  for (const auto* name : {"a", "b"}) {
+    kill(name);
+    wipe(name);
+  }
+  start("a");
+  start("b");
+  advance(10s);
+  EXPECT_EQ(waits_for("c"), "");
+  EXPECT_EQ(at("a").identity().cluster, 99U);
+}
+
+TEST_F(RestoredMembershipTest, WaitsOnlyWhileAnOldNodeRuns) {
+  restore("a");
+  kill("b");
+  advance(15s);
+  EXPECT_THAT(waits_for("a"), ::testing::StartsWith("c to leave"));
+  kill("c");
+  advance(15s);
+  EXPECT_EQ(waits_for("a"), "");
+  start("b");
+  advance(5s);
+  EXPECT_THAT(waits_for("a"), ::testing::StartsWith("b to leave"));
+  caf::anon_send(at("a").handle, node_roster{{}, {"b"}});
+  advance(5s);
+  EXPECT_EQ(waits_for("a"), "") << "a removal takes the node off the list";
 }
 
 // -- whom peers know -----------------------------------------------------------

@@ -62,7 +62,7 @@ TEST_F(RefoundingTest, EverythingInTheLogIsThereUnderAnotherIdentity) {
   log({submit(2)});
   auto made = refound();
   ASSERT_TRUE(made) << describe(made.error()).message;
-  EXPECT_EQ(*made, (node_identity{1'000, 1'001, 1, true}));
+  EXPECT_EQ(*made, (node_identity{1'000, 1'001, 1, true, true}));
   EXPECT_EQ(decode_identity(*old_.db.get(key_space::log, keys::node_identity())), *made);
   partition_state now{old_.db, here};
   EXPECT_EQ(now.find(id_of(1))->state.status, task_status::queued) << "its attempt does not wait for the old node";

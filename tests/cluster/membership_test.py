@@ -1,0 +1,171 @@
+#!/usr/bin/env python3
+"""membership_test.py OVERWATCH: silent TLS peers, removed nodes, and a restored node beside the nodes it replaces."""
+
+import contextlib
+import os
+import re
+import select
+import shutil
+import socket
+import subprocess
+import sys
+import unittest
+import urllib.request
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+from typing import Any
+
+BINARY = os.environ["OVERWATCH_BINARY"] = sys.argv.pop(1)
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "clients" / "python"))
+
+from support import WAIT, LocalNode, TestCase, eventually, overwatch  # noqa: E402
+
+TLS_RECORD_HEADER = b"\x16\x03\x01\x3f\x00"  # announces 16,128 bytes of a handshake
+
+
+def call(url: str, *request: Any) -> Any:
+    return overwatch.Client(url, timeout=WAIT).request(*request)
+
+
+def run(*arguments: object) -> subprocess.CompletedProcess[str]:
+    return subprocess.run([BINARY, *map(str, arguments)], capture_output=True, text=True, timeout=WAIT, check=False)
+
+
+def nodes_of(url: str) -> dict[str, Any]:
+    return {x["name"]: x for x in call(url, "GET", "/cluster")["nodes"]}
+
+
+def voters(url: str) -> list[str]:
+    return sorted(x["node"] for x in call(url, "GET", "/cluster")["partitions"][0]["members"] if x["role"] == "voter")
+
+
+def read_calls(process: str) -> int:
+    return int(re.findall(r"syscr: (\d+)", Path(f"/proc/{process}/io").read_text())[0])
+
+
+def is_closed(connection: socket.socket) -> bool:
+    events = select.poll()
+    events.register(connection, select.POLLRDHUP)
+    return bool(events.poll(0))
+
+
+class MembershipTest(TestCase):
+    def setUp(self) -> None:
+        self.data = self.directory()
+        self.peers = {name: self.reserve_address() for name in "abc"}
+
+    def succeed(self, *arguments: object) -> None:
+        result = run(*arguments)
+        self.assertEqual(result.returncode, 0, result.stdout + result.stderr)
+
+    def options(self, name: str) -> list[str]:
+        members = ",".join(f"{x}={address}" for x, address in self.peers.items())
+        own = [f"--name={name}", f"--caf={self.peers[name]}", f"--data-dir={self.data / name}"]
+        return [*own, f"--cluster-nodes={members}", f"--backup-roots={self.data}"]
+
+    def start_cluster(self) -> list[LocalNode]:
+        nodes = [LocalNode(*self.options(name)) for name in self.peers]
+        for node in nodes:
+            self.addCleanup(node.stop)
+        with ThreadPoolExecutor() as pool:
+            list(pool.map(LocalNode.start, nodes))
+        eventually(lambda: all(voters(node.url) == list(self.peers) for node in nodes))
+        return nodes
+
+    def start_unready(self, name: str, *options: str) -> str:
+        """Returns the URL of a node that responds, but need not be ready."""
+        address = self.reserve_address()
+        command = [BINARY, "start", *self.options(name), f"--http={address}", *options]
+        process = self.enter(subprocess.Popen(command, stderr=subprocess.DEVNULL))
+        self.addCleanup(process.kill)
+
+        def responds() -> Any:
+            with contextlib.suppress(OSError):
+                return urllib.request.urlopen(f"http://{address}/api/overwatch/cluster", timeout=WAIT).read()
+
+        eventually(responds)
+        return f"http://{address}"
+
+    def connect(self, name: str) -> Any:
+        host, port = self.peers[name].split(":")
+        return self.enter(socket.create_connection((host, int(port))))
+
+    def test_unfinished_tls_handshakes_cause_no_work_and_end(self) -> None:
+        ca = self.data / "ca"
+        self.succeed("cluster", "init-ca", ca)
+        self.succeed("cluster", "issue", ca, "a")
+        frozen = self.enter(socket.create_server(("127.0.0.1", 0)))  # the kernel accepts, and nothing responds
+        self.peers["b"] = f"127.0.0.1:{frozen.getsockname()[1]}"
+        files = {"ca": "ca.crt", "certificate": "a.crt", "key": "a.key"}
+        url = self.start_unready("a", *(f"--cluster-{option}={ca / file}" for option, file in files.items()))
+        process = (self.data / "a" / "node.pid").read_text().strip()
+        before = read_calls(process)
+        idle, trickling = self.connect("a"), self.connect("a")
+        trickling.sendall(TLS_RECORD_HEADER)
+
+        def both_are_closed() -> bool:
+            with contextlib.suppress(OSError):
+                trickling.send(b"\0")
+            return is_closed(idle) and is_closed(trickling)
+
+        eventually(both_are_closed, 0.2)
+        self.assertLess(read_calls(process) - before, 10_000, "a busy loop reads hundreds of thousands of times")
+        problem = eventually(lambda: nodes_of(url)["b"]["problem"])
+        self.assertIn("handshake timed out", problem)
+        self.assertNotIn("certificate", problem)
+
+    def test_a_removed_node_is_forgotten_and_returns_without_its_drain(self) -> None:
+        a, b, c = self.start_cluster()
+        for step in "drain", "remove":
+            self.succeed("--url", a.url, "cluster", step, "c")
+        eventually(lambda: voters(a.url) == voters(b.url) == ["a", "b"])
+        c.stop()
+        for node in a, b:
+            eventually(lambda url=node.url: list(nodes_of(url)) == ["a", "b"])
+            self.assertEqual(call(node.url, "GET", "/cluster")["removed"], ["c"])
+            eventually(lambda url=node.url: "c" not in [x["node"] for x in call(url, "GET", "/resources")["nodes"]])
+            self.assertIn("all 2 nodes are up", run("--url", node.url, "doctor").stdout)
+            with urllib.request.urlopen(f"{node.url}/metrics", timeout=WAIT) as response:
+                self.assertNotIn('node="c"', response.read().decode())
+
+        shutil.rmtree(self.data / "c")
+        self.succeed("--url", b.url, "cluster", "add", "c", self.peers["c"])
+        c.start()
+        self.assertFalse(nodes_of(c.url)["c"]["draining"])
+
+        self.succeed("--url", a.url, "cluster", "drain", "c")
+        self.succeed("--url", a.url, "cluster", "add", "c", self.peers["c"])
+        self.assertTrue(nodes_of(a.url)["c"]["draining"], "adding a member again must not resume it")
+
+        self.succeed("--url", a.url, "cluster", "add", "mistyped", self.reserve_address())
+        eventually(lambda: all("mistyped" in nodes_of(node.url) for node in (a, b, c)))
+        self.succeed("--url", a.url, "cluster", "remove", "mistyped")
+        eventually(lambda: all("mistyped" not in nodes_of(node.url) for node in (a, b, c)))
+
+    def test_a_restored_node_is_not_ready_beside_the_old_cluster(self) -> None:
+        a, b, c = self.start_cluster()
+        backup = self.data / "backup"
+        self.succeed("--url", a.url, "backup", "create", "--node", "--destination", backup)
+        a.stop()
+        shutil.rmtree(self.data / "a")
+        self.succeed("restore", "--from", backup, "--data-dir", self.data / "a", "--new-cluster")
+        url = self.start_unready("a")
+
+        def names_the_old_nodes() -> bool:
+            result = run("--url", url, "status", "--ready")
+            self.assertNotEqual(result.returncode, 0)
+            return "b, c to leave another cluster" in result.stdout + result.stderr
+
+        eventually(names_the_old_nodes)
+        self.assertIn("start it with an empty data directory", " ".join(run("--url", url, "doctor").stdout.split()))
+        for name, node in ("b", b), ("c", c):
+            node.stop()
+            shutil.rmtree(self.data / name)
+        for node in b, c:
+            node.start()
+        eventually(lambda: run("--url", url, "status", "--ready").returncode == 0)
+        self.assertEqual(len({call(x, "GET", "/cluster")["cluster_id"] for x in (url, b.url, c.url)}), 1)
+
+
+if __name__ == "__main__":
+    unittest.main()
