@@ -4,6 +4,8 @@
 
 #include <gtest/gtest.h>
 
+#include <cstdlib>
+
 namespace overwatch::cli {
 
 namespace {
@@ -23,6 +25,12 @@ TEST(ServiceUrlTest, IsWhereTheConfiguredNodeListens) {
 TEST(ServiceUrlTest, IsUnknownWithoutAFixedPortOrAFile) {
   EXPECT_EQ(url_with("http { port = 0 }"), "");
   EXPECT_EQ(service_url("/there/is/no/file.conf"), "");
+}
+
+TEST(ServiceUrlTest, VariablesNeedNoFile) {
+  ASSERT_EQ(::setenv("OVERWATCH_HTTP_PORT", "9123", 1), 0);
+  EXPECT_EQ(service_url("/there/is/no/file.conf"), "http://127.0.0.1:9123");
+  ::unsetenv("OVERWATCH_HTTP_PORT");
 }
 
 TEST(ServiceUrlTest, MistakesElsewhereInTheFileDoNotHideIt) {
