@@ -1,4 +1,4 @@
-# Three nodes as a cluster. See docs/install.md, which also creates the Secret.
+# Three nodes as a cluster. See docs/kubernetes.md, which also creates the Secret.
 apiVersion: v1
 kind: Service
 metadata:
@@ -35,6 +35,7 @@ metadata:
 spec:
   serviceName: overwatch-peers
   replicas: 3
+  minReadySeconds: 5 # the Service reaches a restarted pod before the next one stops
   podManagementPolicy: Parallel # the first node waits for the others
   selector:
     matchLabels: {app: overwatch}
@@ -48,6 +49,20 @@ spec:
         runAsNonRoot: true
         fsGroup: 10001
         fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: {type: RuntimeDefault}
+      affinity:
+        podAntiAffinity: # only preferred, so that a cluster with fewer machines than pods still runs them
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - weight: 100
+              podAffinityTerm:
+                topologyKey: kubernetes.io/hostname
+                labelSelector:
+                  matchLabels: {app: overwatch}
+            - weight: 50
+              podAffinityTerm:
+                topologyKey: topology.kubernetes.io/zone
+                labelSelector:
+                  matchLabels: {app: overwatch}
       containers:
         - name: overwatch
           image: overwatch # built from config/Containerfile and pushed to your registry
@@ -57,6 +72,7 @@ spec:
             capabilities: {drop: [ALL]}
           env:
             - {name: OVERWATCH_NODE_DATA_DIR, value: /var/lib/overwatch/data} # the volume itself belongs to root
+            - {name: OVERWATCH_BACKUP_ROOTS, value: /backup}
             - {name: OVERWATCH_CAF_ADDRESS, value: 0.0.0.0}
             - {name: OVERWATCH_CAF_PORT, value: "7700"}
             - name: OVERWATCH_CLUSTER_NODES
@@ -68,17 +84,27 @@ spec:
             - {name: http, containerPort: 8765}
             - {name: peers, containerPort: 7700}
           readinessProbe:
-            httpGet: {path: /api/overwatch/health/ready, port: http}
+            exec: # a local client needs no HTTPS, so this works with and without it
+              command: [overwatch, status, --ready]
+            periodSeconds: 5
+            timeoutSeconds: 5
+            failureThreshold: 2
           resources:
             requests: {cpu: 500m, memory: 384Mi}
           volumeMounts:
             - {name: data, mountPath: /var/lib/overwatch}
+            - {name: backup, mountPath: /backup}
             - {name: certificates, mountPath: /certificates, readOnly: true}
       volumes:
         - name: certificates
           secret: {secretName: overwatch-certificates, defaultMode: 0440}
   volumeClaimTemplates:
     - metadata: {name: data}
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources:
+          requests: {storage: 10Gi}
+    - metadata: {name: backup}
       spec:
         accessModes: [ReadWriteOnce]
         resources:
