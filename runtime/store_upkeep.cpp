@@ -7,6 +7,7 @@
 #include "runtime/storage/rocks_store.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace overwatch {
 
@@ -57,13 +58,24 @@ void store_upkeep::run() {
     if (began < next_round && (was_low || !is_low))
       continue;
     enforce_budget();
+    flush_deletions(db_);
     // It begins before the disk counts as low, so that usually no task is refused.
-    const auto is_fruitless = db_.free_bytes() < 2 * options_.min_free_bytes && !free_space();
+    const auto is_short = has_compaction_failed() || db_.free_bytes() < 2 * options_.min_free_bytes;
+    const auto is_fruitless = is_short && !free_space();
     was_low = is_low && is_fruitless;
     const auto ended = clock::now();
     next_round = ended + std::max<clock::duration>(is_fruitless ? fruitless_upkeep_interval : std::chrono::seconds{},
                                                    upkeep_pause_factor * (ended - began));
   }
+}
+
+bool store_upkeep::has_compaction_failed() {
+  const auto before = std::exchange(failed_compactions_, failed_compactions(db_));
+  const auto has_failed = failed_compactions_ > before;
+  if (!std::exchange(lacks_room_, has_failed) && has_failed)
+    log_line(severity::warning, "store", "a compaction lacks disk space; reclaiming space file by file instead",
+             {{"free_bytes", db_.free_bytes()}});
+  return has_failed;
 }
 
 // Measuring reads all output, so it waits until a good part of the budget has been written since the last time.

@@ -19,7 +19,8 @@ struct store_upkeep_options {
 };
 
 /// Keeps a node's store within its disk: it frees large values, enforces the output budget, and reclaims space when
-/// the disk gets low. It has a thread of its own, because it must work when no task can start and no leader exists.
+/// the disk gets low or a compaction lacks room. It has a thread of its own, because it must work when no task can
+/// start and no leader exists.
 class store_upkeep {
 public:
   /// Starts the thread. `db` must outlive this object.
@@ -35,12 +36,15 @@ public:
 private:
   void run();
   void enforce_budget();
-  bool free_space(); // returns whether the store has shrunk
+  bool has_compaction_failed(); // since the previous call
+  bool free_space();            // returns whether the store has shrunk
   bool drop_output(uint64_t bytes, const char* reason);
 
   rocks_store& db_;
   store_upkeep_options options_;
   std::optional<uint64_t> measured_at_; // `written_bytes` when the output was last measured
+  uint64_t failed_compactions_ = 0;
+  bool lacks_room_ = false; // for compactions, in the previous round
   std::mutex mutex_;
   std::condition_variable stop_requested_;
   std::atomic<bool> stopping_{false};

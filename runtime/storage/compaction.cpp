@@ -70,7 +70,9 @@ rocks_store::compaction rocks_store::compact(const std::function<bool()>& stop,
     all = 0;
     for (size_t i = 0; i < family_count; ++i)
       all += sizes[i] = files_size(db, database_->handles[i + 1]);
-    return free_bytes() >= *std::max_element(sizes.begin(), sizes.end()) + compaction_reserve_bytes;
+    // RocksDB compacts a few files at a time, and may exceed its limit for them.
+    const auto step = 4 * db.GetOptions(database_->family(key_space::state)).max_compaction_bytes;
+    return free_bytes() >= std::min(step, *std::max_element(sizes.begin(), sizes.end())) + compaction_reserve_bytes;
   };
   reclaim_shared_values(*this, stop);
   if (!fits()) {

@@ -379,6 +379,28 @@ void reclaim_shared_values(rocks_store& store, const std::function<bool()>& stop
   reclaim_files(store, {}, stop);
 }
 
+void flush_deletions(rocks_store& store) {
+  using properties = rocksdb::DB::Properties;
+  auto& database = store.database();
+  auto* const state = database.family(key_space::state);
+  const auto property = [&](const std::string& name) {
+    uint64_t value = 0;
+    database.db->GetIntProperty(state, name, &value);
+    return value;
+  };
+  constexpr uint64_t least_deletions = 4'096; // the estimate of the keys is 0 until RocksDB has sampled some files
+  const auto many = std::max(least_deletions, property(properties::kEstimateNumKeys) / dead_share_divisor);
+  if (property(properties::kNumDeletesActiveMemTable) >= many &&
+      property(properties::kLiveSstFilesSize) >= database.db->GetOptions(state).write_buffer_size)
+    store.checkpoint(); // if it does not fit, the disk is low, and `reclaim_space` follows
+}
+
+uint64_t failed_compactions(rocks_store& store) {
+  uint64_t count = 0;
+  store.database().db->GetIntProperty(rocksdb::DB::Properties::kBackgroundErrors, &count);
+  return count;
+}
+
 uint64_t written_bytes(rocks_store& store) {
   std::map<std::string, std::string> statistics;
   store.database().db->GetMapProperty(rocksdb::DB::Properties::kDBStats, &statistics);

@@ -24,6 +24,14 @@ void reclaim_space(rocks_store& store, const std::function<bool()>& stop);
 /// The same for the files of shared values alone, which no compaction frees.
 void reclaim_shared_values(rocks_store& store, const std::function<bool()>& stop);
 
+/// Flushes the state if its memtables delete a good part of it, so that compactions free that space. An idle store
+/// would never do so. Blocks.
+void flush_deletions(rocks_store& store);
+
+/// How many of RocksDB's own compactions and flushes have failed since the store was opened. They fail for lack of
+/// space.
+uint64_t failed_compactions(rocks_store& store);
+
 /// The number of bytes that were written to the store since it was opened.
 uint64_t written_bytes(rocks_store& store);
 

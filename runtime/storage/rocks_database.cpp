@@ -106,8 +106,13 @@ rocks_settings make_rocks_settings(const rocks_store_options& options) {
   state.memtable_whole_key_filtering = true;
   state.memtable_prefix_bloom_size_ratio = 0.01;
   state.level0_file_num_compaction_trigger = 8;
-  // Most tasks live shortly: merging runs of similar size rewrites them less often than levels do.
-  state.compaction_style = rocksdb::kCompactionStyleUniversal;
+  // Levels are compacted a few files at a time, so the free space that this needs does not grow with the store. Their
+  // sizes follow from that of the last one, which keeps dead data at about a tenth.
+  state.level_compaction_dynamic_level_bytes = true;
+  state.target_file_size_base = state.write_buffer_size;
+  state.max_bytes_for_level_base = 4 * uint64_t{state.write_buffer_size};
+  state.max_compaction_bytes = 8 * uint64_t{state.write_buffer_size};
+  state.bottommost_compression = kLZ4Compression;
   // States of other nodes come as runs of their own, for many partitions at once, and everything waits for its turn
   // while a large one is merged. Runs cost reads a little; holding up writes for them would cost more.
   state.level0_slowdown_writes_trigger = 80;

@@ -74,7 +74,7 @@ public:
   enum class compaction : uint8_t {
     done,
     stopped,
-    no_space, ///< a second copy of its largest key space does not fit, so only `reclaim_space` ran
+    no_space, ///< a step of the compaction does not fit, so only `reclaim_space` ran
   };
 
   /// Rewrites the sorted files without what was deleted or overwritten. Reads and writes go on meanwhile. Blocks;

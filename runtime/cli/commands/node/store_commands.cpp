@@ -144,7 +144,7 @@ void add_store_commands(CLI::App& app, command_context& context) {
                 "Example:\n  overwatch store compact --data-dir /var/lib/overwatch");
 
   auto* compact = add_store_command(group, "compact", "Release the disk space of deleted data", *options);
-  compact->footer("A running node does this by itself when its disk gets low.\n"
+  compact->footer("A running node does this by itself.\n"
                   "Example:\n  overwatch store compact --data-dir /var/lib/overwatch");
   runs(compact, context, [&context, options] { return compact_store_offline(context, *options); });
 
