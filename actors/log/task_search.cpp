@@ -1,5 +1,6 @@
 #include "actors/log/task_search.hpp"
 
+#include "actors/log/odd_id_search.hpp"
 #include "actors/log/outline_search.hpp"
 #include "actors/state/keys.hpp"
 #include "actors/state/outline_table.hpp"
@@ -8,6 +9,7 @@
 #include "messages/front_bytes.hpp"
 
 #include <algorithm>
+#include <tuple>
 
 namespace overwatch {
 
@@ -37,16 +39,23 @@ bool is_indexed(const task_filter& x) {
   return !x.statuses.empty() || !x.task_types.empty() || x.created_from || x.created_to;
 }
 
-// Brings a reverse cursor to `key` or before it. Most of what is looked for lies close together: a walk is several
-// times cheaper than a look-up for each.
-void walk_down(store_cursor& cursor, std::string_view key) {
-  constexpr int steps_before_a_seek = 16;
-  for (int step = 0; cursor.valid() && cursor.key() > key; ++step)
-    if (step < steps_before_a_seek)
-      cursor.next();
-    else
-      cursor.seek(key);
+// The bounds of the stored ids that tell their time. A random id lies far outside, mostly in what would be the future.
+std::pair<task_id, task_id> range_of_timed_ids(const store_reader& db, partition_id partition) {
+  if (!has_all_outlines(db, partition))
+    return {{}, newest_id};
+  const auto blocks = [&](bool reverse) {
+    return db.scan(key_space::state, keys::outlines(partition, 0, 0), keys::outlines(partition, span_without_time, 0),
+                   reverse);
+  };
+  const auto oldest = blocks(false);
+  const auto newest = blocks(true);
+  if (!oldest->valid() || !newest->valid())
+    return {};
+  const auto first_span = keys::outlines_span(oldest->key());
+  return {first_span == 0 ? task_id{} : end_of_span(first_span - 1), end_of_span(keys::outlines_span(newest->key()))};
 }
+
+task_id id_below(const task_id& x) { return x.low == 0 ? task_id{x.high - 1, ~0ULL} : task_id{x.high, x.low - 1}; }
 
 } // namespace
 
@@ -70,18 +79,22 @@ std::vector<std::string> indexed_types(const store_reader& db, partition_id part
 class task_search::ids {
 public:
   ids(const store_reader& db, const list_request& x, partition_id partition) {
-    auto [first, last] = id_range(x);
-    auto add_range = [&](const std::string& prefix, const task_id& begin, const task_id& end) {
+    std::tie(first_, last_) = id_range(x);
+    if (x.filter.created_from || x.filter.created_to) {
+      const auto [lowest, end] = range_of_timed_ids(db, partition);
+      last_ = std::min(last_, end);
+      first_ = std::min(std::max(first_, lowest), last_);
+      if (odd_.emplace(db, partition, x.filter).empty())
+        odd_.reset();
+    }
+    auto add = [&](const std::string& prefix) {
       auto from = prefix;
       auto to = prefix;
-      keys::append_id(from, begin);
-      keys::append_id(to, end);
+      keys::append_id(from, odd_ ? task_id{} : first_);
+      keys::append_id(to, odd_ ? x.before.value_or(newest_id) : last_);
       if (auto range = db.scan(key_space::state, from, to, true); range->valid())
         ranges_.push_back(std::move(range));
     };
-    auto add = [&, first = first, last = last](const std::string& prefix) { add_range(prefix, first, last); };
-    if (x.filter.created_from || x.filter.created_to)
-      add_range(keys::prefix(partition, 'k'), {}, x.before.value_or(newest_id));
     if (x.filter.statuses.empty() && x.filter.task_types.empty()) {
       add(keys::prefix(partition, 't'));
       return;
@@ -105,32 +118,56 @@ public:
         newest = range.get();
     if (!newest)
       return std::nullopt;
-    auto id = keys::id_of(newest->key());
+    std::optional id{keys::id_of(newest->key())};
+    if (odd_)
+      id = up_to(*id);
     for (auto& range : ranges_)
       if (range->valid() && keys::id_of(range->key()) == id)
         range->next();
     return id;
   }
 
-  /// The newest one that is not newer than `id`; `next` begins there.
+  /// The newest one that is not newer than `id`; `next` begins there. It may be outside the filter's times, because
+  /// the work of one call is bounded.
   std::optional<task_id> up_to(const task_id& id) {
+    constexpr int max_leaps = 4;
+    auto found = in_ranges_up_to(id);
+    for (int leap = 0; found && odd_ && leap < max_leaps; ++leap) {
+      const auto timely = in_period_up_to(*found);
+      if (!timely || timely == found)
+        return timely;
+      found = in_ranges_up_to(*timely);
+    }
+    return found;
+  }
+
+private:
+  static constexpr size_t id_bytes = 16;
+
+  std::optional<task_id> in_ranges_up_to(const task_id& id) {
     std::optional<task_id> newest;
     for (auto& range : ranges_) {
-      if (!range->valid())
-        continue;
-      std::string key{range->key()};
-      key.resize(key.size() - id_bytes);
-      keys::append_id(key, id);
-      walk_down(*range, key);
+      if (range->valid() && id < keys::id_of(range->key())) {
+        std::string key{range->key()};
+        key.resize(key.size() - id_bytes);
+        keys::append_id(key, id);
+        walk_down(*range, key);
+      }
       if (range->valid())
         newest = std::max(newest, std::optional{keys::id_of(range->key())});
     }
     return newest;
   }
 
-private:
-  static constexpr size_t id_bytes = 16;
+  std::optional<task_id> in_period_up_to(const task_id& id) {
+    if (id < first_ || !(first_ < last_))
+      return odd_->up_to(id);
+    return id < last_ ? std::optional{id} : std::max(odd_->up_to(id), std::optional{id_below(last_)});
+  }
 
+  task_id first_;                    // of the ids that tell a time within the filter's
+  task_id last_;                     // exclusive
+  std::optional<odd_id_search> odd_; // none: `ranges_` has only such ids
   std::vector<std::unique_ptr<store_cursor>> ranges_;
 };
 

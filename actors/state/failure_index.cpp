@@ -100,18 +100,19 @@ void failure_index::replace(write_batch& batch, std::string_view before, std::st
     batch.put(key_space::state, failure_index_prefix(partition_).append(after), {});
 }
 
-void failure_index::end_flush(write_batch& batch, uint64_t applied, const entry_in_memory& in_memory) {
-  if (std::exchange(extends_, false) && missing_from_)
-    add_missing(batch, in_memory);
+size_t failure_index::end_flush(write_batch& batch, uint64_t applied, const entry_in_memory& in_memory) {
+  const auto examined = std::exchange(extends_, false) && missing_from_ ? add_missing(batch, in_memory) : 0;
   batch.put(key_space::state, keys::prefix(partition_, 'E'), encode(failure_index_record{applied, missing_from_}));
+  return examined;
 }
 
 // A task stays in memory until its changes are in the store, so no entry that is added here can be out of date.
-void failure_index::add_missing(write_batch& batch, const entry_in_memory& in_memory) {
+size_t failure_index::add_missing(write_batch& batch, const entry_in_memory& in_memory) {
   constexpr size_t max_reads = 512;
   constexpr size_t bytes_like_a_read = 16 << 10;
   const auto by_type = keys::prefix(partition_, 'i');
   auto cursor = base_.scan(key_space::state, *missing_from_, keys::after_prefix(by_type));
+  size_t examined = 0;
   for (size_t reads = 0; cursor->valid() && reads < max_reads; ++reads) {
     auto key = cursor->key();
     auto task_type = key.substr(by_type.size(), key.find('\0', by_type.size()) - by_type.size());
@@ -129,9 +130,11 @@ void failure_index::add_missing(write_batch& batch, const entry_in_memory& in_me
     else if (read_task(base_, partition_, id, spec, state, &payload))
       replace(batch, {}, failure_entry_of(spec, state));
     reads += payload.size() / bytes_like_a_read;
+    ++examined;
     cursor->next();
   }
   missing_from_ = cursor->valid() ? std::optional{std::string{cursor->key()}} : std::nullopt;
+  return examined;
 }
 
 } // namespace overwatch

@@ -46,13 +46,14 @@ public:
   /// Makes the next flush index a few hundred of the missing tasks.
   void extend() { extends_ = true; }
 
-  /// A flush calls these in order: `begin_flush`, `replace` for each changed task, `end_flush`.
+  /// A flush calls these in order: `begin_flush`, `replace` for each changed task, `end_flush`. The last one returns
+  /// how many missing tasks it has examined.
   void begin_flush(write_batch& batch);
   void replace(write_batch& batch, std::string_view before, std::string_view after) const;
-  void end_flush(write_batch& batch, uint64_t applied, const entry_in_memory& in_memory);
+  size_t end_flush(write_batch& batch, uint64_t applied, const entry_in_memory& in_memory);
 
 private:
-  void add_missing(write_batch& batch, const entry_in_memory& in_memory);
+  size_t add_missing(write_batch& batch, const entry_in_memory& in_memory);
 
   const store_reader& base_;
   partition_id partition_;

@@ -57,8 +57,8 @@ inline constexpr uint32_t entity_format = 14;       ///< entities keep their sta
 inline constexpr uint32_t owed_undo_format = 15;    ///< files are locked per node; an undo stays owed until it has run
 inline constexpr uint32_t step_keys_format = 15;    ///< a retry keeps the key of each step; an entity keeps going
 inline constexpr uint32_t order_changes_format = 15; ///< a node gets only the changes to the monitors that it checks
-inline constexpr uint32_t lock_order_format = 15;   ///< locks go by arrival; a limit offers a task of each tenant
-inline constexpr uint32_t slices_format = 15;       ///< the dependents of one task change over several log entries
+inline constexpr uint32_t lock_order_format = 15;    ///< locks go by arrival; a limit offers a task of each tenant
+inline constexpr uint32_t slices_format = 15;        ///< the dependents of one task change over several log entries
 inline constexpr uint32_t newest_format = 15;
 
 inline constexpr std::string_view format_setting = "format";

@@ -24,6 +24,8 @@
 /// | state | partition `r` id | result | task_table | the same |
 /// | state | partition `i` type NUL status id | - | task_table | task_reader (lists) |
 /// | state | partition `k` id | - (its id does not say when it was created) | task_table | task_reader (lists) |
+/// | state | partition `K` | how far the creation index is | creation_index | the same at start, task_reader |
+/// | state | partition `K` created_at id | - (a task with a `k` key) | creation_index | task_reader (lists) |
 /// | state | partition `R` | how far the ready index is, counts | ready_index | the same at start, task_reader |
 /// | state | partition `R` type NUL queue tenant order id | - | ready_index | task_reader (ready lanes) |
 /// | state | partition `q` type NUL priority order id | class (**) | ready_index | earlier releases |
@@ -35,6 +37,7 @@
 /// | state | partition `b` reason NUL rank id | - | task_table | task_reader (parked tasks) |
 /// | state | partition `B` reason | number of parked tasks | parked_counts | the same at start |
 /// | state | partition `d` parent child | - | dependency_graph | the same at start |
+/// | state | partition `Z` parent | its outcome, while `d` keys remain | dependency_graph | the same at start |
 /// | state | partition `h` child parent | status, result (the parent is elsewhere) | dependency_graph | the same |
 /// | state | partition `c` id | ended attempts, if its state does not tell them | task_table | the same |
 /// | state | partition `p` id | captured keys | task_table | the same |
@@ -48,6 +51,11 @@
 /// | state | partition `W` `p` id | limit_place | limit_queues | the same |
 /// | state | partition `W` `i` reason group turn since id | - (parked) | limit_queues | the same |
 /// | state | partition `W` `L` reason group fairness key rank since id | - (parked) | limit_queues | the same |
+/// | state | partition `W` `a` reason group rank since id | - (waits outside this lock) | limit_queues | the same |
+/// | state | partition `W` `y` | the next `p` row of an earlier format | limit_queues | the same at start |
+/// | state | partition `W` `b` class | blocking_class | lock_watches | the same at start |
+/// | state | partition `W` `w` class group reason | - | lock_watches | the same |
+/// | state | partition `W` `x` | the `w` keys that are yet to be woken | lock_watches | the same at start |
 /// | state | partition `W` `s` id | the task that waits for its unique key | unique_succession | the same |
 /// | state | partition `W` `C` type NUL priority rank class | class_turns (**) | turn_table | the same |
 /// | state | partition `W` `T` type NUL priority rank class fairness key | tenant_turns (**) | turn_table | the same |
@@ -95,6 +103,11 @@ enum class limit_table : char {
   parked = 'i',
   lanes = 'L',
   overrides = 'o',
+  away = 'a',
+  watches = 'w',
+  blocking_classes = 'b',
+  walks = 'x',
+  conversion = 'y',
   successors = 's',
   class_turns = 'C',
   tenant_turns = 'T',
@@ -161,7 +174,7 @@ std::string log_line(const task_id& id, uint32_t attempt, uint64_t sequence);
 std::string log_lines_of(const task_id& id);
 std::string log_lines_of(const task_id& id, uint32_t attempt);
 
-/// The id at the end of an `i`, `k`, `q`, `Q`, `w`, `f`, `b`, `d`, `x`, `v` or `y` key.
+/// The id at the end of an `i`, `k`, `K`, `q`, `Q`, `w`, `f`, `b`, `d`, `x`, `v` or `y` key.
 task_id id_of(std::string_view key);
 
 /// The order of a `q`, `Q` or `R` key, the rank of a `b` key.

@@ -90,7 +90,7 @@ uint64_t partition_state::digest() const {
     // keys of tasks whose ids say no time, their outlines, the failure and ready indexes, how many are parked, and the
     // subsystem beside a ready task.
     if (kind == 's' || kind == 'P' || kind == 'k' || kind == 'O' || kind == 'B' || kind == 'E' || kind == 'F' ||
-        kind == 'R' || (kind == 'n' && admission_.flows().is_idle(i->key(), i->value())))
+        kind == 'R' || kind == 'K' || (kind == 'n' && admission_.flows().is_idle(i->key(), i->value())))
       continue;
     hash.add(i->key());
     if (kind == 'q' || kind == 'Q')

@@ -3,6 +3,7 @@
 #include "actors/state/constraint_class.hpp"
 #include "actors/state/shared_limit.hpp"
 #include "actors/state/task_codec.hpp"
+#include "config/log/long_work.hpp"
 #include "messages/task_rank.hpp"
 
 #include <algorithm>
@@ -58,9 +59,9 @@ std::string older_ready_key_of(partition_id partition, const ready_index::entry&
 } // namespace
 
 ready_position ready_position_of(const task_spec& spec, uint64_t order) {
-  const auto is_contested = (order & contested_order_bit) != 0;
+  const auto is_contested = (order & contested_order_bits) != 0;
   const ready_queue_id queue{spec.importance, static_cast<uint8_t>(order >> order_rank_shift), is_contested,
-                             is_contested ? contested_class_of(spec) : constraint_class_of(spec)};
+                             (order & older_contested_bit) != 0 ? contested_class_of(spec) : constraint_class_of(spec)};
   return {queue, tenant_hash_of(spec.fairness_key), order, spec.id};
 }
 
@@ -111,11 +112,17 @@ void ready_index::rebuild() {
   rebuilt_.erase_range(key_space::state, all, keys::after_prefix(all));
   context_.dirty = true;
   std::set<std::string> task_types;
+  uint64_t queued = 0;
   for (const auto& x : context_.totals.counts)
-    if (x.status == task_status::queued)
+    if (x.status == task_status::queued) {
       task_types.insert(x.task_type);
+      queued += x.count;
+    }
+  long_work progress{"migrating the queued tasks of partition " + std::to_string(partition), queued,
+                     long_work::effect::blocks_requests};
   for (const auto& task_type : task_types)
     for (const auto& id : context_.ids_with(keys::index_prefix(partition, task_type, task_status::queued))) {
+      progress.advance(1);
       task_spec spec;
       task_state state;
       if (!read_task(context_.base, partition, id, spec, state, nullptr) || !state.waits_for.empty())
@@ -123,6 +130,7 @@ void ready_index::rebuild() {
       rebuilt_.put(key_space::state, ready_key_of_entry(partition, {&spec, state.order}), {});
       ++counts_[task_type];
     }
+  progress.finish();
 }
 
 void ready_index::begin_flush(write_batch& batch) {

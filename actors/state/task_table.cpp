@@ -72,7 +72,9 @@ uint64_t parked_rank(const task_spec& spec, const task_state& state) {
 }
 
 task_table::task_table(partition_context& context) : context_{context} {
-  context_.dirty = context_.dirty || outlines_.begins_anew() || !failures_.complete();
+  context_.dirty = context_.dirty || outlines_.begins_anew() || !failures_.complete() || !creations_.complete();
+  if (!has_all_indexes())
+    begin_indexing();
   for (const auto& x : std::exchange(context_.totals.counts, {}))
     counts_[x.task_type][static_cast<size_t>(x.status)][static_cast<size_t>(x.importance)] = x.count;
   for (const auto& [task_type, table] : counts_)
@@ -393,21 +395,40 @@ void task_table::keep(uint64_t reading, const task_id& id, std::shared_ptr<const
 
 // -- writing -------------------------------------------------------------------
 
+bool task_table::has_all_indexes() const {
+  return !outlines_.missing() && failures_.complete() && creations_.complete();
+}
+
+// Each incomplete index makes a pass of its own. Call it while the totals still have the stored counts.
+void task_table::begin_indexing() {
+  uint64_t most = 0;
+  for (const auto& x : context_.totals.counts)
+    for (const auto is_read : {outlines_.missing().has_value(), !creations_.complete(),
+                               !failures_.complete() && x.status == task_status::failed})
+      most += is_read ? x.count : 0;
+  indexing_ = std::make_unique<long_work>("indexing partition " + std::to_string(context_.partition), most,
+                                          long_work::effect::slows_lists);
+}
+
 void task_table::add_outlines(const outline_page& page) {
+  if (indexing_)
+    indexing_->advance(page.tasks.size());
   outlines_.add(page);
   context_.dirty = true;
 }
 
-bool task_table::extend_failure_index() {
-  if (failures_.complete())
+bool task_table::extend_indexes() {
+  if (failures_.complete() && creations_.complete())
     return false;
   failures_.extend();
+  creations_.extend();
   context_.dirty = true;
   return true;
 }
 
 void task_table::flush(write_batch& batch, uint64_t number) {
   failures_.begin_flush(batch);
+  creations_.begin_flush(batch);
   ready_.begin_flush(batch);
   has_local_logs_.reset();
   for (auto& x : std::exchange(replaced_, {}))
@@ -419,10 +440,18 @@ void task_table::flush(write_batch& batch, uint64_t number) {
   }
   ready_.end_flush(batch);
   outlines_.flush(batch, context_.totals.applied, number);
-  failures_.end_flush(batch, context_.totals.applied, [this](const task_id& id) {
+  auto examined = failures_.end_flush(batch, context_.totals.applied, [this](const task_id& id) {
     auto i = entries_.find(id);
     return i == entries_.end() ? std::nullopt : std::optional{i->second.stored.failure_entry};
   });
+  examined += creations_.end_flush(batch, context_.totals.applied, [this](const task_id& id) {
+    auto i = entries_.find(id);
+    return i == entries_.end() ? std::nullopt : std::optional{i->second.stored.spec.get()};
+  });
+  if (indexing_)
+    indexing_->advance(examined);
+  if (indexing_ && has_all_indexes())
+    std::exchange(indexing_, nullptr)->finish();
   unacknowledged_.emplace_back(number, std::exchange(dirty_, {}));
 }
 
@@ -475,7 +504,8 @@ void task_table::write_entry(task_entry& x, write_batch& batch) {
     return ready_index::entry{y.status == task_status::queued && y.waits_for.empty() ? y.spec.get() : nullptr, y.order};
   };
   update([&](const auto& y) { return keys::index(partition, id, spec.task_type, y.status); });
-  update([&](const auto&) { return tells_time(id, spec.created_at) ? "" : keys::odd_time(partition, id); });
+  update([&](const auto& y) { return tells_time(id, y.spec->created_at) ? "" : keys::odd_time(partition, id); });
+  update([&](const auto& y) { return creations_.key_of(*y.spec); });
   ready_.replace(batch, ready(old), exists ? ready(next) : ready_index::entry{});
   update([&](const auto& y) {
     return wait_reason::from_text(y.waits_for).parks() ? keys::parked(partition, id, y.waits_for, y.rank) : "";
@@ -499,8 +529,8 @@ void task_table::write_entry(task_entry& x, write_batch& batch) {
     batch.put(key_space::state, keys::state(partition, id),
               whole ? encode_task(x.state, spec, payload) : encode_state(x.state));
     x.spec_stored |= !whole;
-    if (!old_spec ||
-        (old.spec != x.spec && (old_spec->tags != spec.tags || old_spec->workflow != spec.workflow || is_held(spec))))
+    if (!old_spec || (old.spec != x.spec && (old_spec->tags != spec.tags || old_spec->workflow != spec.workflow ||
+                                             old_spec->created_at != spec.created_at || is_held(spec))))
       outlines_.add(spec);
     if (x.result)
       batch.put(key_space::state, keys::result(partition, id), *x.result);

@@ -1,11 +1,13 @@
 #pragma once
 
 #include "actors/state/change.hpp"
+#include "actors/state/creation_index.hpp"
 #include "actors/state/failure_index.hpp"
 #include "actors/state/outline_table.hpp"
 #include "actors/state/partition_context.hpp"
 #include "actors/state/ready_index.hpp"
 #include "actors/state/replacement_table.hpp"
+#include "config/log/long_work.hpp"
 #include "messages/task_history.hpp"
 #include "messages/task_statuses.hpp"
 
@@ -143,7 +145,7 @@ public:
   /// These index the tasks that an earlier release stored, one page per flush.
   const outline_table& outlines() const { return outlines_; }
   void add_outlines(const outline_page& page);
-  bool extend_failure_index(); ///< false if none are left
+  bool extend_indexes(); ///< of failures and of creation times; false if both are complete
 
   size_t dirty_tasks() const { return dirty_.size(); }
   void flush(write_batch& batch, uint64_t number);
@@ -160,12 +162,16 @@ private:
   void evict_idle();
   std::string_view write_payload(task_entry& x, write_batch& batch);
   bool may_have_local_logs();
+  bool has_all_indexes() const;
+  void begin_indexing();
   void write_entry(task_entry& x, write_batch& batch);
   void write_saved(task_entry& x, write_batch& batch);
 
   partition_context& context_;
   outline_table outlines_{context_.base, context_.partition, context_.totals.applied};
   failure_index failures_{context_.base, context_.partition, context_.totals.applied};
+  creation_index creations_{context_.base, context_.partition, context_.totals.applied};
+  std::unique_ptr<long_work> indexing_; // until those three are complete
   ready_index ready_{context_};
   replacement_table replacements_{context_};
   entry_map entries_;

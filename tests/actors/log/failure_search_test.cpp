@@ -195,11 +195,11 @@ TEST_F(FailureSearchTest, TheIndexIsRebuiltAfterAnEarlierReleaseWhileTasksChange
   EXPECT_FALSE(has_failure_index(db, 0));
   std::mt19937 random{1};
   int pages = 0;
-  for (; state->local_tasks().extend_failure_index(); ++pages) {
+  for (; state->local_tasks().extend_indexes(); ++pages) {
     for (int i = 0; i < 40; ++i)
       change_something(random);
     apply({remove_command{id_of(1101 - static_cast<uint64_t>(pages))}});
-    state->local_tasks().extend_failure_index();
+    state->local_tasks().extend_indexes();
     flush();
   }
   EXPECT_GE(pages, 2);

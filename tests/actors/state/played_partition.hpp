@@ -132,11 +132,11 @@ public:
     return state->digest();
   }
 
-  /// Without those of outlines, which stay for a while, and the record of the failure index.
+  /// Without those of outlines, which stay for a while, and those of the creation index and the failure record.
   uint64_t stored_keys() const {
     uint64_t count = 0;
     for (auto i = db.scan(key_space::state, "", "\xff"); i->valid(); i->next())
-      count += i->key()[2] == 'O' || i->key()[2] == 'E' ? 0 : 1;
+      count += i->key()[2] == 'O' || i->key()[2] == 'E' || i->key()[2] == 'K' ? 0 : 1;
     return count;
   }
 

@@ -1,0 +1,48 @@
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+namespace overwatch {
+
+/// Shows the progress of a pass over stored tasks, in the node log and to `list_long_work`, while the object exists.
+///
+/// The list is one table for the process, because the actor that does the work may be unable to respond. Work that
+/// takes less than a second is never shown. One thread at a time may use an object.
+class long_work {
+public:
+  using clock = std::chrono::steady_clock;
+  enum class effect : uint8_t { slows_lists, blocks_requests };
+
+  /// `what` completes the sentence "The node is ...". `most_tasks` is an upper bound.
+  long_work(std::string what, uint64_t most_tasks, effect kind, clock::time_point now = clock::now());
+  long_work(const long_work&) = delete;
+  long_work(long_work&&) = delete;
+  long_work& operator=(const long_work&) = delete;
+  long_work& operator=(long_work&&) = delete;
+  ~long_work();
+
+  /// Counts further tasks as done, and writes a log line at most every 10 s.
+  void advance(uint64_t tasks, clock::time_point now = clock::now());
+
+  /// Logs the end, if any progress was logged.
+  void finish() const;
+
+private:
+  friend std::vector<std::string> list_long_work(effect kind);
+
+  std::string what_;
+  uint64_t most_tasks_;
+  effect kind_;
+  clock::time_point next_line_;
+  uint64_t done_ = 0;     // guarded by the table's mutex
+  bool is_shown_ = false; // written under that mutex
+};
+
+/// One phrase for each work of this kind, such as "indexing partition 0: 20 of at most 90 tasks". Thread-safe, and
+/// takes no lock while no work is shown.
+std::vector<std::string> list_long_work(long_work::effect kind);
+
+} // namespace overwatch
