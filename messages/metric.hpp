@@ -54,7 +54,13 @@ typename Inspector::result_type inspect(Inspector& f, metric_family& x) {
   return f(x.name, x.help, x.type, x.samples);
 }
 
-struct metrics_request {};
+/// The family with the wait time of each task type's oldest runnable task.
+inline constexpr const char* oldest_runnable_family = "overwatch_oldest_runnable_seconds";
+
+struct metrics_request {
+  /// Only the families of runnable tasks. Known only inside the node that responds, and never sent.
+  bool only_runnable = false;
+};
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, metrics_request&) {
   return f();

@@ -249,7 +249,9 @@ typename Inspector::result_type inspect(Inspector& f, watch_report& x) {
 /// The answer: what the node has to look at, when that changed.
 struct watch_orders {
   uint64_t version = 0;
-  bool changed = false;                 ///< else `monitors` is empty
+  /// True: `monitors` has all of the node's. False: it has the changes to the orders that the report named, in which a
+  /// paused monitor stands for one that the node no longer checks. Before format 15 there are none.
+  bool changed = false;
   bool report_all = false;              ///< the manager knows nothing of this node: it is new
   std::vector<monitor_record> monitors; ///< of this node; without resources
 };

@@ -166,7 +166,7 @@ gateway_state::interface::behavior_type gateway(gateway_state::pointer self, gat
       [&context](const paused_tenants_request& x) { return list_paused_tenants(context, x); },
       [&state](const settings_request& x) { return state.settings.settings(x); },
       [&state](const generate_request& x) { return state.generate(x); },
-      [&context](const resources_request& x) { return context.forward<resources_reply>(context.links.scheduler, x); },
+      [&state](const resources_request& x) { return state.cluster.resources(x); },
       [&state](const add_node_request& x) { return state.cluster.add(x); },
       [&state](const remove_node_request& x) { return state.cluster.remove(x); },
       [&state](const drain_node_request& x) { return state.cluster.drain(x); }),
@@ -195,7 +195,7 @@ gateway_state::interface::behavior_type gateway(gateway_state::pointer self, gat
     handle_requests(
       // local_requests
       [&context](const event_request& x) { return context.forward<event_batch>(context.links.events, x, x.wait); },
-      [&state](const metrics_request&) { return state.node.metrics(); },
+      [&state](const metrics_request& x) { return x.only_runnable ? state.node.runnable() : state.node.metrics(); },
       [&context](const register_worker_request& x) {
         return context.forward<worker_registration>(context.links.sessions, x);
       },

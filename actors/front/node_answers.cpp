@@ -49,9 +49,13 @@ caf::result<node_status> node_answers::status() {
   auto with_journal = [this, promise, status](const scheduler_status& scheduler, const group_status& group) mutable {
     status.dispatching = scheduler.dispatching;
     auto follows = !group.leads && !group.leader.empty();
-    status.ready = (scheduler.leads || follows) && !gateway_.leaving && status.disk == disk_state::ok;
+    const auto& waiting_for = gateway_.links.waiting_for;
+    status.ready =
+      (scheduler.leads || follows) && !gateway_.leaving && status.disk == disk_state::ok && waiting_for.empty();
     if (gateway_.leaving)
       status.problem = "the node is stopping";
+    else if (!waiting_for.empty())
+      status.problem = "the node is waiting for " + waiting_for;
     else if (group.leader.empty())
       status.problem =
         "partition " + std::to_string(group.partition) + " has no leader: a majority of its nodes must be up";
@@ -175,6 +179,19 @@ caf::result<subsystems_reply> node_answers::subsystems() {
       promise.deliver(std::move(attached));
     },
     promise);
+  return promise;
+}
+
+caf::result<metrics_reply> node_answers::runnable() {
+  auto promise = gateway_.self->make_response_promise<metrics_reply>();
+  const auto& replicas = gateway_.links.replicas;
+  gather<runnable_page>(
+    replicas, runnable_request{}, [promise, partitions = replicas.size()](std::vector<runnable_page>& pages) mutable {
+      if (partitions > 0 && pages.size() == partitions)
+        promise.deliver(metrics_reply{runnable_families(pages, {})});
+      else
+        promise.deliver(make_error(ec::timed_out, "a partition of this node did not report its queues in time"));
+    });
   return promise;
 }
 

@@ -14,6 +14,7 @@ public:
   caf::result<workers_reply> workers();
   caf::result<subsystems_reply> subsystems();
   caf::result<metrics_reply> metrics();
+  caf::result<metrics_reply> runnable();
   caf::result<command_servers_reply> command_servers(const command_servers_request& x) const;
 
 private:

@@ -281,6 +281,8 @@ void health_manager_state::learn(const std::map<std::string, std::string>& setti
   format_ = std::max(format_, format_of(settings));
   if (format_ >= pushed_format)
     book_->store_pushed();
+  if (format_ >= order_changes_format)
+    book_->plan().send_changes();
 }
 
 failure health_manager_state::check_task(const submission& x) const {
@@ -398,9 +400,17 @@ void health_manager_state::add_missing_ping_tokens() {
   const auto& monitors = book_->monitors();
   if (format_ < pushed_format || tokens_revision_ == monitors.revision() || monitor_changes_->under_way() > 0)
     return;
+  const auto lacks_token = [&monitors](const std::string& name) {
+    const auto* definition = monitors.find(name);
+    return definition != nullptr && has_ping_url(*definition) && ping_token_of(definition).empty();
+  };
+  if (const auto changed = monitors.changed_since(tokens_revision_.value_or(0));
+      changed && std::none_of(changed->begin(), changed->end(), lacks_token)) {
+    tokens_revision_ = monitors.revision();
+    return;
+  }
   for (const auto& [name, entry] : monitors.all()) {
-    const auto& definition = *entry.what.definition;
-    if (!has_ping_url(definition) || !ping_token_of(&definition).empty())
+    if (!lacks_token(name))
       continue;
     auto document = with_ping_token(entry.what, options_.make_ping_token());
     monitor_changes_->propose(name, encode(document), {},

@@ -30,7 +30,11 @@ look_plan::time_point next_slot(look_plan::time_point earliest, milliseconds int
 } // namespace
 
 bool look_plan::put(const std::string& monitor, std::string what, milliseconds interval, milliseconds limit,
-                    time_point now) {
+                    time_point now, bool is_urgent) {
+  if (is_urgent)
+    urgent_.insert(monitor);
+  else
+    urgent_.erase(monitor);
   auto [i, is_new] = monitors_.try_emplace(monitor);
   auto& x = i->second;
   auto changed = x.what != what || x.interval != interval;
@@ -52,6 +56,7 @@ void look_plan::remove(const std::string& monitor) {
   times_.erase({i->second.next, monitor});
   if (i->second.doing == phase::waiting)
     waiting_.erase(std::find(waiting_.begin(), waiting_.end(), monitor));
+  urgent_.erase(monitor);
   monitors_.erase(i);
 }
 
@@ -69,7 +74,7 @@ void look_plan::ended(size_t thread, time_point now) {
   running_.erase(i);
   quick_.erase({look.since, thread});
   looked_at_.erase(look.what);
-  idle_.push_back(thread);
+  idle_.emplace_back(now, thread);
   auto found = monitors_.find(look.monitor);
   if (found == monitors_.end() || found->second.doing != phase::looking || found->second.thread != thread)
     return; // removed meanwhile
@@ -94,7 +99,8 @@ void look_plan::look_again(const std::string& monitor, time_point time) {
 look_plan::miss look_plan::missed(const std::string& monitor, const entry& x, time_point now) const {
   auto thread = looked_at_.find(x.what);
   if (thread == looked_at_.end())
-    return {monitor, "no probe thread is free: " + std::to_string(running_.size()) + " checks are hanging", false};
+    return {monitor, "no probe thread is free: " + std::to_string(running_.size()) + " checks are hanging", false,
+            true};
   auto since = running_.at(thread->second).since;
   if (now - since < x.limit)
     return {monitor, "too many monitors check the same target", false};
@@ -109,7 +115,7 @@ look_plan::step look_plan::next_step(time_point now) {
     auto& x = monitors_.at(monitor);
     if (x.doing == phase::idle) {
       x.doing = phase::waiting;
-      waiting_.push_back(monitor);
+      waiting_.insert(urgent_.count(monitor) > 0 ? waiting_.begin() : waiting_.end(), monitor);
       schedule(monitor, x, now + std::max(x.interval, x.limit + options_.grace));
     } else {
       result.misses.push_back(missed(monitor, x, now));
@@ -117,7 +123,29 @@ look_plan::step look_plan::next_step(time_point now) {
     }
   }
   start_looks(now, result.looks);
+  retire_threads(now, result.retired);
   return result;
+}
+
+// The one that was used last, so that those which are not needed stay idle.
+size_t look_plan::take_thread() {
+  auto number = threads();
+  if (!idle_.empty()) {
+    number = idle_.back().second;
+    idle_.pop_back();
+  } else if (!retired_.empty()) {
+    number = retired_.back();
+    retired_.pop_back();
+  }
+  return number;
+}
+
+void look_plan::retire_threads(time_point now, std::vector<size_t>& retired) {
+  while (threads() > options_.quick_looks && !idle_.empty() && idle_.front().first + options_.idle_limit <= now) {
+    retired.push_back(idle_.front().second);
+    retired_.push_back(idle_.front().second);
+    idle_.pop_front();
+  }
 }
 
 bool look_plan::has_place() const {
@@ -128,16 +156,13 @@ bool look_plan::has_place() const {
 void look_plan::start_looks(time_point now, std::vector<look>& looks) {
   while (!quick_.empty() && quick_.begin()->first + options_.slow_after <= now)
     quick_.erase(quick_.begin());
-  for (auto i = waiting_.begin(); i != waiting_.end() && has_place();) {
+  for (auto i = waiting_.begin(); i != waiting_.end() && (has_place() || urgent_.count(*i) > 0);) {
     auto& x = monitors_.at(*i);
     if (looked_at_.count(x.what) > 0) {
       ++i;
       continue;
     }
-    if (idle_.empty())
-      idle_.push_back(threads_++);
-    x.thread = idle_.back();
-    idle_.pop_back();
+    x.thread = take_thread();
     x.doing = phase::looking;
     looked_at_[x.what] = x.thread;
     running_[x.thread] = {*i, x.what, now};

@@ -19,6 +19,7 @@ struct look_plan_options {
   /// threads doubles until those that wait for the network delay no other.
   size_t quick_looks = 32;
   milliseconds slow_after{200};
+  milliseconds idle_limit{60'000}; ///< threads beyond `quick_looks` end when they have been idle for so long
 };
 
 /// Which monitor looks when, and on which thread; without threads or a clock. Looks are spread over the interval, by
@@ -33,7 +34,10 @@ public:
 
   /// Adds or changes a monitor. `what` names the thing that is looked at, `limit` is that of a look. A look that runs
   /// goes on, but nobody waits for it if that was another thing. True: the monitor was there already.
-  bool put(const std::string& monitor, std::string what, milliseconds interval, milliseconds limit, time_point now);
+  /// An urgent monitor never waits for a thread, so that it can report an overload. There must be few of them.
+  bool put(const std::string& monitor, std::string what, milliseconds interval, milliseconds limit, time_point now,
+           bool is_urgent = false);
+  bool has_urgent() const { return !urgent_.empty(); }
   void remove(const std::string& monitor);
 
   /// The thread is free again.
@@ -49,18 +53,20 @@ public:
   struct miss {
     std::string monitor;
     std::string problem;
-    bool hangs = false; ///< else it did not get a thread
+    bool hangs = false;       ///< else it did not get a thread
+    bool is_overload = false; ///< all threads are busy with other targets
   };
   struct step {
     std::vector<look> looks;
-    std::vector<miss> misses; ///< said again each interval
+    std::vector<miss> misses;    ///< said again each interval
+    std::vector<size_t> retired; ///< idle threads that shall end; their numbers are used again
   };
   step next_step(time_point now);
 
   /// When there is something to do, if nothing else happens.
   std::optional<time_point> next() const;
 
-  size_t threads() const { return threads_; }
+  size_t threads() const { return running_.size() + idle_.size(); }
 
 private:
   enum class phase : uint8_t { idle, waiting, looking };
@@ -85,6 +91,8 @@ private:
   miss missed(const std::string& monitor, const entry& x, time_point now) const;
   bool has_place() const;
   void start_looks(time_point now, std::vector<look>& looks);
+  size_t take_thread();
+  void retire_threads(time_point now, std::vector<size_t>& retired);
 
   std::string node_;
   look_plan_options options_;
@@ -92,10 +100,11 @@ private:
   std::set<std::pair<time_point, std::string>> times_;
   std::deque<std::string> waiting_; ///< for a thread, the oldest first
   std::map<size_t, running_look> running_;
-  std::set<std::pair<time_point, size_t>> quick_; ///< the start and the thread of each running look that is not slow
-  std::map<std::string, size_t> looked_at_;       ///< the thread that does
-  std::vector<size_t> idle_;
-  size_t threads_ = 0;
+  std::set<std::pair<time_point, size_t>> quick_;  ///< the start and the thread of each running look that is not slow
+  std::map<std::string, size_t> looked_at_;        ///< the thread that does
+  std::deque<std::pair<time_point, size_t>> idle_; ///< since when each thread is, the longest first
+  std::vector<size_t> retired_;
+  std::set<std::string> urgent_;
 };
 
 } // namespace overwatch

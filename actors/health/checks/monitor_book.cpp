@@ -3,6 +3,7 @@
 #include "actors/health/checks/confirmation.hpp"
 #include "actors/health/checks/heartbeat_times.hpp"
 #include "actors/automation/time_zone.hpp"
+#include "actors/health/checks/ping_tokens.hpp"
 #include "actors/health/checks/resource_suffix.hpp"
 #include "actors/health/checks/text_digest.hpp"
 #include "actors/state/described_checks.hpp"
@@ -33,6 +34,15 @@ failure check_monitor_parts(const monitor_definition& x) {
   if (auto zone = time_zone::find(x.time_zone); !zone)
     return {ec::invalid, "/time_zone", describe(zone.error()).message};
   return check_heartbeat_times(x);
+}
+
+constexpr size_t max_remembered_changes = 4'096;
+
+std::vector<uint64_t> lookup_keys_of(const std::string& name, const monitor_definition& x) {
+  std::vector<uint64_t> result{target_key(name, x)};
+  if (const auto token = ping_token_of(&x); !token.empty())
+    result.push_back(ping_token_key(token));
+  return result;
 }
 
 bool is_of_all_vehicles(const monitor_definition& x) { return x.kind == monitor_kind::vehicle && x.target.empty(); }
@@ -146,8 +156,10 @@ std::string monitor_book::same_thing(const put_monitor_request& x) const {
     // An earlier release may have stored both, and each of them must stay editable.
     if (auto own = monitors_.find(x.name); own != monitors_.end() && has_its_target(*own))
       return {};
-    auto other = std::find_if(monitors_.begin(), monitors_.end(), has_its_target);
-    return other == monitors_.end() ? std::string{} : other->first;
+    for (const auto& name : with_key(target_key(x.name, definition)))
+      if (has_its_target(*monitors_.find(name)))
+        return name;
+    return {};
   }
   if (definition.target.empty() && !is_of_all_vehicles(definition) &&
       shipped.count(std::string{name_of(definition.kind)}) == 0)
@@ -201,10 +213,16 @@ void monitor_book::note_proposal(const std::string& name, const monitor_document
 
 void monitor_book::set(const std::string& name, const std::optional<monitor_document>& x) {
   ++revision_;
+  changes_.push_back(name);
+  if (changes_.size() > max_remembered_changes)
+    changes_.pop_front();
   proposed_.erase(name);
-  if (const auto* before = find(name))
+  if (const auto* before = find(name)) {
     if (auto i = on_node_.find(before->node); i != on_node_.end() && i->second.erase(name) > 0 && i->second.empty())
       on_node_.erase(i);
+    for (const auto key : lookup_keys_of(name, *before))
+      by_key_.erase({key, name});
+  }
   on_many_nodes_.erase(name);
   auto ships = shipped.find(name);
   if (x && x->definition) {
@@ -221,10 +239,25 @@ void monitor_book::set(const std::string& name, const std::optional<monitor_docu
   const auto& definition = *added.what.definition;
   added.digest = digest_of_texts(name, encode(definition));
   added.labels = node_labels_of(definition);
+  for (const auto key : lookup_keys_of(name, definition))
+    by_key_.emplace(key, name);
   if (!definition.node.empty())
     on_node_[definition.node].insert(name);
   else if (is_on_many_nodes(definition))
     on_many_nodes_.insert(name);
+}
+
+std::optional<std::set<std::string>> monitor_book::changed_since(uint64_t revision) const {
+  if (revision > revision_ || revision_ - revision > changes_.size())
+    return std::nullopt;
+  return std::set<std::string>{changes_.end() - static_cast<std::ptrdiff_t>(revision_ - revision), changes_.end()};
+}
+
+std::vector<std::string> monitor_book::with_key(uint64_t key) const {
+  std::vector<std::string> result;
+  for (auto i = by_key_.lower_bound({key, {}}); i != by_key_.end() && i->first == key; ++i)
+    result.push_back(i->second);
+  return result;
 }
 
 const std::set<std::string>& monitor_book::on_node(const std::string& node) const {

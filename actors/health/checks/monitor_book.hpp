@@ -5,8 +5,10 @@
 
 #include <caf/expected.hpp>
 
+#include <deque>
 #include <functional>
 #include <map>
+#include <optional>
 #include <set>
 
 namespace overwatch {
@@ -58,6 +60,13 @@ public:
   const std::map<std::string, entry>& all() const { return monitors_; } ///< without removed ones
   uint64_t revision() const { return revision_; }
 
+  /// The names of the monitors that were set after this revision. None if that was too long ago.
+  std::optional<std::set<std::string>> changed_since(uint64_t revision) const;
+
+  /// The names of the monitors that have this `target_key`, or a ping token with this `ping_token_key`, in order. Keys
+  /// are hashes, so others may be among them.
+  std::vector<std::string> with_key(uint64_t key) const;
+
   /// The names of the monitors that name this node.
   const std::set<std::string>& on_node(const std::string& node) const;
 
@@ -78,6 +87,8 @@ private:
   std::map<std::string, std::set<std::string>> on_node_;
   std::map<std::string, std::weak_ptr<const monitor_definition>> proposed_;
   std::set<std::string> on_many_nodes_;
+  std::set<std::pair<uint64_t, std::string>> by_key_;
+  std::deque<std::string> changes_; // the name for each of the latest revisions
   uint64_t revision_ = 0;
 };
 

@@ -1,6 +1,7 @@
 #include "actors/health/checks/ping_tokens.hpp"
 
 #include "actors/health/checks/pushed_resources.hpp"
+#include "actors/health/checks/text_digest.hpp"
 #include "actors/seams/invariant.hpp"
 #include "messages/heartbeat.hpp"
 
@@ -34,10 +35,12 @@ std::string ping_token_of(const monitor_definition* x) {
   return token == x->options.end() ? std::string{} : token->second;
 }
 
+uint64_t ping_token_key(std::string_view token) { return digest_of_texts("ping token", token); }
+
 std::vector<std::string> monitors_with_ping_token(const monitor_book& book, std::string_view token) {
   std::vector<std::string> result;
-  for (const auto& [name, entry] : book.all())
-    if (const auto own = ping_token_of(entry.what.definition.get());
+  for (const auto& name : book.with_key(ping_token_key(token)))
+    if (const auto own = ping_token_of(book.find(name));
         !own.empty() && own.size() == token.size() &&
         std::inner_product(own.begin(), own.end(), token.begin(), 0, std::bit_or<>{}, std::bit_xor<>{}) == 0)
       result.push_back(name);

@@ -20,4 +20,7 @@ failure strip_ping_token(put_monitor_request& x, std::string& token);
 
 monitor_document with_ping_token(monitor_document x, std::string token);
 
+/// For `monitor_book::with_key`.
+uint64_t ping_token_key(std::string_view token);
+
 } // namespace overwatch

@@ -38,6 +38,12 @@ bool is_stricter_monitor(const monitor_definition& x, const monitor_definition& 
   return std::tie(x.paused, x.interval) < std::tie(y.paused, y.interval);
 }
 
+bool is_active_heartbeat(const pushed_terms& x) { return x.is_heartbeat() && !x.record.definition.paused; }
+
+pushed_resources::key resource_of_terms(const pushed_terms& x) {
+  return {std::string{name_of(x.record.definition.kind)}, default_id(x.record)};
+}
+
 } // namespace
 
 bool has_ping_url(const monitor_definition& x) { return x.kind == monitor_kind::heartbeat && !has_wildcards(x.target); }
@@ -108,54 +114,97 @@ std::optional<resource_state> pushed_resources::find(const key& x) const {
 
 // -- monitors ------------------------------------------------------------------
 
+// `known` is what it had before, if anything. Returns its kind and the id of its resource.
+pushed_resources::key pushed_resources::index_monitor(const std::string& name, owner known) {
+  const auto& stored = monitors_.all().at(name).what.definition;
+  const auto& definition = *stored;
+  if (known.definition != stored) {
+    pushed_terms terms{monitors_.record_of(name),
+                       {definition.limits, {}, definition.time_zone},
+                       definition.node.empty() ? node_ : definition.node};
+    terms.is_pattern = has_wildcards(definition.target);
+    known = {stored, std::make_shared<const pushed_terms>(std::move(terms))};
+  }
+  const auto& own = owners_[name] = std::move(known);
+  heartbeats_ += is_active_heartbeat(*own.terms) ? 1 : 0;
+  auto id = resource_of_terms(*own.terms);
+  if (own.terms->is_pattern)
+    by_pattern_.push_back(own.terms);
+  else if (auto& chosen = by_id_[id]; !chosen || !is_stricter_monitor(chosen->record.definition, definition))
+    chosen = own.terms;
+  return id;
+}
+
 void pushed_resources::index_monitors() {
-  revision_ = monitors_.revision();
   auto before = std::exchange(owners_, {});
   by_id_.clear();
   by_pattern_.clear();
-  has_heartbeats_ = false;
-  for (const auto& [name, entry] : monitors_.all()) {
-    const auto& definition = *entry.what.definition;
-    if (!is_pushed(definition))
-      continue;
-    auto& own = owners_[name];
-    if (auto known = before.find(name); known != before.end() && known->second.definition == entry.what.definition) {
-      own = std::move(known->second);
-    } else {
-      pushed_terms terms{monitors_.record_of(name),
-                         {definition.limits, {}, definition.time_zone},
-                         definition.node.empty() ? node_ : definition.node};
-      terms.is_pattern = has_wildcards(definition.target);
-      own = {entry.what.definition, std::make_shared<const pushed_terms>(std::move(terms))};
+  heartbeats_ = 0;
+  for (const auto& [name, entry] : monitors_.all())
+    if (is_pushed(*entry.what.definition))
+      index_monitor(name, std::move(before[name]));
+}
+
+// Returns the resources that the changes can affect. None: any, and `index_monitors` has to follow.
+std::optional<std::set<pushed_resources::key>> pushed_resources::index_changed_monitors() {
+  const auto changed = revision_ ? monitors_.changed_since(*revision_) : std::nullopt;
+  if (!changed)
+    return std::nullopt;
+  const auto shares_ids = [this] { return owners_.size() != by_id_.size() + by_pattern_.size(); };
+  std::set<key> ids;
+  for (const auto& name : *changed) {
+    const auto* definition = monitors_.find(name);
+    const auto is_owner = definition != nullptr && is_pushed(*definition);
+    owner known;
+    if (const auto i = owners_.find(name); i != owners_.end()) {
+      if (i->second.terms->is_pattern || shares_ids())
+        return std::nullopt;
+      known = std::move(i->second);
+      owners_.erase(i);
+      heartbeats_ -= is_active_heartbeat(*known.terms) ? 1 : 0;
+      by_id_.erase(*ids.insert(resource_of_terms(*known.terms)).first);
     }
-    has_heartbeats_ = has_heartbeats_ || (own.terms->is_heartbeat() && !definition.paused);
-    if (own.terms->is_pattern) {
-      by_pattern_.push_back(own.terms);
-      continue;
+    if (is_owner)
+      ids.insert(index_monitor(name, std::move(known)));
+    if (is_owner && (has_wildcards(definition->target) || shares_ids()))
+      return std::nullopt;
+  }
+  auto result = ids;
+  for (const auto& id : ids)
+    result.emplace(custom_type, id.second); // see `find_terms`
+  return result;
+}
+
+void pushed_resources::follow_monitor(const key& name, timestamp now, round& out) {
+  const auto& terms = find_terms(name.first, name.second);
+  const auto known = resources_.find(name);
+  if (known == resources_.end()) {
+    if (name.first == heartbeat_type && by_id_.count(name) > 0) {
+      out.orders.push_back({name, open(name, terms, now).state, {terms, clock_shift_, now, {}}});
+      essential_.insert(name);
     }
-    auto& chosen = by_id_[{std::string{name_of(definition.kind)}, default_id(own.terms->record)}];
-    if (!chosen || !is_stricter_monitor(chosen->record.definition, definition))
-      chosen = own.terms;
+  } else if (terms != no_monitor_ ? name_of(terms->record.definition.kind) != name.first
+                                  : !known->second.state->identity().monitor.empty()) {
+    out.removed.push_back(name);
+    remove(name);
+  } else if (!known->second.state->follows(terms, clock_shift_)) {
+    out.orders.push_back({name, known->second.state, {terms, clock_shift_, now, {}}});
   }
 }
 
 void pushed_resources::follow_monitors(timestamp now, round& out) {
-  index_monitors();
-  for (const auto& [name, x] : resources_) {
-    const auto& terms = find_terms(name.first, name.second);
-    if (terms != no_monitor_ ? name_of(terms->record.definition.kind) != name.first
-                             : !x.state->identity().monitor.empty())
-      out.removed.push_back(name);
-    else if (!x.state->follows(terms, clock_shift_))
-      out.orders.push_back({name, x.state, {terms, clock_shift_, now, {}}});
+  auto affected = index_changed_monitors();
+  revision_ = monitors_.revision();
+  if (!affected) {
+    index_monitors();
+    affected.emplace();
+    for (const auto& [name, x] : resources_)
+      affected->insert(affected->end(), name);
+    for (const auto& [name, terms] : by_id_)
+      affected->insert(name);
   }
-  for (const auto& name : out.removed)
-    remove(name);
-  for (const auto& [name, terms] : by_id_)
-    if (name.first == heartbeat_type && resources_.count(name) == 0) {
-      out.orders.push_back({name, open(name, terms, now).state, {terms, clock_shift_, now, {}}});
-      essential_.insert(name);
-    }
+  for (const auto& name : *affected)
+    follow_monitor(name, now, out);
   out.changes_terms = !out.orders.empty();
 }
 
@@ -362,7 +411,7 @@ pushed_resources::round pushed_resources::pass_time(timestamp now,
   }
   ordered_ = result.orders.size();
   is_push_ = false;
-  if (has_heartbeats_ && now >= uptime_at_) {
+  if (heartbeats_ > 0 && now >= uptime_at_) {
     uptime_at_ = now + save_uptime_every;
     unsaved_uptime_ = now;
   }

@@ -106,7 +106,10 @@ private:
     std::optional<timestamp> next;
   };
 
+  key index_monitor(const std::string& name, owner known);
   void index_monitors();
+  std::optional<std::set<key>> index_changed_monitors();
+  void follow_monitor(const key& name, timestamp now, round& out);
   void follow_monitors(timestamp now, round& out);
   const terms_ptr& find_terms(const std::string& type, const std::string& id) const;
   key key_of(const pushed_metric& x) const;
@@ -135,7 +138,7 @@ private:
   timestamp save_at_;
 
   // While there are heartbeats, one more document records until when pings were accepted.
-  bool has_heartbeats_ = false;
+  size_t heartbeats_ = 0; // that are not paused
   std::optional<timestamp> loaded_uptime_;
   std::optional<timestamp> unsaved_uptime_;
   timestamp uptime_at_; // when it is saved next

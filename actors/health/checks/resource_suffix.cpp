@@ -1,5 +1,6 @@
 #include "actors/health/checks/resource_suffix.hpp"
 
+#include "actors/health/checks/text_digest.hpp"
 #include "config/text/glob.hpp"
 #include "config/text/address.hpp"
 #include "config/text/monitor_options.hpp"
@@ -83,7 +84,40 @@ bool shares_resource_ids(const monitor_definition& x, const monitor_definition& 
   }
 }
 
+bool may_cover_others(const monitor_definition& x) {
+  return x.kind != monitor_kind::service && x.kind != monitor_kind::custom &&
+         resource_id_pattern(x).find_first_of("*?[{\\") != std::string::npos;
+}
+
+uint64_t key_of_patterns(monitor_kind kind) { return digest_of_texts("pattern", name_of(kind)); }
+
 } // namespace
+
+uint64_t target_key(const std::string& name, const monitor_definition& x) {
+  if (is_pushed(x))
+    return digest_of_texts("pushed", x.target.empty() ? name : x.target);
+  if (may_cover_others(x))
+    return key_of_patterns(x.kind);
+  auto id = resource_id_pattern(x);
+  id.erase(std::remove(id.begin(), id.end(), '/'), id.end()); // a path may have superfluous ones
+  return digest_of_texts(name_of(x.kind), id);
+}
+
+std::vector<std::string> monitors_near(const monitor_book& book, const monitor_definition& x) {
+  if (is_pushed(x))
+    return {};
+  std::vector<std::string> result;
+  if (may_cover_others(x)) {
+    for (const auto& [name, entry] : book.all())
+      if (entry.what.definition->kind == x.kind)
+        result.push_back(name);
+    return result;
+  }
+  result = book.with_key(target_key({}, x));
+  for (auto& name : book.with_key(key_of_patterns(x.kind)))
+    result.push_back(std::move(name));
+  return result;
+}
 
 monitor_definition with_resource_suffix(const monitor_book& book, const std::string& name,
                                         monitor_definition definition) {
@@ -92,8 +126,9 @@ monitor_definition with_resource_suffix(const monitor_book& book, const std::str
     return other && other_name != name && !has_suffix(*other) && shares_resource_ids(definition, *other);
   };
   auto collides = [&] {
-    return std::any_of(book.all().begin(), book.all().end(),
-                       [&](const auto& x) { return collides_with(x.first, x.second.what.definition); }) ||
+    const auto others = monitors_near(book, definition);
+    return std::any_of(others.begin(), others.end(),
+                       [&](const auto& x) { return collides_with(x, book.all().at(x).what.definition); }) ||
            std::any_of(book.proposals().begin(), book.proposals().end(),
                        [&](const auto& x) { return collides_with(x.first, x.second.lock()); });
   };

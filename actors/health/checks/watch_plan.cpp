@@ -51,15 +51,37 @@ watch_orders watch_plan::hear(const watch_report& x, timestamp now) {
   reply.version = x.orders;
   if (x.orders != 0 && !is_settled(now))
     return reply;
+  if (sends_changes_ && x.orders != 0 && node.version == x.orders)
+    reply.monitors = take_changes(x.node, node);
   renew_orders(x.node, node);
   if (x.all && node.version == x.orders)
     node.complete_at = now;
   reply.version = node.version;
-  reply.changed = node.version != x.orders;
+  reply.changed = node.version != x.orders && reply.monitors.empty();
   if (reply.changed)
     for (const auto& [name, revision] : node.orders)
       reply.monitors.push_back(monitors_.record_of(name));
   return reply;
+}
+
+// Does nothing if more than a few monitors may have changed. Otherwise the orders are current afterwards.
+std::vector<monitor_record> watch_plan::take_changes(const std::string& name, node& x) {
+  const auto changed = monitors_.changed_since(x.made_for.first);
+  if (!changed || x.made_for.second != revision_)
+    return {};
+  x.made_for.first = monitors_.revision();
+  std::vector<monitor_record> result;
+  for (const auto& monitor : *changed)
+    if (looks(name, monitor)) {
+      x.orders[monitor] = monitors_.all().at(monitor).revision;
+      result.push_back(monitors_.record_of(monitor));
+    } else if (x.orders.erase(monitor) > 0) {
+      result.emplace_back().name = monitor;
+      result.back().definition.paused = true;
+    }
+  if (!result.empty())
+    x.version = ++last_version_;
+  return result;
 }
 
 void watch_plan::renew_orders(const std::string& name, node& x) {
@@ -67,10 +89,10 @@ void watch_plan::renew_orders(const std::string& name, node& x) {
   if (x.made_for == revisions)
     return;
   x.made_for = revisions;
-  std::vector<std::pair<std::string, uint64_t>> orders;
+  std::map<std::string, uint64_t> orders;
   for (const auto& [monitor, entry] : monitors_.all())
     if (looks(name, monitor))
-      orders.emplace_back(monitor, entry.revision);
+      orders.emplace_hint(orders.end(), monitor, entry.revision);
   if (x.version != 0 && orders == x.orders)
     return;
   x.orders = std::move(orders);

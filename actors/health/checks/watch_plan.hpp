@@ -37,6 +37,9 @@ public:
   /// those that have orders go on with them.
   watch_orders hear(const watch_report& x, timestamp now);
 
+  /// From now on, a node that has the previous orders gets only the changes to them. All nodes must support that.
+  void send_changes() { sends_changes_ = true; }
+
   /// Takes note of nodes that went away; answers with all that are.
   std::vector<std::string> look(timestamp now);
   bool is_away(const std::string& node) const;
@@ -64,14 +67,15 @@ private:
     std::optional<timestamp> complete_at;    ///< its last report of all resources
     std::optional<label_map> labels;
     bool away = false;
-    uint64_t version = 0;                                 ///< of its orders
-    std::vector<std::pair<std::string, uint64_t>> orders; ///< monitors with their revisions
-    std::pair<uint64_t, uint64_t> made_for;               ///< revisions of monitors and nodes
+    uint64_t version = 0;                   ///< of its orders
+    std::map<std::string, uint64_t> orders; ///< monitors with their revisions
+    std::pair<uint64_t, uint64_t> made_for; ///< revisions of monitors and nodes
   };
 
   bool is_settled(timestamp now) const;
   std::string any_node_for(const std::string& monitor) const;
   void renew_orders(const std::string& name, node& x);
+  std::vector<monitor_record> take_changes(const std::string& name, node& x);
 
   std::string own_;
   const monitor_book& monitors_;
@@ -79,6 +83,7 @@ private:
   std::map<std::string, node> nodes_;
   uint64_t revision_ = 1; // of who is there
   uint64_t last_version_; // differs from all that earlier managers gave
+  bool sends_changes_ = false;
 };
 
 inline constexpr auto away_after = std::chrono::seconds{30};   ///< three reports

@@ -52,6 +52,7 @@ watcher_state::~watcher_state() {
 void watcher_state::set_up(pointer self, watcher_options options, gateway_actor manager, series_keeper_actor history) {
   self_ = self;
   options_ = std::move(options);
+  options_.services.missed_checks = [count = missed_checks_] { return count->load(); };
   manager_ = std::move(manager);
   history_ = std::move(history);
   plan_.emplace(options_.node, options_.looking);
@@ -84,30 +85,39 @@ caf::expected<monitor_terms> watcher_state::make_terms(const monitor_record& rec
 
 void watcher_state::obey(watch_orders& x) {
   orders_ = x.version;
-  if (!x.changed)
+  if (!x.changed && x.monitors.empty())
     return;
   if (options_.unconfirmed)
     options_.unconfirmed->prune(self_->clock().now());
-  std::map<std::string, monitor_record> ordered;
+  std::set<std::string> ordered;
   for (auto& record : x.monitors)
-    if (!is_pushed(record.definition)) // a manager of the previous release orders those too
-      ordered.insert_or_assign(record.name, std::move(record));
-  for (auto i = monitors_.begin(); i != monitors_.end();) {
-    if (ordered.count(i->first) > 0) {
-      ++i;
-      continue;
+    if (!x.changed && record.definition.paused) {
+      drop(record.name);
+    } else if (!is_pushed(record.definition)) { // a manager of the previous release orders those too
+      ordered.insert(record.name);
+      follow(std::move(record));
     }
-    stop(i->second);
-    view_->put_all(i->first, {});
-    i = monitors_.erase(i);
-  }
-  for (auto& [monitor, record] : ordered) {
-    auto& own = monitors_[monitor];
-    if (own.record.name == monitor && encode(own.record.definition) == encode(record.definition))
-      continue;
-    own.record = std::move(record);
-    start(own);
-  }
+  if (x.changed)
+    for (auto i = monitors_.begin(); i != monitors_.end();)
+      if (const auto& monitor = (i++)->first; ordered.count(monitor) == 0)
+        drop(monitor);
+}
+
+void watcher_state::follow(monitor_record record) {
+  auto& own = monitors_[record.name];
+  if (own.record.name == record.name && encode(own.record.definition) == encode(record.definition))
+    return;
+  own.record = std::move(record);
+  start(own);
+}
+
+void watcher_state::drop(const std::string& monitor) {
+  const auto i = monitors_.find(monitor);
+  if (i == monitors_.end())
+    return;
+  stop(i->second);
+  view_->put_all(monitor, {});
+  monitors_.erase(i);
 }
 
 /// Or goes on with other terms.
@@ -130,7 +140,8 @@ void watcher_state::start(watched& x) {
                                                std::move(*terms), monitor_listener{interface{self_}}),
                      {"monitor", x.record.name});
   auto now = self_->clock().now();
-  auto known = plan_->put(x.record.name, thing_of(definition), definition.interval, definition.timeout, now);
+  auto known = plan_->put(x.record.name, thing_of(definition), definition.interval, definition.timeout, now,
+                          definition.kind == monitor_kind::node);
   if (known)
     plan_->look_again(x.record.name, now); // its limits may be others
 }
@@ -214,8 +225,17 @@ void watcher_state::look() {
   };
   for (const auto& x : step.looks)
     self_->send(actor_of(x.monitor), look_permit{thread(x.thread)});
+  // An overload is a problem of this node. Only if no monitor of the node can report it do the others have no data.
   for (auto& x : step.misses)
-    self_->send(actor_of(x.monitor), look_missed{std::move(x.problem), x.hangs});
+    if (x.is_overload && plan_->has_urgent() && trials_.count(x.monitor) == 0)
+      ++*missed_checks_;
+    else
+      self_->send(actor_of(x.monitor), look_missed{std::move(x.problem), x.hangs});
+  for (const auto number : step.retired)
+    if (const auto idle = std::exchange(threads_.at(number), nullptr)) {
+      self_->unlink_from(idle.address());
+      self_->send_exit(idle, caf::exit_reason::user_shutdown);
+    }
 }
 
 void watcher_state::look_ended(size_t thread) {

@@ -12,6 +12,8 @@
 
 #include <caf/stateful_actor.hpp>
 
+#include <atomic>
+
 namespace overwatch {
 
 using watcher_interface = watcher_actor::extend<caf::reacts_to<monitor_news>, caf::reacts_to<pushed_update>,
@@ -57,6 +59,8 @@ private:
 
   caf::expected<monitor_terms> make_terms(const monitor_record& record) const;
   void obey(watch_orders& x);
+  void follow(monitor_record record);
+  void drop(const std::string& monitor);
   void start(watched& x);
   void refuse(watched& x, const caf::error& why);
   void stop(watched& x);
@@ -84,6 +88,7 @@ private:
   std::vector<looker_actor> threads_;                                                               // by number
   std::map<caf::actor_addr, std::map<std::pair<std::string, std::string>, resource_state>> pushed_; // by manager
   std::optional<node_view> view_;
+  std::shared_ptr<std::atomic<uint64_t>> missed_checks_ = std::make_shared<std::atomic<uint64_t>>(0); // for probes
 
   uint64_t orders_ = 0;                 ///< their version
   std::optional<time_point> report_at_; ///< none: one is on its way

@@ -90,6 +90,7 @@ inline constexpr metric all_metrics[]{
   {monitor_kind::node, "clock_offset_ms", "ms", "clock offset from the majority of nodes", above, 500, 5000},
   {monitor_kind::node, "data_free_mb", "MB", "free space for the data directory"},
   {monitor_kind::node, "restarts", "", "component restarts since the previous check", above, 1},
+  {monitor_kind::node, "missed_checks", "", "checks that found no free thread since the previous check", above, 1},
   {monitor_kind::node, "certificate_days", "days", "time until the HTTPS certificate or an intermediate expires", below,
    21, 7},
   {monitor_kind::node, "cluster_certificate_days", "days",
@@ -97,7 +98,7 @@ inline constexpr metric all_metrics[]{
 
   {monitor_kind::task_queue, "queue_depth", "", "tasks waiting for a slot"},
   {monitor_kind::task_queue, "running_tasks", "", "running tasks"},
-  {monitor_kind::task_queue, "oldest_waiting_s", "s", "wait time of the oldest waiting task"},
+  {monitor_kind::task_queue, "oldest_waiting_s", "s", "wait time of the oldest task that waits only for a slot"},
   {monitor_kind::task_queue, "failure_percent", "%", "failed tasks among those that ended in the last 5 minutes"},
   {monitor_kind::task_queue, "completed_per_minute", "", "completed tasks in the last minute"},
   {monitor_kind::task_queue, "failed_per_minute", "", "failed tasks in the last minute"},

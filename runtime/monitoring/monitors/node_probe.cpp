@@ -1,4 +1,5 @@
 #include "messages/error_code.hpp"
+#include "messages/snapshot_progress.hpp"
 #include "messages/votes.hpp"
 #include "runtime/monitoring/monitors/kinds.hpp"
 #include "runtime/monitoring/monitors/metrics.hpp"
@@ -6,6 +7,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <utility>
 
 namespace overwatch::monitors {
 
@@ -37,7 +39,9 @@ double clock_offset_ms(const cluster_status& cluster) {
 class node_probe : public probe {
 public:
   node_probe(const probe_services& services, std::shared_ptr<own_certificates> certificates)
-    : services_{services}, certificates_{std::move(certificates)} {}
+    : services_{services}, certificates_{std::move(certificates)}, missed_checks_{services.missed_checks
+                                                                                    ? services.missed_checks()
+                                                                                    : 0} {}
 
   std::vector<probe_finding> look(milliseconds) override {
     auto cluster = services_.cluster();
@@ -89,13 +93,14 @@ private:
     probe_finding result;
     result.resource_id = status.node;
     auto is_expected = status.stopping || now() - status.started_at < time_to_start;
-    if (!status.ready && !is_expected && !(is_learner(cluster) && status.disk == disk_state::ok))
+    const auto is_receiving = is_receiving_state(cluster, now());
+    if (!status.ready && !is_expected && !((is_learner(cluster) || is_receiving) && status.disk == disk_state::ok))
       result.problem = status.problem.empty() ? status.node + " is not ready" : status.problem;
     uint64_t lag = 0;
     double leaderless = 0;
     for (const auto& x : cluster.partitions) {
       lag = std::max(lag, x.committed - std::min(x.committed, x.applied));
-      if (x.leaderless_since && !is_expected)
+      if (x.leaderless_since && !is_expected && !is_receiving)
         leaderless = std::max(leaderless, seconds_of(now() - *x.leaderless_since));
     }
     add(result, "up", 1);
@@ -105,12 +110,22 @@ private:
     add(result, "data_free_mb", static_cast<double>(status.disk_free_bytes) / (1024 * 1024));
     auto same = instance_ == status.instance;
     add(result, "restarts", same && status.restarts > restarts_ ? status.restarts - restarts_ : 0);
+    if (services_.missed_checks)
+      result.values.push_back(measure_missed_checks());
     if (certificates_)
       for (auto& value : certificates_->measure(std::chrono::system_clock::now()))
         result.values.push_back(std::move(value));
     instance_ = status.instance;
     restarts_ = status.restarts;
     return result;
+  }
+
+  probe_finding::value measure_missed_checks() {
+    const auto before = std::exchange(missed_checks_, services_.missed_checks());
+    return measured(monitor_kind::node, "missed_checks", static_cast<double>(missed_checks_ - before),
+                    missed_checks_ == before ? ""
+                                             : "all probe threads wait for silent targets, so other monitors show "
+                                               "older results: lower the timeouts, or raise the intervals");
   }
 
   static probe_finding about_lost(const node_summary& x) {
@@ -123,6 +138,7 @@ private:
 
   const probe_services services_;
   const std::shared_ptr<own_certificates> certificates_;
+  uint64_t missed_checks_; // as of the previous check
   std::string name_;
   std::string instance_;
   uint32_t restarts_ = 0; // of components, when it was looked at last

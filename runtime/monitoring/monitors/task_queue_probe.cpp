@@ -7,11 +7,19 @@
 #include "runtime/monitoring/monitors/gates_without_value.hpp"
 #include "runtime/monitoring/monitors/kinds.hpp"
 #include "runtime/monitoring/monitors/metrics.hpp"
-#include "runtime/monitoring/monitors/oldest_waiting.hpp"
 
 namespace overwatch::monitors {
 
 namespace {
+
+double longest_wait_seconds(const metrics_reply& x) {
+  double result = 0;
+  for (const auto& family : x.families)
+    if (family.name == oldest_runnable_family)
+      for (const auto& sample : family.samples)
+        result = std::max(result, sample.value);
+  return result;
+}
 
 /// The tasks of the whole cluster.
 class task_queue_probe : public probe {
@@ -53,12 +61,11 @@ private:
     add("running_tasks", static_cast<double>(running));
     if (waiting == 0) {
       add("oldest_waiting_s", 0);
-    } else if (services_.tasks) {
-      auto since = oldest_.find(services_.tasks, time);
-      if (since)
-        add("oldest_waiting_s", *since ? std::max(0.0, std::chrono::duration<double>(time - **since).count()) : 0);
+    } else if (services_.runnable) {
+      if (const auto runnable = services_.runnable())
+        add("oldest_waiting_s", longest_wait_seconds(*runnable));
       else
-        add("oldest_waiting_s", std::nullopt, describe(since.error()).message);
+        add("oldest_waiting_s", std::nullopt, describe(runnable.error()).message);
     }
     add("failure_percent", failures_.add(time, stats->failed, stats->completed + stats->failed + stats->cancelled));
     outcome_counters current{time, stats->completed, stats->failed};
@@ -93,7 +100,6 @@ private:
   }
 
   const probe_services services_;
-  oldest_waiting oldest_;
   failure_share failures_;
   failing_types types_;
   gates_without_value gates_;

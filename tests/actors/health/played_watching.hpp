@@ -25,6 +25,7 @@ struct played_things {
     size_t looks = 0;
   };
   std::map<std::string, thing> by_target;
+  std::function<uint64_t()> missed_checks; ///< as the watcher offers it to probes
 };
 
 class played_probe : public probe {
@@ -67,6 +68,7 @@ inline caf::behavior played_thread(caf::stateful_actor<played_thread_state>* sel
 /// The health manager, as far as a node hears of it.
 struct played_manager_state {
   std::vector<monitor_record> monitors;
+  std::vector<monitor_record> changes; ///< the next reply has only these
   uint64_t version = 1;
   bool away = false;
   bool knows_nothing = false; ///< of the node
@@ -90,6 +92,8 @@ inline caf::behavior played_manager(caf::event_based_actor*, played_manager_stat
       answer.changed = x.orders != state->version;
       if (answer.changed)
         answer.monitors = state->monitors;
+      if (!state->changes.empty())
+        answer = {++state->version, false, false, std::exchange(state->changes, {})};
       answer.report_all = std::exchange(state->knows_nothing, false);
       return answer;
     },
@@ -140,9 +144,10 @@ class watching : public test::virtual_actors {
 protected:
   watching() : virtual_actors{friday, 100ms} {
     probe_registry kinds;
-    for (auto kind : {monitor_kind::filesystem, monitor_kind::system})
+    for (auto kind : {monitor_kind::filesystem, monitor_kind::system, monitor_kind::node})
       kinds[kind] = {
-        [this](const monitor_definition& x, const probe_services&) -> caf::expected<std::unique_ptr<probe>> {
+        [this](const monitor_definition& x, const probe_services& services) -> caf::expected<std::unique_ptr<probe>> {
+          things.missed_checks = services.missed_checks;
           if (x.target == "wrong")
             return make_error(ec::invalid, "there is no such target", "/target");
           return std::unique_ptr<probe>{std::make_unique<played_probe>(things.by_target[x.target])};

@@ -62,6 +62,30 @@ TEST(NodeProbeTest, NodesTellOfThemselves) {
   EXPECT_EQ(only(probe->look(usual_limit)).problem, "") << "it is only starting";
 }
 
+TEST(NodeProbeTest, ChecksThatFoundNoThreadCountOnce) {
+  made_up_node node;
+  uint64_t missed = 3;
+  auto services = node.services();
+  services.missed_checks = [&missed] { return missed; };
+  auto probe = make(definition_of(monitor_kind::node, ""), services);
+  missed += 40;
+  EXPECT_EQ(number(only(probe->look(usual_limit)), "missed_checks"), 40);
+  EXPECT_EQ(number(only(probe->look(usual_limit)), "missed_checks"), 0);
+}
+
+TEST(NodeProbeTest, ReceivingTheStateIsAProblemOnlyWithoutProgress) {
+  made_up_node node;
+  node.status.ready = false;
+  node.cluster.partitions[0].leaderless_since = now() - std::chrono::minutes{5};
+  node.cluster.partitions[1].received_at = now();
+  auto probe = make(definition_of(monitor_kind::node, ""), node.services());
+  const auto found = only(probe->look(usual_limit));
+  EXPECT_EQ(found.problem, "");
+  EXPECT_EQ(number(found, "leaderless_s"), 0);
+  node.cluster.partitions[1].received_at = now() - std::chrono::minutes{1};
+  EXPECT_EQ(only(probe->look(usual_limit)).problem, "n1 is not ready");
+}
+
 TEST(NodeProbeTest, AKnownProblemIsReportedWhileTheStatusHangs) {
   made_up_node node;
   node.answers = false;

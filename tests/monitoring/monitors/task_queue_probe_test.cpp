@@ -1,39 +1,9 @@
-#include "runtime/monitoring/monitors/oldest_waiting.hpp"
 #include "tests/monitoring/monitors/looking.hpp"
-
-#include <set>
 
 using namespace overwatch;
 using namespace overwatch::test;
-using std::chrono::seconds;
-
-namespace {
-
-/// Tasks that wait, by the time of their creation.
-struct made_up_queue {
-  monitors::oldest_waiting::lister lister() {
-    return [this](const list_request& x) -> caf::expected<task_page> {
-      ++lists;
-      EXPECT_EQ(x.filter.statuses, std::vector<task_status>{task_status::queued});
-      task_page result;
-      auto end = waiting.lower_bound(x.filter.created_to.value());
-      if (end != waiting.begin()) {
-        result.tasks.emplace_back();
-        result.tasks.back().spec.created_at = *std::prev(end);
-      }
-      return result;
-    };
-  }
-
-  std::set<timestamp> waiting;
-  int lists = 0;
-};
-
-} // namespace
 
 TEST(TaskQueueProbeTest, CountsAreThoseOfTheCluster) {
-  made_up_queue queue;
-  queue.waiting = {now() - seconds{90}, now() - seconds{5}};
   stats_reply stats;
   stats.counts = {{"a", task_status::queued, priority::normal, 1},
                   {"b", task_status::queued, priority::low, 1},
@@ -42,16 +12,23 @@ TEST(TaskQueueProbeTest, CountsAreThoseOfTheCluster) {
   stats.completed = 9;
   probe_services services;
   services.stats = [&]() -> caf::expected<stats_reply> { return stats; };
-  services.tasks = queue.lister();
+  caf::expected<metrics_reply> runnable{
+    metrics_reply{{{"overwatch_tasks_runnable", {}, metric_type::gauge, {{{}, 500, {}}}},
+                   {oldest_runnable_family, {}, metric_type::gauge, {{{}, 90, {}}, {{}, 5, {}}}}}}};
+  services.runnable = [&] { return runnable; };
   auto probe = make(definition_of(monitor_kind::task_queue, ""), services);
   auto found = only(probe->look(usual_limit));
   EXPECT_EQ(number(found, "queue_depth"), 2);
   EXPECT_EQ(number(found, "running_tasks"), 4);
-  EXPECT_NEAR(number(found, "oldest_waiting_s"), 90, 10);
+  EXPECT_EQ(number(found, "oldest_waiting_s"), 90);
   EXPECT_EQ(number(found, "failure_percent"), 0);
   stats.completed = 12;
   stats.failed = 1;
   EXPECT_EQ(number(only(probe->look(usual_limit)), "failure_percent"), 25);
+  runnable = make_error(ec::timed_out, "too late");
+  EXPECT_THAT(only(probe->look(usual_limit)).values,
+              testing::Contains(testing::AllOf(testing::Field(&probe_finding::value::metric, "oldest_waiting_s"),
+                                               testing::Field(&probe_finding::value::note, "too late"))));
 }
 
 TEST(TaskQueueProbeTest, RatesDoNotExtrapolateFromLessThanAMinute) {
@@ -83,41 +60,4 @@ TEST(TaskQueueProbeTest, SilenceIsNoData) {
   auto found = only(make(definition_of(monitor_kind::task_queue, ""), services)->look(usual_limit));
   EXPECT_TRUE(found.unreachable);
   EXPECT_THAT(found.problem, testing::HasSubstr("no leader"));
-}
-
-TEST(OldestWaitingTest, AListThatTookTooLongIsNotEmpty) {
-  monitors::oldest_waiting search;
-  auto found = search.find(
-    [](const list_request&) -> caf::expected<task_page> {
-      task_page result;
-      result.cut_short = true;
-      return result;
-    },
-    now());
-  ASSERT_FALSE(found);
-  EXPECT_EQ(describe(found.error()).code, ec::timed_out);
-}
-
-TEST(OldestWaitingTest, IsFoundWithFewLists) {
-  made_up_queue queue;
-  auto time = now();
-  monitors::oldest_waiting search;
-  EXPECT_FALSE(search.find(queue.lister(), time)->has_value()) << "none waits";
-  auto expect = [&](seconds age) {
-    queue.lists = 0;
-    auto found = search.find(queue.lister(), time);
-    ASSERT_TRUE(found && *found);
-    auto seen = std::chrono::duration<double>(time - **found).count();
-    EXPECT_NEAR(seen, static_cast<double>(age.count()), std::max(1.0, static_cast<double>(age.count()) / 20));
-    EXPECT_LE(queue.lists, 40);
-  };
-  for (int i = 0; i < 100'000; i += 3)
-    queue.waiting.insert(time - seconds{i});
-  expect(seconds{99'999});
-  queue.waiting.erase(queue.waiting.begin(), queue.waiting.lower_bound(time - seconds{600}));
-  expect(seconds{600});
-  queue.waiting.insert(time - seconds{7200});
-  expect(seconds{7200}); // it came back to the queue
-  queue.waiting = {time};
-  expect(seconds{0});
 }

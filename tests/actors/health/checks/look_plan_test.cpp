@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <map>
+#include <utility>
 
 namespace overwatch {
 
@@ -160,6 +161,40 @@ TEST_F(LookPlanTest, ThousandsOfSilentServicesDelayNoOtherLookByASecond) {
       EXPECT_LT(times[n] - times[n - 1], 11s);
     EXPECT_EQ(misses.count(std::to_string(i)), 0u);
   }
+}
+
+TEST_F(LookPlanTest, ThreadsEndAfterAnOutageAndReturnForTheNext) {
+  plan = look_plan{"here", {4'096, 1s}};
+  for (auto i = 0; i < 200; ++i)
+    put(std::to_string(i), std::to_string(i));
+  for (auto outage = 0; outage < 2; ++outage) {
+    for (auto i = 0; i < 200; ++i)
+      hanging.insert(std::to_string(i));
+    advance(12s);
+    std::set<size_t> numbers;
+    for (const auto& [monitor, thread] : std::exchange(hung, {})) {
+      numbers.insert(thread);
+      plan.ended(thread, now);
+    }
+    ASSERT_EQ(numbers.size(), 200U);
+    EXPECT_EQ(*numbers.rbegin(), 199U) << "numbers are used again";
+    hanging.clear();
+    advance(70s);
+    EXPECT_EQ(plan.threads(), 32U);
+  }
+}
+
+TEST_F(LookPlanTest, AnUrgentMonitorIsCheckedWhileAllThreadsHang) {
+  for (auto i = 0; i < 6; ++i) {
+    put(std::to_string(i), std::to_string(i));
+    hanging.insert(std::to_string(i));
+  }
+  advance(2s);
+  plan.put("node", "node", 10s, 5s, now, true);
+  advance(1min);
+  EXPECT_GE(looks["node"].size(), 6U);
+  EXPECT_EQ(misses.count("node"), 0U);
+  EXPECT_EQ(plan.threads(), 5U);
 }
 
 TEST_F(LookPlanTest, LooksEarlierWhenThatIsWanted) {

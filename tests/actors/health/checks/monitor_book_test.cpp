@@ -1,6 +1,7 @@
 #include "actors/health/checks/monitor_book.hpp"
 
 #include "actors/health/checks/newer_checks.hpp"
+#include "actors/health/checks/resource_suffix.hpp"
 #include "actors/state/format.hpp"
 
 #include <gtest/gtest.h>
@@ -36,6 +37,29 @@ protected:
        return x.options.count("colour") > 0 ? failure{ec::invalid, "/options/colour", "is no option"} : failure{};
      }}};
 };
+
+TEST_F(MonitorBookTest, ANewMonitorIsComparedOnlyWithThoseThatMayOverlap) {
+  auto file = [](const std::string& target) {
+    monitor_definition x;
+    x.kind = monitor_kind::file;
+    x.target = target;
+    return x;
+  };
+  for (auto i = 0; i < 300; ++i)
+    ASSERT_EQ(put(std::to_string(i), file("/srv/" + std::to_string(i))), "");
+  ASSERT_EQ(put("logs", file("/var/*.log")), "");
+  EXPECT_EQ(monitors_near(book, file("/srv/7")), (std::vector<std::string>{"7", "logs"}));
+  EXPECT_EQ(monitors_near(book, file("/srv/*")).size(), 301U);
+  EXPECT_TRUE(monitors_near(book, service()).empty());
+  const auto before = book.revision();
+  book.set("7", std::nullopt);
+  ASSERT_EQ(put("logs", file("/var/one.log")), "");
+  EXPECT_TRUE(monitors_near(book, file("/srv/7")).empty());
+  EXPECT_EQ(book.changed_since(before), (std::set<std::string>{"7", "logs"}));
+  for (auto i = 0; i < 5'000; ++i)
+    book.set("none", std::nullopt);
+  EXPECT_FALSE(book.changed_since(before));
+}
 
 TEST_F(MonitorBookTest, FourShipUnlessSomebodyRemovesThem) {
   EXPECT_EQ(book.all().size(), 4u);

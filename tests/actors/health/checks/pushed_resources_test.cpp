@@ -243,6 +243,21 @@ TEST_F(PushedResourcesTest, IsForgottenAfterADayWithoutAWord) {
   EXPECT_FALSE(pushed->next());
 }
 
+TEST_F(PushedResourcesTest, AMonitorThatSharedItsTargetTakesOverWhenTheOtherIsRemoved) {
+  watch(monitor_kind::heartbeat, "other");
+  watch(monitor_kind::heartbeat, "strict", "job");
+  interval = 1h;
+  watch(monitor_kind::heartbeat, "lax", "job");
+  EXPECT_EQ(push(sign_of_life("job")).monitor, "strict");
+  monitors.set("strict", std::nullopt);
+  advance(0ms);
+  EXPECT_EQ(push(sign_of_life("job")).monitor, "lax");
+  watch(monitor_kind::heartbeat, "lax", "next");
+  EXPECT_EQ(forgotten, (std::vector<pushed_resources::key>{{"heartbeat", "job"}}));
+  EXPECT_EQ(push(sign_of_life("next")).monitor, "lax");
+  EXPECT_EQ(push(sign_of_life("other")).monitor, "other");
+}
+
 TEST_F(PushedResourcesTest, GoesWithItsMonitor) {
   push(value("mail", 7));
   watch(monitor_kind::custom, "mail");

@@ -47,6 +47,30 @@ protected:
   std::map<std::string, std::set<std::string>> orders;
 };
 
+TEST_F(WatchPlanTest, ANodeWithThePreviousOrdersGetsOnlyTheChanges) {
+  for (auto i = 0; i < 100; ++i)
+    put(std::to_string(i), monitor_kind::service);
+  hear("n1");
+  put("early", monitor_kind::service);
+  EXPECT_EQ(hear("n1").monitors.size(), 105U) << "a node of an earlier release needs all";
+  plan.send_changes();
+  put("new", monitor_kind::service);
+  put("elsewhere", monitor_kind::service, "n2");
+  monitors.set("7", std::nullopt);
+  const auto changes = hear("n1");
+  EXPECT_FALSE(changes.changed);
+  ASSERT_EQ(changes.monitors.size(), 2U);
+  EXPECT_EQ(changes.monitors[0].name, "7");
+  EXPECT_TRUE(changes.monitors[0].definition.paused);
+  EXPECT_EQ(changes.monitors[1].name, "new");
+  EXPECT_FALSE(changes.monitors[1].definition.paused);
+  const auto all = hear("n1"); // as if that reply had been lost
+  EXPECT_TRUE(all.changed);
+  EXPECT_EQ(all.version, changes.version);
+  EXPECT_TRUE(looks("n1", "new") && !looks("n1", "7"));
+  EXPECT_TRUE(hear("n1").monitors.empty());
+}
+
 TEST_F(WatchPlanTest, ResourcesOfNodesAreLookedAtThereAndOthersOnce) {
   put("web", monitor_kind::service);
   put("far", monitor_kind::service, "n2");

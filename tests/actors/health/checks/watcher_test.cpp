@@ -21,6 +21,45 @@ TEST_F(WatcherTest, LooksAtWhatItIsOrderedAndReportsIt) {
   EXPECT_EQ(state->readings.at(0).value, 50);
 }
 
+TEST_F(WatcherTest, ChangesToItsOrdersLeaveTheOtherMonitorsAlone) {
+  manager.monitors = {filesystem("/kept"), filesystem("/old")};
+  start();
+  advance(2s);
+  manager.changes = {filesystem("/new"), filesystem("/old")};
+  manager.changes.back().definition.paused = true;
+  advance(4s);
+  things.by_target["/kept"].looks = things.by_target["/old"].looks = things.by_target["/new"].looks = 0;
+  advance(20s);
+  EXPECT_GT(things.by_target["/kept"].looks, 0U);
+  EXPECT_GT(things.by_target["/new"].looks, 0U);
+  EXPECT_EQ(things.by_target["/old"].looks, 0U);
+}
+
+TEST_F(WatcherTest, AnOverloadIsLeftToTheMonitorOfTheNodeIfThereIsOne) {
+  auto node = filesystem("node");
+  node.definition.kind = monitor_kind::node;
+  manager.monitors = {node, filesystem("/srv")};
+  set("/srv", 50);
+  start();
+  advance(2s);
+  auto all = manager.monitors;
+  for (auto i = 0; i < 32; ++i) {
+    all.push_back(filesystem("/mnt" + std::to_string(i)));
+    things.by_target[all.back().definition.target].hangs = true;
+  }
+  manager.order(all);
+  advance(15s);
+  things.by_target["node"].looks = 0;
+  advance(1min);
+  EXPECT_EQ(known("/srv")->status, health_status::healthy);
+  EXPECT_GE(things.missed_checks(), 5U);
+  EXPECT_GE(things.by_target["node"].looks, 5U);
+  all.erase(all.begin());
+  manager.order(all);
+  advance(1min);
+  EXPECT_EQ(known("/srv")->status, health_status::no_data);
+}
+
 TEST_F(WatcherTest, ValueAtTheEdgeIsOneChange) {
   manager.monitors = {filesystem("/srv")};
   set("/srv", 79);
