@@ -155,6 +155,10 @@ response dispatcher::handle(routed_exchange& x, const route& row) {
     return error_response(errors);
   if (row.takes_own_reply)
     drop_reply_fields(row, call.body);
+  // The request would only wait for its timeout. The health report has the same sentence.
+  if (const auto migration = service_.options.migration();
+      !migration.empty() && row.role != needs::nothing && row.pattern != "/api/overwatch/health")
+    return error_response(make_error(ec::unavailable, migration));
   return x.fast ? row.prompt(service_, call) : run_route(service_, row, call);
 }
 

@@ -19,6 +19,8 @@ struct group_member {
   bool voter = false;                 ///< false: it still catches up, and counts in no majority
   uint64_t match_index = 0;           ///< entries up to it are durable there; 0: only the leader knows
   std::optional<milliseconds> silent; ///< since its last answer to the leader
+  /// Bytes of a Raft snapshot that the leader has sent it, during a transfer. Known only inside that node.
+  std::optional<uint64_t> sent_bytes{};
 };
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, group_member& x) {
@@ -38,6 +40,10 @@ struct group_status {
   uint64_t last = 0;      ///< index of the newest entry
   std::vector<group_member> members;
   double receiving = -1; ///< bytes of another node's state that have come, while one is received; otherwise negative
+  /// The node that sends that state, also after the transfer has failed, and when a transfer last made progress. Known
+  /// only inside the node that answers, and never sent.
+  std::string receiving_from{};
+  std::optional<timestamp> received_at{};
 };
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, group_status& x) {

@@ -6,8 +6,10 @@
 #include "config/settings/cluster_nodes.hpp"
 #include "config/settings/http_addresses.hpp"
 #include "config/log/log.hpp"
+#include "config/log/long_work.hpp"
 #include "config/settings/options.hpp"
 #include "config/settings/pool_subsystems.hpp"
+#include "config/text/strings.hpp"
 #include "config/text/text_file.hpp"
 #include "http/compat/heady/live.hpp"
 #include "http/server.hpp"
@@ -212,6 +214,13 @@ std::shared_ptr<const shown_configuration> make_shown_configuration(const settin
   return x;
 }
 
+std::string describe_migration() {
+  const auto work = list_long_work(long_work::effect::blocks_requests);
+  return work.empty() ? std::string{}
+                      : "the node is " + strings::join(work, ", and ") +
+                          ". It serves requests when that is done; no action is needed";
+}
+
 http_options make_http_options(const settings& config, const probe_registry& probes,
                                const std::shared_ptr<access_view>& access) {
   http_options x;
@@ -228,6 +237,8 @@ http_options make_http_options(const settings& config, const probe_registry& pro
   x.request_timeout = config.http.request_timeout;
   x.version = OVERWATCH_VERSION;
   x.accepts_edge_nodes = config.edge.port > 0;
+  x.migration = describe_migration;
+  x.indexing = [] { return list_long_work(long_work::effect::slows_lists); };
   for (const auto& [kind, probe] : probes)
     x.monitor_limits[kind] = probe.limits;
   x.find_key = [access, own = heady_key(config)](std::string_view hash) {

@@ -157,6 +157,7 @@ private:
   void read_output(const output_request& x, const taker<output_page>& done, const failer& fail);
   void read_local_output(partition_id partition, std::vector<attempt_record> attempts, const output_request& x,
                          output_page page, const taker<output_page>& done, const failer& fail);
+  std::string describe_snapshot_wait() const; // empty unless a Raft snapshot is arriving
   caf::error no_leader(partition_id partition) const;
   bool is_leaderless(partition_id partition) const;
   std::optional<partition_id> any_without_leader() const;

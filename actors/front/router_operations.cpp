@@ -1,6 +1,7 @@
 #include "actors/front/router.hpp"
 
 #include "config/text/strings.hpp"
+#include "messages/snapshot_progress.hpp"
 
 #include <caf/event_based_actor.hpp>
 
@@ -84,7 +85,17 @@ bool router_state::is_leaderless(partition_id partition) const {
   return i != leaderless_since_.end() && self_->clock().now() - i->second >= options_.leader_patience;
 }
 
+std::string router_state::describe_snapshot_wait() const {
+  for (const auto& [partition, x] : leaders_)
+    if (!x.receiving_from.empty())
+      return describe_receiving(partition, x.receiving_from, x.received_bytes) +
+             ". It serves requests when it has the whole state; use another node until then";
+  return {};
+}
+
 caf::error router_state::no_leader(partition_id partition) const {
+  if (auto wait = describe_snapshot_wait(); !wait.empty())
+    return make_error(ec::unavailable, std::move(wait));
   std::string up = options_.node;
   std::string down;
   for (const auto& [node, peer] : peers_)

@@ -204,6 +204,9 @@ caf::result<node_status> router_state::status(status_request& x) {
           status.problem =
             "partition " + std::to_string(*partition) + " has no leader: a majority of its nodes must be up";
         }
+        if (auto wait = describe_snapshot_wait();
+            !wait.empty() && any_without_leader() && !status.stopping && status.disk == disk_state::ok)
+          status.problem = std::move(wait);
         promise.deliver(std::move(status));
       },
       [promise](caf::error& why) mutable { promise.deliver(std::move(why)); });

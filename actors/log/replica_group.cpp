@@ -125,6 +125,28 @@ std::string leader_of(replica_pointer self) {
   return leader ? node_of(*leader) : std::string{};
 }
 
+void log_transfer(replica_pointer self, std::string_view message, member_id other, std::optional<uint64_t> bytes) {
+  const auto* peer = find_peer(self, other);
+  if (const auto& options = self->state.options; options.on_transfer)
+    options.on_transfer({message, options.partition, peer != nullptr ? peer->node : std::string{}, bytes});
+}
+
+// One failure may be a change of the leader. After a second, only getting further than before is progress.
+void note_arrived_bytes(replica_pointer self, uint64_t bytes) {
+  auto& received = self->state.group.received;
+  self->state.group.arriving->bytes = static_cast<double>(bytes);
+  if (received.failures < 2 || bytes > received.most_bytes)
+    received.advanced_at = self->state.options.clock();
+  received.most_bytes = std::max(received.most_bytes, bytes);
+}
+
+void tell_arrival(replica_pointer self, std::string_view message) {
+  auto& arriving = *self->state.group.arriving;
+  arriving.told = steady_now(self);
+  log_transfer(self, message, arriving.offer.from, static_cast<uint64_t>(arriving.bytes));
+  tell_leader(self);
+}
+
 } // namespace
 
 log_time steady_now(replica_pointer self) {
@@ -248,6 +270,10 @@ void tell_leader(replica_pointer self) {
   report.term = log.term();
   report.node = leader_of(self);
   report.format = state.machine->format();
+  if (const auto& arriving = state.group.arriving) {
+    report.receiving_from = state.group.received.sender;
+    report.received_bytes = arriving->bytes;
+  }
   for (const auto& [key, value] : state.machine->settings())
     if (auto node = drained_node(key))
       report.draining.insert(std::move(*node));
@@ -325,10 +351,16 @@ group_status status(replica_pointer self) {
     member.match_index = one.match_index;
     if (one.last_contact)
       member.silent = log.sleeps() ? log_time{0} : now - *one.last_contact; // a connection would tell that it failed
+    if (const auto i = state.group.shipments.find(member.id); i != state.group.shipments.end() && i->second.offer)
+      member.sent_bytes = i->second.bytes;
     x.members.push_back(std::move(member));
   }
+  // An installation counts as progress, because the disk has alarms of its own.
+  x.received_at = state.log->installs() ? state.options.clock() : state.group.received.advanced_at;
   if (state.group.arriving)
     x.receiving = state.group.arriving->bytes;
+  if (state.group.arriving || state.group.failures.reasons().count(state.options.self) > 0)
+    x.receiving_from = state.group.received.sender;
   return x;
 }
 
@@ -407,6 +439,7 @@ void opened(replica_pointer self, member_id to, const transfer_opened& x) {
   i->second.bytes = 0;
   i->second.offer = state_offer{state.options.partition, state.options.self, x.transfer, x.applied, std::move(*offer)};
   send_offer(self, to, i->second);
+  log_transfer(self, "sending a Raft snapshot", to, std::nullopt);
 }
 
 } // namespace
@@ -445,6 +478,7 @@ void transfer_ended(replica_pointer self, const overwatch::transfer_ended& x) {
   auto& shipment = i->second;
   auto now = steady_now(self);
   shipment.offer.reset();
+  log_transfer(self, x.completed ? "sent a Raft snapshot" : "stopped sending a Raft snapshot", x.to, std::nullopt);
   if (x.completed) // installing takes longer for a larger state
     shipment.not_before = now + std::max<log_time>(shipping_pause, now - shipment.opened);
   else
@@ -481,30 +515,42 @@ void take_offer(replica_pointer self, const state_offer& x) {
       ? self->spawn<caf::detached>(state_receiver, options.receiving, state.links.db, x, owner, peer->handles.shipper)
       : self->spawn(state_receiver, options.receiving, state.links.db, x, owner, peer->handles.shipper);
   group.arriving = replica_state::arrival{std::move(receiver), x, 0, false};
+  group.received.sender = peer->node;
+  note_arrived_bytes(self, 0);
+  tell_arrival(self, "receiving a Raft snapshot");
 }
 
 void take_report(replica_pointer self, const receive_report& x) {
   auto& group = self->state.group;
   if (!group.arriving || group.arriving->offer.transfer != x.transfer)
     return;
+  constexpr log_time progress_interval{10'000};
+  if (x.phase != receive_phase::failed)
+    note_arrived_bytes(self, x.bytes);
   switch (x.phase) {
   case receive_phase::receiving:
-    group.arriving->bytes = static_cast<double>(x.bytes);
+    if (steady_now(self) - group.arriving->told >= progress_interval)
+      tell_arrival(self, "receiving a Raft snapshot");
     break;
   case receive_phase::received:
     if (!self->state.log->receive_snapshot(steady_now(self), group.arriving->offer.bytes)) {
       self->send_exit(group.arriving->receiver, caf::exit_reason::user_shutdown);
       group.arriving.reset();
+      tell_leader(self);
     }
     break;
   case receive_phase::installed:
+    log_transfer(self, "installed a Raft snapshot", group.arriving->offer.from, x.bytes);
     group.arriving.reset();
     restart_machine(self);
+    group.received = {{}, self->state.options.clock()};
     break;
   case receive_phase::failed:
     group.failures.fail(self->state.options.self, x.reason, group.arriving->offer.applied, steady_now(self));
     group.arriving.reset();
+    ++group.received.failures;
     report_snapshot_failure(self);
+    tell_leader(self);
     break;
   }
 }

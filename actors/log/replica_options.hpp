@@ -7,8 +7,18 @@
 #include "messages/access.hpp"
 
 #include <functional>
+#include <optional>
+#include <string_view>
 
 namespace overwatch {
+
+/// A step of a Raft snapshot transfer, for the node log.
+struct transfer_step {
+  std::string_view message; ///< a literal
+  partition_id partition = 0;
+  std::string node;              ///< at the other end
+  std::optional<uint64_t> bytes; ///< received so far
+};
 
 struct replica_options {
   partition_id partition = 0;
@@ -30,6 +40,7 @@ struct replica_options {
   std::function<timestamp()> clock = now;   ///< of the entry that begins a leadership
   std::string log_level;                    ///< of this node, while no setting names one; empty: the log stays as it is
   access_mode access = access_mode::closed; ///< of a cluster that begins here
+  std::function<void(const transfer_step&)> on_transfer; ///< must not block; may be empty
 };
 
 /// Whom a replica talks to. The scheduler, the hub and the metrics get every applied entry.

@@ -6,6 +6,7 @@
 #include "actors/log/task_reader.hpp"
 #include "actors/roles/supervisor.hpp"
 #include "actors/rollouts/rollout_manager.hpp"
+#include "config/log/log.hpp"
 
 #include <algorithm>
 
@@ -133,6 +134,12 @@ class replica_host_role final : public supervisor {
   void start_replica(partition& one) {
     const auto number = static_cast<partition_id>(own_.replicas.size());
     auto x = setup_->replica;
+    x.on_transfer = [](const transfer_step& step) {
+      log_fields fields{{"partition", step.partition}, {"node", step.node}};
+      if (step.bytes)
+        fields.emplace_back("bytes", *step.bytes);
+      log_line(severity::info, "replica", step.message, fields);
+    };
     if (setup_->membership) {
       x.partition = number;
       x.partitions = identity_->partitions;

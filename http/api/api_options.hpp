@@ -37,6 +37,11 @@ struct api_options : auth_options {
   bool accepts_edge_nodes = false; ///< this server has an edge port
   /// Returns the bytes that the store takes on the disk; called from any thread, and may block. May be empty.
   std::function<uint64_t()> store_bytes;
+  /// Returns why the node cannot serve while it migrates its store, with the progress, or else an empty string. Called
+  /// for every request, from any thread.
+  std::function<std::string()> migration = [] { return std::string{}; };
+  /// Returns the progress of each index that the node builds in the background; called from any thread.
+  std::function<std::vector<std::string>()> indexing = [] { return std::vector<std::string>{}; };
   /// Returns the current configuration; called from any thread.
   std::function<std::shared_ptr<const shown_configuration>()> configuration = [] {
     return std::make_shared<const shown_configuration>();

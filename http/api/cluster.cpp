@@ -18,6 +18,8 @@ void append_node(std::string& out, const node_summary& x) {
 void append_member(std::string& out, const group_member& x, const member_lag* lag) {
   object_writer json{out};
   add_fields(json, fields::replica_fields(), x).text("id", std::to_string(x.id));
+  if (x.sent_bytes)
+    json.integer("snapshot_bytes", *x.sent_bytes);
   if (lag != nullptr)
     json.boolean("behind", lag->is_behind);
   if (lag != nullptr && lag->entries)
@@ -28,6 +30,10 @@ void append_member(std::string& out, const group_member& x, const member_lag* la
 void append_group(std::string& out, const group_status& x, const lag_reply& lag = {}) {
   object_writer json{out};
   add_fields(json, fields::partition_fields(), x);
+  if (!x.receiving_from.empty())
+    json.text("receiving_from", x.receiving_from);
+  if (x.received_at)
+    json.number("received_seconds_ago", std::max(0.0, std::chrono::duration<double>(now() - *x.received_at).count()));
   json.array("members", x.members,
              [&](std::string& list, const group_member& one) { append_member(list, one, find_lag(lag, x, one)); });
   json.close();
@@ -44,7 +50,7 @@ response cluster_response(service& s, const caf::expected<cluster_status>& x) {
   json.array("nodes", x->nodes, append_node);
   auto& partitions = json.member("partitions");
   append_array(partitions, x->partitions, [&](const group_status& group) { append_group(partitions, group, lag); });
-  json.texts("removed", x->removed);
+  json.texts("removed", x->removed).texts("indexing", s.options.indexing());
   json.close();
   return out;
 }

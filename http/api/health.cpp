@@ -17,6 +17,8 @@ bool await_current_keys(const service& s) {
 
 // A node that refuses requests with an access key is not ready.
 caf::expected<node_status> ask_status(service& s) {
+  if (auto migration = s.options.migration(); !migration.empty())
+    return make_error(ec::unavailable, std::move(migration));
   auto status =
     s.gateway.ask<node_status>(status_request{}, std::min(health_timeout, milliseconds{s.options.request_timeout}));
   if (status && status->ready && !await_current_keys(s)) {

@@ -35,7 +35,8 @@ std::optional<double> mean_uptime(const std::vector<series_point>& points) {
 } // namespace
 
 std::string uptime_reader::read(const monitor_record& x) {
-  if (failed_ || std::chrono::steady_clock::now() > deadline_)
+  failed_ = failed_ || std::chrono::steady_clock::now() > deadline_;
+  if (failed_)
     return {};
   std::string out;
   object_writer json{out};

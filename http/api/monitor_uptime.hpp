@@ -13,6 +13,9 @@ public:
   /// Empty if the history could not be read, and for all monitors after that or after `time_limit`.
   std::string read(const monitor_record& x);
 
+  /// True if `read` has returned an empty string.
+  bool is_incomplete() const { return failed_; }
+
   static constexpr std::chrono::seconds time_limit{5};
 
 private:

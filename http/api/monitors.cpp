@@ -121,7 +121,11 @@ constexpr std::array<field_rule<monitor_body>, 6> own_monitor_members{{
   {"node_labels", [](const input& in, monitor_body& x) { read_node_labels(in, x.definition); }},
   {"thresholds", [](const input& in, monitor_body& x) { read_thresholds(in, x.definition.limits, x.sides); }},
   {"repair", [](const input& in, monitor_body& x) { read_repair(in, x.definition.repair); }},
-  {"by", [](const input& in, monitor_body& x) { read_text(in, 0, limits::label_bytes, x.by); }},
+  {"by",
+   [](const input& in, monitor_body& x) {
+     if (!in.value.is_null())
+       read_text(in, 0, limits::label_bytes, x.by);
+   }},
 }};
 
 // Which values of a metric are bad the kind knows: few days left, a long latency.
@@ -291,9 +295,12 @@ response list_monitors(service& s, const request& x) {
   if (!reply)
     return error_response(reply.error());
   uptime_reader uptime{s};
-  return list_response("monitors", reply->monitors, [&](std::string& out, const monitor_record& one) {
+  auto result = list_response("monitors", reply->monitors, [&](std::string& out, const monitor_record& one) {
     append_monitor(out, one, x.who, with_uptime ? &uptime : nullptr);
   });
+  if (uptime.is_incomplete())
+    result.header("Overwatch-Cut-Short", "true");
+  return result;
 }
 
 response get_monitor(service& s, const request& x) {
@@ -417,7 +424,10 @@ std::vector<route> monitor_routes() {
     route{"GET", "/api/overwatch/monitors", needs::viewer, list_monitors}
       .named("listMonitors", "List monitors with their readings")
       .takes(in_query("uptime", "boolean", "Include each monitor's `uptime`.").by_default("false"))
-      .returns(200, "Monitors", "All monitors."),
+      .returns(200, "Monitors", "All monitors.")
+      .with_header(in_header("Overwatch-Cut-Short", R"({"type": "string", "const": "true"})",
+                             "`true` if `uptime` is null for some monitors, because their history could not be read "
+                             "within 5 s. Request those monitors one by one.")),
     route{"GET", "/api/overwatch/monitors/{name}", needs::viewer, get_monitor}
       .named("getMonitor", "Get a monitor with its readings")
       .takes(name_parameter())
@@ -425,6 +435,7 @@ std::vector<route> monitor_routes() {
       .with_header(definition_tag_header())
       .fails_with({404}),
     route{"PUT", "/api/overwatch/monitors/{name}", needs::operator_, definition_handler<put_monitor>}
+      .ignores_reply_fields()
       .named("putMonitor", "Create, replace or update a monitor")
       .details("With `kind`, the body is a complete definition. Otherwise only the given fields change, and an option "
                "or metric that is null is removed.")

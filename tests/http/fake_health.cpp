@@ -68,6 +68,8 @@ caf::result<resources_state_reply> try_monitor(fake_node& node, const try_monito
 }
 
 caf::result<series_reply> series(fake_node&, const series_request& x) {
+  if (x.resource_id == "slow")
+    return make_error(ec::timed_out, "the history does not respond");
   series_reply reply;
   reply.unit = "%";
   reply.step = x.step;

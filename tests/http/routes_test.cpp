@@ -299,6 +299,19 @@ TEST_F(RoutesTest, PoolsAndWorkers) {
   EXPECT_EQ(call("PUT", "/pools/nothing", R"({"slots":7})").status, 404);
 }
 
+TEST_F(RoutesTest, ANodeThatMigratesReportsItsProgressInsteadOfWaiting) {
+  server.reset();
+  options.migration = [] { return std::string{"the node is migrating: 5 of 9"}; };
+  start();
+  for (const auto& reply :
+       {call("POST", "/tasks", R"({"name":"n"})"), call("GET", "/cluster"), call("GET", "/health/ready")}) {
+    EXPECT_EQ(reply.status, 503);
+    EXPECT_THAT(reply.body, HasSubstr("migrating: 5 of 9"));
+  }
+  EXPECT_EQ(json_of(call("GET", "/health")).at("problem").as_string(), "the node is migrating: 5 of 9");
+  EXPECT_EQ(call("GET", "/health/live").status, 200);
+}
+
 TEST_F(RoutesTest, Health) {
   auto health = json_of(call("GET", "/health"));
   EXPECT_EQ(health.at("status").as_string(), "healthy");

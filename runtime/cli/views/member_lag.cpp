@@ -1,7 +1,9 @@
 #include "runtime/cli/views/member_lag.hpp"
 
 #include "config/text/strings.hpp"
+#include "messages/snapshot_progress.hpp"
 #include "runtime/cli/render/json_fields.hpp"
+#include "runtime/cli/render/text.hpp"
 
 #include <boost/json.hpp>
 
@@ -22,6 +24,21 @@ replica_lag lag_of(const boost::json::value& group, const boost::json::value& me
   const auto last = count_of(group, "last_index");
   const auto entries = last - std::min(last, count_of(member, "match_index"));
   return {true, entries > 0, entries};
+}
+
+bool is_receiving_state(const boost::json::value& cluster) {
+  const auto& groups = list_of(cluster, "partitions");
+  return std::any_of(groups.begin(), groups.end(), [](const auto& group) {
+    const auto seconds = number_of(group, "received_seconds_ago");
+    return seconds && *seconds < static_cast<double>(snapshot_stall_time.count());
+  });
+}
+
+std::string snapshot_progress_of(const boost::json::value& group) {
+  const auto sender = text_of(group, "receiving_from");
+  return sender.empty() ? std::string{}
+                        : "receiving a Raft snapshot from " + sender + ": " +
+                            format_bytes(number_of(group, "receiving_bytes").value_or(0)) + " so far";
 }
 
 std::string note_on_unknown_lag(const boost::json::value& cluster) {

@@ -20,4 +20,10 @@ replica_lag lag_of(const boost::json::value& group, const boost::json::value& me
 /// A sentence that names the leaders which have not reported the lag of their replicas; empty if there are none.
 std::string note_on_unknown_lag(const boost::json::value& cluster);
 
+/// True if a Raft snapshot transfer to the queried node has made progress lately. That node may then know no leader.
+bool is_receiving_state(const boost::json::value& cluster);
+
+/// Describes the transfer of this partition to the queried node. Empty if there is none.
+std::string snapshot_progress_of(const boost::json::value& group);
+
 } // namespace overwatch::cli

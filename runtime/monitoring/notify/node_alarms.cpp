@@ -1,5 +1,7 @@
 #include "runtime/monitoring/notify/node_alarms.hpp"
 
+#include "messages/snapshot_progress.hpp"
+
 namespace overwatch {
 
 void node_alarms::judge(const std::string& metric, bool is_bad, const std::string& message, timestamp since,
@@ -49,11 +51,22 @@ std::vector<alert_record> node_alarms::judge(const node_status& status, const cl
   for (const auto& node : cluster.nodes)
     if (!node.up)
       away += (away.empty() ? "" : ", ") + node.node;
-  judge("no_majority", leaderless > 0,
+  const auto is_stuck = leaderless > 0 && !is_receiving_state(cluster, now);
+  const auto unreachable = away.empty() ? "" : " Unreachable from this node: " + away + ".";
+  std::string stalled; // while its sender is up, this is no lost quorum
+  for (const auto& x : cluster.partitions)
+    for (const auto& node : cluster.nodes)
+      if (node.up && !x.receiving_from.empty() && node.node == x.receiving_from)
+        stalled = describe_receiving(x.partition, x.receiving_from, x.receiving);
+  judge("snapshot_stalled", is_stuck && !stalled.empty(),
+        "There has been no progress for " + std::to_string(snapshot_stall_time.count()) + " s while " + stalled +
+          ". Run `overwatch doctor` on this node." + unreachable,
+        now, now, result);
+  judge("no_majority", is_stuck && stalled.empty(),
         std::to_string(leaderless) + " of " + std::to_string(cluster.partitions.size()) +
           " partitions have no leader (quorum lost). They cannot accept or start tasks until a majority of the nodes "
           "are up and connected." +
-          (away.empty() ? "" : " Unreachable from this node: " + away + "."),
+          unreachable,
         since, now, result);
   return result;
 }

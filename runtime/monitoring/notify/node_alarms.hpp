@@ -9,7 +9,8 @@
 
 namespace overwatch {
 
-/// What a node must say of itself when the log cannot: that the disk is full, or that a partition has no majority.
+/// What a node must say of itself when the log cannot: that the disk is full, that a partition has no majority, or
+/// that the Raft snapshot which it waits for has stalled.
 /// Nothing but a judgement: who owns it looks, and passes on what it says.
 class node_alarms {
 public:

@@ -61,6 +61,12 @@ TEST(MonitorsTest, ShowUptimeAndPingUrl) {
               HasSubstr(node.url() + "/api/overwatch/ping/backup/t\n"));
 }
 
+TEST(MonitorsTest, TheListReportsMissingUptime) {
+  stub_node node;
+  node.on("GET /monitors?uptime=true", {200, R"({"monitors":[]})", "Overwatch-Cut-Short: true\r\n"});
+  EXPECT_THAT(run_command({"monitors", "--url", node.url()}).err, HasSubstr("could not be read in time"));
+}
+
 TEST(MonitorsTest, ShowSaysWhatIsBadAndWhatIsDone) {
   stub_node node;
   node.on("GET /monitors/web", {200, web});

@@ -38,6 +38,20 @@ TEST(DoctorClusterTest, SaysWhoIsDownBehindAndOld) {
                           StartsWith("problem: no leader for partition 1 since ")));
 }
 
+TEST(DoctorClusterTest, ShowsTheProgressOfASnapshotAndAdvisesNoRecovery) {
+  auto after = [](const std::string& seconds) {
+    return answering({{"/cluster", R"({"node":"b","nodes":[],"indexing":["indexing partition 2: 5 of at most 9 tasks"],
+      "partitions":[{"partition":0,"leader":null,"receiving_from":"a","receiving_bytes":900,"received_seconds_ago":)" +
+                                     seconds + R"(},{"partition":1,"leader":null}]})"}});
+  };
+  EXPECT_THAT(found_by(check_cluster, after("2")),
+              ElementsAre(StartsWith("warning: partition 0 is receiving a Raft snapshot from a: 900 B so far"),
+                          StartsWith("warning: partition 1 waits for its Raft snapshot"),
+                          StartsWith("note: this node is indexing partition 2: 5 of at most 9 tasks")));
+  EXPECT_THAT(found_by(check_cluster, after("45")).front(),
+              AllOf(StartsWith("problem: partition 0 "), HasSubstr("the transfer has stalled")));
+}
+
 TEST(DoctorClusterTest, SaysWhomANewOneWaitsFor) {
   const auto x = answering({{"/cluster", R"({"node":"a","waiting_for":"b and c","nodes":[]})"}});
   EXPECT_THAT(found_by(check_cluster, x),

@@ -327,6 +327,19 @@ TEST_F(MonitorsTest, UptimeComesFromTheHistory) {
   EXPECT_EQ(call("GET", "/monitors?uptime=perhaps").status, 422);
 }
 
+TEST_F(MonitorsTest, AListThatLacksSomeUptimeIsMarkedAsIncomplete) {
+  put(R"({"kind":"service"})");
+  EXPECT_EQ(call("GET", "/monitors?uptime=true").headers.count("overwatch-cut-short"), 0U);
+  {
+    const std::lock_guard lock{node->mutex};
+    auto& slow = node->monitors["slow"] = node->monitors.at("web");
+    slow.name = "slow";
+    slow.created_at -= std::chrono::hours{1};
+  }
+  EXPECT_EQ(call("GET", "/monitors?uptime=true").headers["overwatch-cut-short"], "true");
+  EXPECT_EQ(call("GET", "/monitors").headers.count("overwatch-cut-short"), 0U);
+}
+
 // The released quickstart script matches these two fields as one string.
 TEST_F(MonitorsTest, ResourcesDirectlyFollowTheStatus) {
   put(R"({"kind":"service"})");

@@ -216,6 +216,30 @@ TEST(NodeAlarmsTest, MajorityIsMissedAfterAnElectionWouldHaveBeenOver) {
   EXPECT_THAT(found[0].message, testing::AllOf(HasSubstr("1 of 2 partitions"), HasSubstr("db2")));
 }
 
+TEST(NodeAlarmsTest, ANodeThatReceivesTheStatePagesOnlyWithoutProgress) {
+  node_alarms alarms{"db2"};
+  cluster_status cluster;
+  cluster.partitions.resize(2);
+  for (auto& x : cluster.partitions)
+    x.leaderless_since = time_of(100);
+  cluster.partitions[0].receiving_from = "db1";
+  cluster.partitions[0].receiving = 5 << 20;
+  cluster.partitions[0].received_at = time_of(500);
+  cluster.nodes.resize(1);
+  cluster.nodes[0].node = "db1";
+  cluster.nodes[0].up = true;
+  EXPECT_TRUE(alarms.judge({}, cluster, time_of(529)).empty());
+  auto found = alarms.judge({}, cluster, time_of(530));
+  ASSERT_EQ(found.size(), 1U);
+  EXPECT_EQ(found[0].metric, "snapshot_stalled");
+  EXPECT_THAT(found[0].message, HasSubstr("from node db1 (5 MiB so far)"));
+  cluster.nodes[0].up = false;
+  found = alarms.judge({}, cluster, time_of(540));
+  ASSERT_EQ(found.size(), 2U);
+  EXPECT_EQ(found[0].state, alert_state::resolved);
+  EXPECT_EQ(found[1].metric, "no_majority");
+}
+
 TEST(AlertReminderTest, RepeatsWhatTheReceiverAcceptedUntilFiveMinutesAfterItsEnd) {
   auto alert = full_disk();
   auto later = time_of(night + 3'600);

@@ -1,5 +1,5 @@
 // Monitors with their heartbeat bars, uptime and current readings.
-import {address, get, getTagged, post, put} from '../core/api.js';
+import {address, get, getTagged, page, post, put} from '../core/api.js';
 import {count} from '../core/format.js';
 import {Empty, Notice, PageHeader, Panel, Stat} from '../core/layout.js';
 import {useMay} from '../core/me.js';
@@ -45,13 +45,16 @@ const groups = {down: ['critical', 'unhealthy'], degraded: ['degraded'], no_data
 
 export function Monitors({path, query}) {
   const found = useData((signal) => get('monitors', {}, signal), [], {every: 10000, wants: ofAlerts});
-  const uptimes = useData(async (signal) => new Map((await get('monitors', {uptime: true}, signal)).monitors.map((x) => [x.name, x.uptime])), [], {every: 60000});
+  const uptimes = useData(async (signal) => {
+    const {rows, cut} = await page('monitors', {uptime: true}, signal);
+    return {cut, byName: new Map(rows.monitors.map((x) => [x.name, x.uptime]))};
+  }, [], {every: 60000});
   const may = useMay('operator');
   const period = query.get('period') || '';
   const all = worstFirst((found.data?.monitors ?? []).map((x) => ({...x, id: x.name, status: statusOf(x)})), (x) => x.name);
   const searched = all.filter((x) => matches(query.get('q'), x.name, x.kind, x.target, x.description, x.options?.tags));
   const inGroup = (group) => searched.filter((x) => groups[group]?.includes(x.status) ?? true);
-  const uptime = (x) => uptimes.data?.get(x.name)?.[period === '30d' ? 'month' : 'day'];
+  const uptime = (x) => uptimes.data?.byName.get(x.name)?.[period === '30d' ? 'month' : 'day'];
   const filters = [['', 'All'], ['down', 'Unhealthy'], ['degraded', 'Degraded'], ['no_data', 'No data'], ['healthy', 'Healthy'], ['paused', 'Paused']]
     .map(([group, title]) => [group, title, inGroup(group).length]).filter(([group, , n]) => n || group === '' || group === query.get('status'));
   return html`<div class="toolbar"><${Search} path=${path} query=${query} label="Search monitors" />
@@ -69,7 +72,8 @@ export function Monitors({path, query}) {
         {name: periods.find(([value]) => value === period)?.[1] ?? periods[0][1], class: 'bare tight', of: (x) => html`<${HeartbeatBar} monitor=${x} period=${period} />`},
         {name: period === '30d' ? 'Uptime, 30 d' : 'Uptime, 24 h', class: 'number', sort: uptime, of: (x) => html`<span class=${uptimeTone(uptime(x))}>${uptimeText(uptime(x))}</span>`},
         {name: 'Trend', class: 'optional', of: (x) => html`<${Trend} monitor=${x} period=${period} />`},
-        {name: 'Interval', class: 'number', sort: (x) => x.interval, of: (x) => x.options?.cron || exactDuration(x.interval)}]} /></${Loaded}>`;
+        {name: 'Interval', class: 'number', sort: (x) => x.interval, of: (x) => x.options?.cron || exactDuration(x.interval)}]} /></${Loaded}>
+    ${uptimes.data?.cut && html`<p class="quiet small">The uptime of some monitors could not be read in time. Open a monitor to see it.</p>`}`;
 }
 
 const expectedText = (x) => (x.options.cron ? `${x.options.cron} (${x.time_zone})` : `every ${exactDuration(x.interval)}`);

@@ -8,7 +8,7 @@ import {go, link} from '../core/route.js';
 import {length} from '../core/time.js';
 import {Action, html, Loaded, say, Status, Table, Time, useData} from '../core/ui.js';
 import {Fleet, NodePage} from './fleet.js';
-import {Ask, linkWith, matches, Named, Parts, Search} from './parts.js';
+import {Ask, linkWith, matches, Named, Parts, Search, size} from './parts.js';
 import {RolloutPage, Rollouts} from './rollouts.js';
 import {saveSetting} from './save_setting.js';
 
@@ -45,12 +45,14 @@ function Partitions() {
     await post(`cluster/partitions/${x.partition}/transfer`, node ? {node} : {});
     setTimeout(found.reload, 500);
   };
+  const receiving = groups.some((x) => x.received_seconds_ago < 30);
   const columns = [
     {name: 'Partition', sort: (x) => x.partition, of: (x) => html`<strong>Partition ${x.partition}</strong>`},
-    {name: 'Leader', sort: (x) => x.leader, of: (x) => x.leader || html`<${Status} value="unhealthy" word="no leader" /> since <${Time} value=${x.leaderless_since} />`},
+    {name: 'Leader', sort: (x) => x.leader, of: (x) => x.leader || (receiving ? 'not known yet'
+      : html`<${Status} value="unhealthy" word="no leader" /> since <${Time} value=${x.leaderless_since} />`)},
     {name: 'Term', class: 'number', of: (x) => count(x.term)},
     {name: 'Committed', class: 'number', of: (x) => count(x.commit_index)},
-    {name: 'Applied', class: 'number', of: (x) => (x.receiving_bytes === undefined ? count(x.applied_index) : 'receiving a snapshot')},
+    {name: 'Applied', class: 'number', of: (x) => (x.receiving_bytes === undefined ? count(x.applied_index) : `receiving a snapshot: ${size(x.receiving_bytes)}`)},
     {name: 'Replicas', class: 'wide bare', of: (x) => html`<span class="chips">${x.members.map((member) => html`<${Replica} group=${x} member=${member} up=${up.has(member.node)} />`)}</span>`},
   ];
   if (may && up.size > 1) columns.push({name: 'Actions', class: 'actions', of: (x) => html`<${Ask} button="Transfer…" yes="Transfer"

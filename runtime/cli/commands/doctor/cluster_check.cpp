@@ -1,5 +1,6 @@
 #include "config/text/strings.hpp"
 #include "runtime/cli/commands/doctor/checks.hpp"
+#include "runtime/cli/render/field_text.hpp"
 #include "runtime/cli/render/json_fields.hpp"
 #include "runtime/cli/render/text.hpp"
 #include "runtime/cli/views/member_lag.hpp"
@@ -36,8 +37,19 @@ void judge_nodes(const json::value& cluster, report& out) {
     out.warn("the nodes run different versions (" + all + "): upgrade all to the newest");
 }
 
-void judge_group(const json::value& group, report& out) {
+void judge_group(const json::value& group, bool is_receiving, report& out) {
   const auto partition = "partition " + text_of(group, "partition");
+  if (const auto progress = snapshot_progress_of(group); !progress.empty()) {
+    if (is_receiving)
+      out.warn(partition + " is " + progress + ". No action is needed while that grows");
+    else
+      out.fail(partition + " is " + progress + ", but the transfer has stalled: check the network and both disks");
+    return;
+  }
+  if (text_of(group, "leader").empty() && is_receiving) {
+    out.warn(partition + " waits for its Raft snapshot. No action is needed");
+    return;
+  }
   if (text_of(group, "leader").empty()) {
     out.fail("no leader for " + partition + " since " + short_time(text_of(group, "leaderless_since")) +
              ", so its tasks cannot progress: a quorum (more than half of its nodes) must be up and connected"
@@ -46,7 +58,10 @@ void judge_group(const json::value& group, report& out) {
     return;
   }
   for (const auto& member : list_of(group, "members"))
-    if (const auto lag = lag_of(group, member); lag.is_behind)
+    if (const auto sent = number_of(member, "snapshot_bytes"))
+      out.warn(text_of(member, "node") + " is receiving " + partition + " as a Raft snapshot: " + format_bytes(*sent) +
+               " so far. No action is needed while that grows");
+    else if (const auto lag = lag_of(group, member); lag.is_behind)
       out.warn(text_of(member, "node") + " is " +
                (lag.entries > 0 ? format_count(lag.entries) + " Raft log entries " : "") + "behind in " + partition +
                ": it catches up automatically; if the lag grows, check its disk and network");
@@ -73,10 +88,14 @@ void check_cluster(const subject& x, report& out) {
   if (cluster.is_null())
     return;
   if (const auto waits = text_of(cluster, "waiting_for"); !waits.empty())
-    out.fail("this node has not joined a cluster yet and is waiting for " + waits);
+    out.fail((text_of(cluster, "cluster_id").empty() ? "this node has not joined a cluster yet and is waiting for "
+                                                     : "this node is not ready and is waiting for ") +
+             waits);
   judge_nodes(cluster, out);
   for (const auto& group : list_of(cluster, "partitions"))
-    judge_group(group, out);
+    judge_group(group, is_receiving_state(cluster), out);
+  if (const auto indexing = joined_field(cluster, "indexing"); !indexing.empty())
+    out.note("this node is " + indexing + ". Lists are slower until that is done");
   if (const auto note = note_on_unknown_lag(cluster); !note.empty())
     out.note(note);
   check_overdue_edges(x.answers.at("/edges"), out);

@@ -95,7 +95,8 @@ void check_node(const subject& x, report& out) {
   const auto started = parse_api_time(text_of(health, "started_at"));
   const auto uptime = started ? std::chrono::duration<double>(now() - *started).count() : 0;
   const auto version = text_of(health, "version");
-  out.good(text_of(health, "node") + " responds at " + x.answers.url + ", version " + version +
+  const auto name = text_of(health, "node");
+  out.good((name.empty() ? "the node" : name) + " responds at " + x.answers.url + ", version " + version +
            (x.process ? ", " + x.process_text() : "") + (uptime > 0 ? ", up for " + format_duration(uptime) : ""));
   if (!x.answers.missing.empty())
     out.fail("GET " + x.answers.missing +

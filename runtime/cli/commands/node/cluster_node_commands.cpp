@@ -72,7 +72,9 @@ std::string members_of(const json::value& group) {
     std::string note = node == text_of(group, "leader") ? "leader" : "";
     if (text_of(member, "role") == "learner")
       note = "learner";
-    if (const auto lag = lag_of(group, member); lag.is_behind)
+    if (const auto sent = number_of(member, "snapshot_bytes"))
+      note += (note.empty() ? "" : ", ") + ("received " + format_bytes(*sent) + " of a Raft snapshot");
+    else if (const auto lag = lag_of(group, member); lag.is_behind)
       note += (note.empty() ? "" : ", ") + (lag.entries > 0 ? format_count(lag.entries) + " behind" : "behind");
     result += (result.empty() ? "" : ", ") + node + (note.empty() ? "" : " (" + note + ")");
   }
@@ -88,16 +90,22 @@ void print_partitions(const command_context& context, const json::value& cluster
                 {"REPLICAS"}}};
   for (const auto& group : list_of(cluster, "partitions")) {
     auto leader = text_of(group, "leader");
+    const auto is_lost = leader.empty() && !is_receiving_state(cluster);
     if (leader.empty())
-      leader = "none since " + short_time(text_of(group, "leaderless_since"));
+      leader = is_lost ? "none since " + short_time(text_of(group, "leaderless_since")) : "not known yet";
     groups.add({text_of(group, "partition"),
-                {leader, text_of(group, "leader").empty() ? colour::red : colour::plain},
+                {leader, is_lost ? colour::red : colour::plain},
                 text_of(group, "term"),
                 text_of(group, "commit_index"),
                 text_of(group, "applied_index"),
                 members_of(group)});
   }
   groups.print(context.console);
+  for (const auto& group : list_of(cluster, "partitions"))
+    if (const auto progress = snapshot_progress_of(group); !progress.empty())
+      context.console.out << "partition " << text_of(group, "partition") << " is " << printable(progress) << '\n';
+  if (const auto indexing = joined_field(cluster, "indexing"); !indexing.empty())
+    context.console.out << "this node is " << printable(indexing) << '\n';
   if (const auto note = note_on_unknown_lag(cluster); !note.empty())
     context.console.out << printable(note) << '\n';
 }
@@ -105,7 +113,9 @@ void print_partitions(const command_context& context, const json::value& cluster
 void print_cluster(const command_context& context, const json::value& cluster) {
   const auto waits = text_of(cluster, "waiting_for");
   if (!waits.empty())
-    context.console.out << "this node has not joined a cluster yet: " << waits << "\n\n";
+    context.console.out << (text_of(cluster, "cluster_id").empty() ? "this node has not joined a cluster yet: "
+                                                                   : "this node is not ready and is waiting for ")
+                        << waits << "\n\n";
   print_nodes(context, cluster);
   context.console.out << '\n';
   print_partitions(context, cluster);
