@@ -17,10 +17,18 @@ namespace json = boost::json;
 constexpr size_t problems_shown = 20;
 constexpr size_t plans_shown = 100; // of a dry run
 
+// A node of an earlier release may not report `complete`.
+bool is_incomplete_backup(const json::value& backup) {
+  return find_field(backup, "missing") != nullptr ||
+         (find_field(backup, "complete") != nullptr && !is_true(backup, "complete"));
+}
+
 std::string flaws_of(const json::value& backup) {
   std::string result;
   for (const auto& part : list_of(backup, "missing"))
     result += (result.empty() ? "INCOMPLETE without " : " and ") + text_of(part);
+  if (result.empty() && is_incomplete_backup(backup))
+    result = "INCOMPLETE";
   for (const char* name : {"unreadable", "vanished", "changed"})
     if (const auto count = count_of(backup, name); count > 0)
       result += (result.empty() ? "" : ", ") + std::to_string(count) + " " + name;
@@ -30,7 +38,7 @@ std::string flaws_of(const json::value& backup) {
 }
 
 colour colour_of_flaws(const json::value& backup) {
-  return is_true(backup, "damaged") || find_field(backup, "missing") != nullptr ? colour::red : colour::yellow;
+  return is_true(backup, "damaged") || is_incomplete_backup(backup) ? colour::red : colour::yellow;
 }
 
 std::string sources_of(const json::value& backup) {
@@ -173,6 +181,7 @@ bool print_backup(const console& console, const json::value& result) {
     add_verified(facts, result);
   facts.add("backup", text_of(result, "backup"));
   facts.add("problems", flaws_of(result), colour_of_flaws(result));
+  facts.add("fix", text_of(result, "fix"));
   facts.add("repository", text_of(result, "destination"));
   facts.add("target", text_of(result, "target"));
   if (action == "restore" && is_true(result, "dry_run"))

@@ -15,16 +15,6 @@ std::vector<procfs::mount> read_host_mounts() {
   return procfs::read("/proc/1/mountinfo", procfs::parse_mountinfo);
 }
 
-const procfs::mount* mount_containing(const std::vector<procfs::mount>& mounts, const std::string& path) {
-  const procfs::mount* result = nullptr;
-  for (const auto& mount : mounts) {
-    auto contains = mount.point == "/" || (path + "/").rfind(mount.point + "/", 0) == 0;
-    if (contains && (result == nullptr || mount.point.size() >= result->point.size())) // a later mount is on top
-      result = &mount;
-  }
-  return result;
-}
-
 bool ext4_stopped_writing(const std::string& device, const std::string& root) {
   std::error_code no_block_device;
   auto name = std::filesystem::read_symlink(root + "/sys/dev/block/" + device, no_block_device).filename().string();

@@ -12,9 +12,6 @@ namespace overwatch::monitors {
 /// The mounts of process 1 if this process is the main process of a systemd service; otherwise empty.
 std::vector<procfs::mount> read_host_mounts();
 
-/// The entry of `mounts` that contains `path`, which is absolute and has no symbolic links. Null if there is none.
-const procfs::mount* mount_containing(const std::vector<procfs::mount>& mounts, const std::string& path);
-
 /// True if ext4 has stopped writing to `device` (`major:minor`) after an error. Recent kernels do that without setting
 /// the mount's read-only flag. Debian 12 has no other sign of it, so an error since boot on a file system with
 /// `errors=remount-ro` counts until fsck clears it. `root` is where the machine's file system begins.

@@ -241,6 +241,16 @@ std::vector<mount> parse_mountinfo(std::string_view text) {
   return result;
 }
 
+const mount* mount_containing(const std::vector<mount>& mounts, const std::string& path) {
+  const mount* result = nullptr;
+  for (const auto& x : mounts) {
+    auto contains = x.point == "/" || (path + "/").rfind(x.point + "/", 0) == 0;
+    if (contains && (result == nullptr || x.point.size() >= result->point.size())) // a later mount is on top
+      result = &x;
+  }
+  return result;
+}
+
 std::optional<std::string> parse_cgroup_path(std::string_view text, std::string_view controller) {
   for (auto line : lines_of(text)) {
     auto first = line.find(':');

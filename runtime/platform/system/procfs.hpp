@@ -105,6 +105,9 @@ struct mount {
 };
 std::vector<mount> parse_mountinfo(std::string_view text);
 
+/// The entry of `mounts` that contains `path`, which is absolute and has no symbolic links. Null if there is none.
+const mount* mount_containing(const std::vector<mount>& mounts, const std::string& path);
+
 /// The line of /proc/self/cgroup for `controller` (version 1), or for "" (version 2).
 std::optional<std::string> parse_cgroup_path(std::string_view text, std::string_view controller);
 

@@ -12,6 +12,7 @@ overwatch_library(backup LOOPS
     data_backup.cpp
     earlier_backup.cpp
     entry.cpp
+    expected_mounts.cpp
     file_bytes.cpp
     listing.cpp
     manifest.cpp

@@ -16,6 +16,7 @@
 #include <sys/stat.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <cstdlib>
 #include <memory>
 #include <set>
@@ -239,6 +240,7 @@ std::string parse_request(std::string_view payload, const settings& config, back
   in.flag("one_file_system", request.one_file_system);
   in.flag("sqlite", request.sqlite);
   in.flag("check_space", request.check_space);
+  in.texts("accept_unmounted", request.accept_unmounted, true);
   request.backup = request.what == action::restore ? "latest" : "";
   in.text("backup", request.backup);
   in.path("target", request.target);
@@ -256,12 +258,27 @@ std::string parse_request(std::string_view payload, const settings& config, back
   return error.empty() ? missing_of(request) : error;
 }
 
+std::string read_accepted_mounts(const json::value& value, std::vector<std::string>& points) {
+  json::object fields;
+  fields["accept_unmounted"] = value;
+  field_reader in{fields};
+  in.texts("accept_unmounted", points, true);
+  return in.error();
+}
+
 place_guard::place_guard(const settings& config) {
   for (const auto& root : config.backup.roots) {
     std::unique_ptr<char, decltype(&std::free)> resolved{::realpath(root.c_str(), nullptr), &std::free};
     if (resolved)
       roots_.emplace_back(resolved.get());
+    else
+      note_unusable(root, errno);
   }
+}
+
+void place_guard::note_unusable(const std::string& root, int error) {
+  unusable_ += "; the root '" + root +
+               (error == ENOENT ? "' does not exist, so create or mount it" : "' is not accessible to the node's user");
 }
 
 std::string place_guard::resolve(const std::string& path, std::string_view field) {
@@ -278,6 +295,9 @@ void place_guard::check(const std::string& path, std::string_view field, const s
   auto under = [&](const std::string& root) { return is_within(path, root); };
   if (std::any_of(roots_.begin(), roots_.end(), under) || std::any_of(always.begin(), always.end(), under))
     return;
+  if (!unusable_.empty())
+    throw backup_failed{std::string{field} + " resolves to '" + path + "', which is in no usable root of backup.roots" +
+                        unusable_};
   const auto allowed = strings::join(roots_, ", ");
   throw backup_failed{std::string{field} + " resolves to '" + path +
                       "', which is outside backup.roots (allowed: " + (allowed.empty() ? "nothing" : allowed) +

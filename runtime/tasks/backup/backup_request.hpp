@@ -4,6 +4,8 @@
 #include "runtime/tasks/backup/prune.hpp"
 #include "runtime/tasks/backup/selection.hpp"
 
+#include <boost/json/fwd.hpp>
+
 #include <optional>
 #include <string>
 #include <string_view>
@@ -38,6 +40,7 @@ struct backup_request {
   bool one_file_system = false;
   bool sqlite = true;
   bool check_space = true;
+  std::vector<std::string> accept_unmounted; ///< mount points of earlier backups that may be gone
 
   std::string backup; ///< id; of list: what is in it
   std::string target;
@@ -56,6 +59,9 @@ struct backup_request {
 /// the way out.
 std::string parse_request(std::string_view payload, const settings& config, backup_request& request);
 
+/// Reads `accept_unmounted` of a payload. Returns an error like `parse_request`.
+std::string read_accepted_mounts(const boost::json::value& value, std::vector<std::string>& points);
+
 /// Guards what payloads name: they may come from anybody who reaches the API.
 class place_guard {
 public:
@@ -68,7 +74,10 @@ public:
   static std::string resolve(const std::string& path, std::string_view field);
 
 private:
+  void note_unusable(const std::string& root, int error);
+
   std::vector<std::string> roots_; // resolved
+  std::string unusable_;           // a clause for each root that could not be resolved
 };
 
 /// The content of a key file. Throws when it cannot be read, is short, or open to others.

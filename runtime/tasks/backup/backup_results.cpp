@@ -97,7 +97,7 @@ void add(json::object& result, const manifest& x) {
   result["vanished"] = c.vanished;
   result["changed"] = c.changed;
   const auto missing = missing_parts(x);
-  result["complete"] = missing.empty();
+  result["complete"] = is_complete(x);
   if (!missing.empty())
     result["missing"] = texts(missing);
 }
@@ -124,7 +124,13 @@ void add(json::object& result, const restore_counts& x) {
 }
 
 std::string incompleteness_of(const manifest& x) {
-  return "backup " + x.id + " is INCOMPLETE: it lacks " + printable_path(strings::join(missing_parts(x), ", "));
+  const auto missing = missing_parts(x);
+  const auto count = x.counts.unreadable;
+  const auto unreadable = std::to_string(count) + (count == 1 ? " path" : " paths") + " could not be read";
+  return "backup " + x.id + " is INCOMPLETE: " +
+         (missing.empty() ? unreadable
+                          : (count > missing.size() ? unreadable + ", and " : "") + "it lacks " +
+                              printable_path(strings::join(missing, ", ")));
 }
 
 std::string summary_of(const manifest& x) {
@@ -140,7 +146,7 @@ std::string summary_of(const manifest& x) {
   if (c.taken() == 0)
     return "backup " + x.id +
            " is EMPTY: " + (flaws.empty() ? "its sources contain no files" : "its sources could not be read" + flaws);
-  if (!missing_parts(x).empty())
+  if (!is_complete(x))
     return incompleteness_of(x);
   return "backup " + x.id + " completed" + flaws + ": " + std::to_string(c.files) + " files, " + size_text(c.bytes) +
          ", " + size_text(c.new_bytes) + " new, stored in " + size_text(c.stored_bytes);

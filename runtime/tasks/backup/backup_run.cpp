@@ -1,5 +1,7 @@
 #include "runtime/tasks/backup/backup_run.hpp"
 
+#include "config/text/path_text.hpp"
+#include "config/text/strings.hpp"
 #include "runtime/tasks/backup/sqlite_copy.hpp"
 #include "runtime/snapshots/mapped_writes.hpp"
 #include "runtime/snapshots/metadata.hpp"
@@ -33,6 +35,18 @@ owned_fd open_to_read(int directory, const std::string& name) {
   if (!result && errno == EPERM) // another's file
     result = owned_fd{::openat(directory, name.c_str(), flags)};
   return result;
+}
+
+std::string fix_for_unreadable(const std::string& path, int error) {
+  const auto exclusion = "--exclude " + strings::shell_quoted(path_to_text(path));
+  if (error != EACCES && error != EPERM)
+    return "Repair it, or add " + exclusion;
+  return "Add " + exclusion + ", or let the node read it: " + how_to_grant_reading;
+}
+
+bool is_still_link(int directory, const std::string& name) {
+  struct stat st {};
+  return ::fstatat(directory, name.c_str(), &st, AT_SYMLINK_NOFOLLOW) == 0 ? S_ISLNK(st.st_mode) : errno != ENOENT;
 }
 
 } // namespace
@@ -69,15 +83,24 @@ void backup_run::report() {
   options_.progress(counts_.read_bytes, std::max(planned_, counts_.read_bytes), current_);
 }
 
-void backup_run::miss(problem_kind kind, const std::string& path, const std::string& reason) {
+void backup_run::fail(const std::string& path, const std::string& reason, std::string fix) {
+  problems_.add(problem_kind::unreadable, path, reason, std::move(fix));
+  parts_.note_failure(path);
+  ++counts_.unreadable;
+}
+
+void backup_run::miss(problem_kind kind, const std::string& path, const std::string& reason, int error) {
+  if (kind == problem_kind::unreadable) {
+    // Patterns do not exclude a source itself, but the exclusion that the error recommends must work.
+    if (std::find(options_.excludes.begin(), options_.excludes.end(), path) == options_.excludes.end())
+      fail(path, reason, fix_for_unreadable(path, error));
+    return;
+  }
   std::string database; // whose own files come and go while it is used
   if (kind == problem_kind::vanished && snapshots::is_sqlite_companion(path, database) &&
       databases_.count(database) != 0)
     return;
   problems_.add(kind, path, reason);
-  if (kind == problem_kind::unreadable)
-    parts_.note_failure(path);
-  counts_.unreadable += kind == problem_kind::unreadable ? 1 : 0;
   counts_.vanished += kind == problem_kind::vanished ? 1 : 0;
   counts_.changed += kind == problem_kind::changed ? 1 : 0;
   counts_.notes += kind == problem_kind::note ? 1 : 0;
@@ -128,7 +151,7 @@ void backup_run::visit(int directory, const std::string& name, const std::string
     try {
       x.target = snapshots::read_target(directory, name, path);
     } catch (const std::exception& error) {
-      miss(problem_kind::unreadable, path, error.what());
+      miss(is_still_link(directory, name) ? problem_kind::unreadable : problem_kind::vanished, path, error.what());
       return;
     }
   }
@@ -188,8 +211,9 @@ void backup_run::visit_file(int directory, const std::string& name, const std::s
   auto file = open_to_read(directory, name);
   struct stat opened {};
   if (!file || ::fstat(file.get(), &opened) != 0) {
-    miss(errno == ENOENT ? problem_kind::vanished : problem_kind::unreadable, path,
-         std::generic_category().message(errno));
+    const auto error = errno;
+    miss(has_vanished(error) ? problem_kind::vanished : problem_kind::unreadable, path,
+         std::generic_category().message(error), error);
     return;
   }
   if (!S_ISREG(opened.st_mode) || opened.st_ino != st.st_ino) {
@@ -263,7 +287,7 @@ void backup_run::take(const dump& x) {
   });
   kept.pieces = reader_.finish();
   if (!error.empty())
-    return miss(problem_kind::unreadable, x.path, error);
+    return fail(x.path, error, {});
   kept.path = x.path;
   kept.kind = captured_kind::file;
   kept.metadata.mode = 0600;

@@ -12,6 +12,9 @@
 
 namespace overwatch::backup {
 
+/// How an operator lets the node read what its user may not.
+inline constexpr const char* how_to_grant_reading = "the service needs CAP_DAC_READ_SEARCH (see backup.md)";
+
 /// First pass: what would have to be read.
 class estimate : public walk_visitor {
 public:
@@ -19,7 +22,7 @@ public:
 
   void enter(int directory, const std::string& path, const struct stat& st) override;
   void visit(int directory, const std::string& name, const std::string& path, const struct stat& st) override;
-  void miss(problem_kind, const std::string&, const std::string&) override {}
+  void miss(problem_kind, const std::string&, const std::string&, int) override {}
 
   uint64_t bytes() const { return bytes_; }
 
@@ -40,7 +43,10 @@ public:
 
   void enter(int directory, const std::string& path, const struct stat& st) override;
   void visit(int directory, const std::string& name, const std::string& path, const struct stat& st) override;
-  void miss(problem_kind kind, const std::string& path, const std::string& reason) override;
+  void miss(problem_kind kind, const std::string& path, const std::string& reason, int error = 0) override;
+
+  /// Makes the backup incomplete, whatever is excluded. `fix` may be empty.
+  void fail(const std::string& path, const std::string& reason, std::string fix);
 
   void take(const dump& x);
 

@@ -78,14 +78,15 @@ void keep_by_rules(const keep_rules& rules, const std::vector<manifest>& all, co
 
 // This also covers a source that has become empty without an error, as a mount point does without its file system.
 void keep_newest_copies(const std::vector<manifest>& all, const std::vector<size_t>& group, std::vector<bool>& keep) {
-  std::map<std::string, size_t> newest;
+  std::map<std::pair<std::string, bool>, size_t> newest; // by part, and whether it must be whole
   for (const auto i : group)
     for (const auto& part : all[i].parts)
-      if (part.has_files) {
-        auto& best = newest.try_emplace(part.name, i).first->second;
-        best = all[i].started >= all[best].started ? i : best;
-      }
-  for (const auto& [name, i] : newest)
+      for (const auto whole : {false, true})
+        if (part.has_files && !(whole && part.has_failures)) {
+          auto& best = newest.try_emplace({part.name, whole}, i).first->second;
+          best = all[i].started >= all[best].started ? i : best;
+        }
+  for (const auto& [part, i] : newest)
     keep[i] = true;
 }
 
@@ -140,7 +141,7 @@ std::vector<bool> backups_to_keep(const keep_rules& rules, const std::vector<man
   for (const auto& [key, group] : groups) {
     std::vector<size_t> complete;
     std::copy_if(group.begin(), group.end(), std::back_inserter(complete),
-                 [&](size_t i) { return missing_parts(all[i]).empty(); });
+                 [&](size_t i) { return is_complete(all[i]); });
     keep_by_rules(rules, all, complete, keep);
     keep_by_rules(rules, all, group, keep);
     keep_newest_copies(all, group, keep);

@@ -7,14 +7,17 @@
 #include <string>
 #include <vector>
 
-/// Whether a backup has all of its sources and dumps, and what that means for retention.
+/// Whether a backup is complete, and what that means for retention.
 namespace overwatch::backup {
 
-/// The sources and dumps of which the backup has no file, because they were missing or unreadable. A backup is complete
-/// if there are none.
+/// True if the backup has everything that existed and was not excluded. A missing source, a failed dump and a lost
+/// mount count as unreadable. Files that vanished or changed meanwhile do not.
+inline bool is_complete(const manifest& x) { return x.counts.unreadable == 0; }
+
+/// The sources and dumps of which the backup has no file, because they were missing or unreadable.
 std::vector<std::string> missing_parts(const manifest& x);
 
-/// False if the manifest shows by itself whether the backup is complete.
+/// False if the manifest shows by itself which parts are missing.
 bool needs_inferred_parts(const manifest& x);
 
 /// Fills in the parts of backups that were made before manifests had them, from their file lists. `all` is sorted by
@@ -26,7 +29,7 @@ std::vector<manifest> read_evaluated_backups(const repository& which, const stop
 
 /// Which of `all` to keep. The rules apply separately to the backups of each host, list of sources and set of dumps.
 /// Within these, they apply once to the complete backups alone, so that no incomplete one takes the place of one. The
-/// newest backup with files of a part is always kept.
+/// newest backup with files of a part is always kept, and so is the newest that has all of it.
 std::vector<bool> backups_to_keep(const keep_rules& rules, const std::vector<manifest>& all);
 
 } // namespace overwatch::backup

@@ -1,5 +1,7 @@
 #include "runtime/tasks/backup/create.hpp"
 
+#include "config/fs/paths.hpp"
+#include "runtime/snapshots/places.hpp"
 #include "runtime/tasks/backup/backup_run.hpp"
 
 #include <fcntl.h>
@@ -60,6 +62,34 @@ void require_space(const repository& to, uint64_t planned, const create_options&
                         true};
 }
 
+/// Adds the source as a part, with the failures that a walk through its paths would not show.
+void add_source(const std::string& name, const source_list& sources, const create_options& options,
+                const walk_options& how, backup_run& run) {
+  const auto& paths = sources.found.at(name);
+  const auto failures_before = run.counts().unreadable;
+  const auto is_skipped = [&](const std::string& directory) {
+    return std::find(options.excludes.begin(), options.excludes.end(), directory) != options.excludes.end() ||
+           std::any_of(paths.begin(), paths.end(), [&](const auto& path) {
+             return directory != path && is_within(directory, path) &&
+                    (how.one_file_system || how.excludes.matches_below(path, directory));
+           });
+  };
+  if (options.mounts != nullptr)
+    for (const auto& point : options.mounts->check_source(name, paths, is_skipped))
+      run.fail(point, "no longer mounted", fix_for_lost_mount(point));
+  if (const auto closed = sources.closed.find(name); closed != sources.closed.end())
+    for (const auto& [path, error] : closed->second) {
+      const auto reason = std::generic_category().message(error);
+      if (paths.empty()) // an exclusion would leave the source missing
+        run.fail(path, reason, error == EACCES ? std::string{"Let the node read it: "} + how_to_grant_reading : "");
+      else if (!how.excludes.matches(path, snapshots::name_of(path), true))
+        run.miss(problem_kind::unreadable, path, reason, error);
+    }
+  if (paths.empty() && run.counts().unreadable == failures_before)
+    run.fail(name, "no such file or directory", {});
+  run.parts().add_part(name, paths, run.counts().unreadable > failures_before);
+}
+
 /// Not before that of any other backup: the newest shall sort last.
 std::string next_id(const repository& to, timestamp time) {
   auto all = to.backups();
@@ -80,7 +110,14 @@ manifest create_backup(const repository& to, const create_options& options, prob
   result.excludes = options.excludes;
 
   auto sources = resolve_sources(options.sources);
-  if (sources.paths.empty() && options.dumps.empty())
+  auto is_hidden = false;
+  for (const auto& [name, directories] : sources.closed)
+    for (const auto& [path, error] : directories) {
+      is_hidden = true;
+      if (options.check_source) // a pattern must not reveal the names of directories elsewhere
+        options.check_source(path);
+    }
+  if (sources.paths.empty() && options.dumps.empty() && !is_hidden)
     throw backup_failed{"none of the sources exists: " +
                         (options.sources.empty()
                            ? "none is configured"
@@ -118,12 +155,9 @@ manifest create_backup(const repository& to, const create_options& options, prob
   earlier_backup before{earlier, known};
   backup_run run{to, options, chunks, before, gear, first.bytes(), problems};
   for (const auto& [name, paths] : sources.found)
-    run.parts().add_part(name, paths);
+    add_source(name, sources, options, how, run);
   for (const auto& x : options.dumps)
     run.parts().add_part(x.path, {x.path});
-  for (const auto& [name, paths] : sources.found)
-    if (paths.empty())
-      run.miss(problem_kind::unreadable, name, "no such file or directory");
   for (const auto& link : sources.kept) {
     struct stat st {};
     run.miss(

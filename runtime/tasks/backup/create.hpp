@@ -1,5 +1,6 @@
 #pragma once
 
+#include "runtime/tasks/backup/expected_mounts.hpp"
 #include "runtime/tasks/backup/failure.hpp"
 #include "runtime/tasks/backup/problem_list.hpp"
 
@@ -22,6 +23,7 @@ struct create_options {
   std::vector<std::string> excludes;
   /// Throws for a source that may not be taken; gets what the sources lead to.
   std::function<void(const std::string& path)> check_source;
+  expected_mounts* mounts = nullptr; ///< null: lost mounts are not noticed
   std::vector<dump> dumps;
   std::string host;
   int level = 3;

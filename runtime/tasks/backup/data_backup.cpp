@@ -26,19 +26,22 @@ namespace json = boost::json;
 
 constexpr std::chrono::milliseconds task_report_interval{200};
 
-/// Why one of the `missing` parts could not be read, in parentheses; empty if that is not among the first problems.
-std::string first_cause(const problem_list& problems, const std::vector<std::string>& missing) {
-  for (const auto& x : problems.first())
-    if (x.kind == problem_kind::unreadable && std::find(missing.begin(), missing.end(), x.path) != missing.end())
-      return " (" + printable_path(x.reason) + ")";
-  return {};
+/// Why the backup is incomplete, in parentheses, and the fix.
+std::string first_cause(const problem_list& problems, const manifest& made) {
+  const auto& x = problems.first_unreadable();
+  if (!x)
+    return {};
+  const auto is_named = made.counts.taken() > 0 && missing_parts(made) == std::vector{x->path};
+  return " (" + printable_path((is_named ? "" : x->path + ": ") + x->reason) + ")" +
+         (x->fix.empty() ? "" : ". " + x->fix);
 }
 
 /// One attempt on one repository.
 class backup_attempt {
 public:
   backup_attempt(const attempt_context& ctx, const settings& config, backup_request request)
-    : ctx_{ctx}, request_{std::move(request)}, guard_{config} {
+    : ctx_{ctx}, request_{std::move(request)}, guard_{config}, mounts_file_{
+                                                                 expected_mounts_file(config.node.data_dir)} {
     if (!config.backup.destination.empty())
       configured_.push_back(place_guard::resolve(config.backup.destination, "backup.destination"));
   }
@@ -49,6 +52,8 @@ public:
     repository_access access;
     access.path = place_guard::resolve(request_.destination, "payload.destination");
     guard_.check(access.path, "payload.destination", configured_);
+    if (request_.what != action::list && request_.what != action::restore)
+      mounts_.emplace(mounts_file_, access.path, request_.accept_unmounted).check_destination();
     if (!request_.key_file.empty())
       access.secret = read_key_file(request_.key_file);
     access.create = request_.what == action::create;
@@ -123,22 +128,26 @@ private:
     options.check_space = request_.check_space;
     options.progress = progress(1, request_.keep.any() ? 90 : 99);
     options.stop = stop();
+    options.mounts = &*mounts_;
     if (!request_.configured_sources)
       options.check_source = [this](const std::string& path) { guard_.check(path, "payload.sources"); };
     auto made = create_backup(to, options, problems);
+    if (const auto error = mounts_->save(is_complete(made)); !error.empty())
+      problems.add(problem_kind::note, mounts_file_, error);
     auto result = result_on(to);
     add(result, made);
     auto summary = summary_of(made);
-    const auto missing = missing_parts(made);
-    if (!missing.empty()) {
-      summary += first_cause(problems, missing) + ". No old backup was removed";
+    if (!is_complete(made)) {
+      summary += first_cause(problems, made) + ". No old backup was removed";
+      if (const auto& first = problems.first_unreadable(); first && !first->fix.empty())
+        result["fix"] = first->fix;
     } else if (request_.keep.any()) {
       auto pruned = prune_repository(to, pruning(), problems);
       result["pruned"] = to_json(pruned);
       if (!pruned.removed.empty())
         summary += "; " + std::to_string(pruned.removed.size()) + " old backups removed";
     }
-    return finish(std::move(result), summary, problems, missing.empty());
+    return finish(std::move(result), summary, problems, is_complete(made));
   }
 
   prune_options pruning() const {
@@ -172,7 +181,7 @@ private:
                  " damaged packs: run a backup now to store the missing chunks again";
     }
     for (const auto& x : read_evaluated_backups(which, stop()))
-      if (!missing_parts(x).empty())
+      if (!is_complete(x))
         problems.add(problem_kind::incomplete, "backup " + x.id, incompleteness_of(x));
     const auto incomplete = problems.count(problem_kind::incomplete);
     result["incomplete_backups"] = incomplete;
@@ -208,14 +217,14 @@ private:
 
   /// Empty if the backup is complete.
   std::string incompleteness_warning(const repository& from, const manifest& which) const {
-    if (!needs_inferred_parts(which) && missing_parts(which).empty())
+    if (is_complete(which))
       return {};
     const auto all = read_evaluated_backups(from, stop());
     const auto restored = std::find_if(all.begin(), all.end(), [&](const auto& x) { return x.id == which.id; });
-    if (restored == all.end() || missing_parts(*restored).empty())
+    if (restored == all.end())
       return {};
     const auto complete = std::find_if(all.rbegin(), all.rend(), [&](const auto& x) {
-      return x.host == restored->host && x.sources == restored->sources && missing_parts(x).empty();
+      return x.host == restored->host && x.sources == restored->sources && is_complete(x);
     });
     return incompleteness_of(*restored) +
            (complete == all.rend() ? "" : "; the newest complete backup is " + complete->id);
@@ -233,6 +242,8 @@ private:
   backup_request request_;
   place_guard guard_;
   std::vector<std::string> configured_;
+  std::string mounts_file_;
+  std::optional<expected_mounts> mounts_;
 };
 
 } // namespace

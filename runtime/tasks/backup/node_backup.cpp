@@ -7,6 +7,7 @@
 #include "messages/codec.hpp"
 #include "runtime/tasks/backup/backup_request.hpp"
 #include "runtime/tasks/backup/backup_results.hpp"
+#include "runtime/tasks/backup/expected_mounts.hpp"
 #include "runtime/tasks/backup/failure.hpp"
 #include "runtime/tasks/backup/retention.hpp"
 #include "runtime/handlers/json_text.hpp"
@@ -39,6 +40,7 @@ struct node_request {
   keep_rules keep;
   bool verify = true;
   bool dry_run = false;
+  std::vector<std::string> accept_unmounted;
 };
 
 /// What is used when neither payload nor place say something else: beside the repository of files.
@@ -69,6 +71,8 @@ std::string read_field(std::string_view key, const json::value& value, node_requ
     return {};
   if (key == "keep")
     return read_node_keep(value, x.keep);
+  if (key == "accept_unmounted")
+    return read_accepted_mounts(value, x.accept_unmounted);
   if (key == "verify" || key == "dry_run") {
     if (!value.is_bool())
       return "payload." + std::string{key} + " must be true or false";
@@ -94,7 +98,7 @@ std::string read_field(std::string_view key, const json::value& value, node_requ
   }
   return "payload." + std::string{key} +
          " is unknown or invalid; source \"node\" accepts action (create, list, verify or prune), destination (an "
-         "absolute path), backup (a number as a string), keep, verify and dry_run";
+         "absolute path), backup (a number as a string), keep, verify, dry_run and accept_unmounted";
 }
 
 std::string parse(std::string_view payload, const settings& config, node_request& x) {
@@ -146,10 +150,12 @@ public:
     guard.check(path, "payload.destination", configured);
     request_.destination = path;
     result_ = {{"action", request_.action}, {"source", "node"}, {"destination", path}};
-    if (request_.action == "create")
-      return create();
     if (request_.action == "list")
       return list();
+    const expected_mounts mounts{expected_mounts_file(config_.node.data_dir), path, request_.accept_unmounted};
+    mounts.check_destination();
+    if (request_.action == "create")
+      return create(mounts);
     if (request_.action == "verify")
       return verify();
     auto summary = prune();
@@ -197,7 +203,7 @@ private:
       }
   }
 
-  outcome create() {
+  outcome create(const expected_mounts& mounts) {
     ctx_.progress(0, "waiting to catch up with the partition leaders");
     wait_for_acknowledged();
     auto copied = request_.verify ? 60.0 : 95.0;
@@ -218,6 +224,8 @@ private:
       }
       summary += "; verified, all checksums match";
     }
+    if (const auto error = mounts.save(true); !error.empty())
+      summary += "; " + error;
     if (request_.keep.any())
       summary += "; " + prune();
     return finish(summary);

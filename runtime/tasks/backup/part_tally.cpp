@@ -4,10 +4,10 @@
 
 namespace overwatch::backup {
 
-void part_tally::add_part(const std::string& name, const std::vector<std::string>& paths) {
+void part_tally::add_part(const std::string& name, const std::vector<std::string>& paths, bool has_failures) {
   for (const auto& path : paths)
     by_path_.emplace(path, parts_.size());
-  parts_.push_back({name, false, paths.empty()});
+  parts_.push_back({name, false, has_failures || paths.empty()});
 }
 
 void part_tally::note_file(std::string_view path) { mark_parts_around(path, &backup_part::has_files); }

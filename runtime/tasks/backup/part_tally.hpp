@@ -14,7 +14,7 @@ namespace overwatch::backup {
 class part_tally {
 public:
   /// `paths` are where the part's files are, without symbolic links. A part without any has failed.
-  void add_part(const std::string& name, const std::vector<std::string>& paths);
+  void add_part(const std::string& name, const std::vector<std::string>& paths, bool has_failures = false);
 
   /// Something other than a directory was stored.
   void note_file(std::string_view path);

@@ -4,10 +4,12 @@
 
 namespace overwatch::backup {
 
-void problem_list::add(problem_kind kind, const std::string& path, const std::string& reason) {
+void problem_list::add(problem_kind kind, const std::string& path, const std::string& reason, std::string fix) {
   ++counts_[static_cast<size_t>(kind)];
   ++total_;
-  problem x{kind, path, reason};
+  problem x{kind, path, reason, std::move(fix)};
+  if (kind == problem_kind::unreadable && !first_unreadable_)
+    first_unreadable_ = x;
   if (total_ <= max_kept) {
     first_.push_back(std::move(x));
     return;

@@ -3,6 +3,7 @@
 #include "runtime/tasks/backup/repository.hpp"
 
 #include <array>
+#include <optional>
 
 namespace overwatch::backup {
 
@@ -17,7 +18,7 @@ enum class problem_kind : uint8_t {
   create,     ///< these three by a dry run of it: what it would do
   replace,
   remove,
-  incomplete, ///< a backup lacks a whole source or dump
+  incomplete, ///< a backup lacks something that could not be read
 };
 
 inline constexpr std::array<std::string_view, 11> problem_kind_names{"unreadable", "vanished", "changed",   "note",
@@ -29,6 +30,7 @@ struct problem {
   problem_kind kind = problem_kind::note;
   std::string path;
   std::string reason;
+  std::string fix{}; ///< what the operator can do about it; may be empty
 };
 
 /// What did not go as it should, or would be done, of single files: the first hundred in memory, all of them in a
@@ -40,11 +42,14 @@ public:
   /// `name` is that of the report.
   problem_list(const repository& where, std::string name) : where_{where}, name_{std::move(name)} {}
 
-  void add(problem_kind kind, const std::string& path, const std::string& reason);
+  void add(problem_kind kind, const std::string& path, const std::string& reason, std::string fix = {});
 
   uint64_t count(problem_kind kind) const { return counts_[static_cast<size_t>(kind)]; }
   uint64_t total() const { return total_; }
   const std::vector<problem>& first() const { return first_; }
+
+  /// It need not be among the `first`.
+  const std::optional<problem>& first_unreadable() const { return first_unreadable_; }
 
   /// Where all of them stand; empty when the first are all, or nothing could be written.
   const std::string& report() const { return report_; }
@@ -57,6 +62,7 @@ private:
   std::string report_;
   owned_fd file_;
   std::vector<problem> first_;
+  std::optional<problem> first_unreadable_;
   std::array<uint64_t, problem_kind_names.size()> counts_{};
   uint64_t total_ = 0;
 };

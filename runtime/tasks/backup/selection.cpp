@@ -5,6 +5,7 @@
 #include "runtime/tasks/backup/entry.hpp"
 #include "runtime/snapshots/places.hpp"
 
+#include <fcntl.h>
 #include <fnmatch.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -66,6 +67,24 @@ std::string follow(const std::string& path, bool keeps_last, std::vector<std::st
   return at.empty() ? "/" : at;
 }
 
+/// The directories on the way of `pattern` that cannot be searched or, for a wildcard, listed. glob(3) skips them.
+std::map<std::string, int> closed_directories(const std::string& pattern) {
+  std::map<std::string, int> result;
+  std::string above;
+  for (const auto& name : path_components(pattern)) {
+    for (const auto& path : is_glob(above) && !exists(above) ? find_paths(above) : std::vector{above}) {
+      const owned_fd opened{::open((path + "/.").c_str(), (is_glob(name) ? O_RDONLY : O_PATH) | O_CLOEXEC)};
+      if (const auto error = errno;
+          !opened && error != ENOENT && error != ENOTDIR && error != ELOOP && exists(path.empty() ? "/" : path)) {
+        std::vector<std::string> links;
+        result.emplace(follow(path, false, links), error);
+      }
+    }
+    above.append("/").append(name);
+  }
+  return result;
+}
+
 } // namespace
 
 bool is_glob(std::string_view text) { return text.find_first_of("*?[") != std::string_view::npos; }
@@ -112,6 +131,7 @@ source_list resolve_sources(const std::vector<std::string>& given) {
     }
     for (const auto& pattern : expand_braces(text).value_or(std::vector<std::string>{text})) {
       auto& ends = result.found[pattern];
+      result.closed[pattern] = closed_directories(pattern);
       auto matches = is_glob(pattern) ? find_paths(pattern) : std::vector<std::string>{};
       if (matches.empty())
         take(ends, pattern, false);
@@ -156,6 +176,13 @@ bool pattern_list::matches_at_or_above(const std::string& path) const {
   auto at = path;
   for (auto below = false; at.size() > 1; below = true, at = snapshots::directory_of(at))
     if (matches(at, snapshots::name_of(at), below))
+      return true;
+  return false;
+}
+
+bool pattern_list::matches_below(const std::string& source, const std::string& directory) const {
+  for (auto at = directory; at != source && is_within(at, source); at = snapshots::directory_of(at))
+    if (matches(at, snapshots::name_of(at), true))
       return true;
   return false;
 }

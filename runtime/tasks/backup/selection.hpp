@@ -20,6 +20,8 @@ struct source_list {
   /// Each source as it was given, with braces expanded, and the paths that it leads to; none if it is missing.
   std::map<std::string, std::vector<std::string>> found;
   std::vector<std::string> kept; ///< links that a pattern found or that lead nowhere: they are taken as links
+  /// By the names of `found`: the directories that hide what a source may match, each with its errno value.
+  std::map<std::string, std::map<std::string, int>> closed;
 };
 
 /// Expands patterns and follows symbolic links that are named, or lie on the way.
@@ -42,6 +44,9 @@ public:
 
   /// The path or a directory above it matches.
   bool matches_at_or_above(const std::string& path) const;
+
+  /// The directory or one above it matches, as far as they are below `source`.
+  bool matches_below(const std::string& source, const std::string& directory) const;
 
   bool empty() const { return patterns_.empty(); }
 

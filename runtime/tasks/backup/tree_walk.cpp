@@ -32,7 +32,8 @@ void tree_walk::run(const std::string& source) {
   enter_above(source);
   auto above = open_directory(snapshots::directory_of(source), O_PATH);
   if (!above) {
-    visitor_.miss(problem_kind::unreadable, source, reason_of(errno));
+    const auto error = errno;
+    visitor_.miss(problem_kind::unreadable, source, reason_of(error), error);
     return;
   }
   walk(above.get(), source == "/" ? "." : snapshots::name_of(source), source);
@@ -81,13 +82,16 @@ bool tree_walk::opened(node& x, int inside) {
 }
 
 void tree_walk::failed(node& x, step at, int error) {
-  if (at == step::open && error != ENOENT) // its own metadata are known all the same
+  if (at == step::stat && x.depth > 0 && options_.excludes.matches(x.path, x.name, x.may_be_directory))
+    return;
+  if (at == step::open && !has_vanished(error)) // its own metadata are known all the same
     if (auto closed = open_below(x.directory, x.name, O_PATH, mount_points::cross))
       visitor_.enter(closed.get(), x.path, x.status);
-  visitor_.miss(error == ENOENT ? problem_kind::vanished : problem_kind::unreadable, x.path,
+  visitor_.miss(has_vanished(error) ? problem_kind::vanished : problem_kind::unreadable, x.path,
                 at != step::depth ? reason_of(error)
                                   : "more than " + std::to_string(max_walk_depth) +
-                                      " directory levels; add a deeper directory as a separate source");
+                                      " directory levels; add a deeper directory as a separate source",
+                error);
 }
 
 } // namespace overwatch::backup

@@ -25,7 +25,8 @@ public:
   /// Anything but a directory; it is `name` in the open `directory`.
   virtual void visit(int directory, const std::string& name, const std::string& path, const struct stat& st) = 0;
 
-  virtual void miss(problem_kind kind, const std::string& path, const std::string& reason) = 0;
+  /// `error` is the cause as an errno value, or 0.
+  virtual void miss(problem_kind kind, const std::string& path, const std::string& reason, int error = 0) = 0;
 };
 
 struct walk_options {
@@ -33,6 +34,9 @@ struct walk_options {
   bool one_file_system = false;                   ///< directories of another one are entered into no further
   std::pair<uint64_t, uint64_t> repository{0, 0}; ///< device and inode of a directory that is left out
 };
+
+/// True if `error`, from opening what a directory has listed, means that it was removed or replaced since.
+inline bool has_vanished(int error) { return error == ENOENT || error == ENOTDIR || error == ELOOP; }
 
 /// Walks through a source without following symbolic links.
 class tree_walk : directory_walker {

@@ -59,6 +59,12 @@ TEST(BackupCommandTest, CreateNamesWhatToTakeAndShowsWhatCameOfIt) {
   EXPECT_THAT(run.out, HasSubstr("and 1 more; full list: /mnt/b/reports/x\n"));
 }
 
+TEST(BackupCommandTest, AnIncompleteBackupShowsItsFix) {
+  const auto [run, asked] =
+    back_up({"backup", "create"}, "failed", R"({"action":"create","complete":false,"unreadable":1,"fix":"Mount it"})");
+  EXPECT_THAT(run.out, HasSubstr("problems  INCOMPLETE, 1 unreadable\nfix       Mount it\n"));
+}
+
 TEST(BackupCommandTest, ListIsATable) {
   auto [run, asked] = back_up({"backup", "list"}, "completed",
                               R"({"action":"list","summary":"1 backup","backups":[{"backup":"20261122","host":"van",

@@ -2,10 +2,12 @@
 
 #include "runtime/tasks/backup/listing.hpp"
 #include "tests/tasks/backup/backup_fixture.hpp"
+#include "tests/tasks/backup/ordinary_permissions.hpp"
 
 #include <boost/json.hpp>
 #include <gmock/gmock.h>
 
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <filesystem>
@@ -86,6 +88,35 @@ TEST_F(CompletenessTest, AnUnreadableSourceIsAMissingPartButAnUnreadableFileIsNo
   EXPECT_EQ(missing, "2 { \"" + tree("/secret") + "\" }");
 }
 
+TEST_F(CompletenessTest, WhateverCannotBeReadMakesABackupIncompleteUntilItIsExcluded) {
+  const test::ordinary_permissions permissions;
+  for (const auto* directory : {"/site/a", "/site/b"}) {
+    make_directory(tree(directory));
+    write_file(tree(directory) + "/file", "content");
+  }
+  struct obstacle {
+    const char* source;
+    const char* path;
+    mode_t mode;
+    const char* reported;
+  };
+  for (const auto& x :
+       {obstacle{"/site", "/site/a/file", 0, "/site/a/file"}, obstacle{"/site", "/site/a", 0, "/site/a"},
+        obstacle{"/site", "/site/a", 0400, "/site/a"}, obstacle{"/site/*", "/site/a", 0, "/site/a"},
+        obstacle{"/site/*/file", "/site/a", 0, "/site/a"}, obstacle{"/site/*/f*", "/site/a", 0100, "/site/a"}}) {
+    SCOPED_TRACE(std::string{x.source} + " with " + x.path + " in mode " + std::to_string(x.mode));
+    options.sources = {tree(x.source)};
+    options.excludes.clear();
+    ASSERT_EQ(::chmod(tree(x.path).c_str(), x.mode), 0);
+    EXPECT_FALSE(is_complete(create()));
+    EXPECT_THAT(problems, testing::Contains(
+                            testing::Field(&problem::fix, testing::HasSubstr("--exclude '" + tree(x.reported) + "'"))));
+    options.excludes = {tree(x.reported)};
+    EXPECT_TRUE(is_complete(create())) << problems_text();
+    ASSERT_EQ(::chmod(tree(x.path).c_str(), 0700), 0);
+  }
+}
+
 TEST_F(CompletenessTest, ASourceThatHasBecomeEmptyKeepsItsLastCopy) {
   const auto last_copy = create_on(0);
   test::remove_all(tree("/site/page"));
@@ -142,6 +173,7 @@ TEST_F(CompletenessTest, AListEvaluatesTheRepositoryOnlyForABackupThatItShows) {
 }
 
 // The first months are those of an earlier release. It also prunes after failed runs, as a separate schedule would.
+// Later, a source that fails still has a readable file: its data is unreadable, or its file system is not mounted.
 TEST_F(CompletenessTest, AYearOfFailuresNeverCostsTheNewestGoodCopyOfAPart) {
   struct copy {
     std::string backup;
@@ -154,8 +186,13 @@ TEST_F(CompletenessTest, AYearOfFailuresNeverCostsTheNewestGoodCopyOfAPart) {
   std::vector<int> broken_until(parts.size(), 0);
   std::map<std::string, copy> newest_good;
   std::vector<std::string> complete;
+  enum failure_kind : uint8_t { missing, unreadable, unmounted };
+  std::map<failure_kind, int> failures;
+  const test::ordinary_permissions permissions;
   for (int day = 0; day < 365; ++day) {
     std::map<std::string, std::string> good;
+    expected_mounts::mount_table table{{"8:0", "/", "/", "ext4", {}, {}, false}};
+    size_t partial = 0;
     options.dumps.clear();
     for (size_t i = 0; i < parts.size(); ++i) {
       if (day > 0 && random() % 25 == 0)
@@ -164,29 +201,45 @@ TEST_F(CompletenessTest, AYearOfFailuresNeverCostsTheNewestGoodCopyOfAPart) {
       const auto directory = std::filesystem::path{parts[i]}.parent_path().string();
       if (i >= options.sources.size()) {
         options.dumps.push_back(dump_with(parts[i], content));
-      } else if (content.empty()) {
-        test::remove_all(directory);
       } else {
-        make_directory(directory);
-        write_file(parts[i], content);
+        const auto kind = day < 90 ? missing : static_cast<failure_kind>(broken_until[i] % 3);
+        test::remove_all(directory);
+        if (!content.empty() || kind != missing) {
+          make_directory(directory);
+          write_file(directory + "/lock", "");
+        }
+        if (!content.empty() || kind == unreadable) {
+          write_file(parts[i], content);
+          ::chmod(parts[i].c_str(), content.empty() ? 0 : 0600);
+        }
+        if (!content.empty() || kind != unmounted)
+          table.push_back({"8:" + std::to_string(i + 1), "/", directory, "ext4", {}, {}, false});
+        failures[kind] += content.empty() ? 1 : 0;
+        partial += content.empty() && kind != missing ? 1 : 0;
       }
       if (!content.empty())
         good[parts[i]] = content;
     }
+    expected_mounts mounts{at.path() + "/mounts", destination(), {}, [&] { return table; }};
+    options.mounts = &mounts;
     const auto made = create_on(day, day >= 90);
+    ASSERT_EQ(mounts.save(is_complete(made)), "");
+    ASSERT_EQ(is_complete(made), good.size() == parts.size()) << "day " << day;
     for (const auto& [part, content] : good)
       newest_good[part] = {made.id, content};
     if (good.size() == parts.size())
       complete.push_back(made.id);
-    ASSERT_EQ(missing_in_newest().size(), parts.size() - good.size()) << "day " << day;
+    ASSERT_EQ(missing_in_newest().size(), parts.size() - good.size() - partial) << "day " << day;
 
-    ASSERT_LE(prune(rules).kept, 2 * (rules.last + rules.daily + rules.weekly) + parts.size()) << "day " << day;
+    ASSERT_LE(prune(rules).kept, 2 * (rules.last + rules.daily + rules.weekly) + 2 * parts.size()) << "day " << day;
     for (const auto& [part, x] : newest_good)
       ASSERT_EQ(restored_from(x.backup, part), x.content) << "day " << day;
     const auto newest_complete = complete.end() - std::min<ptrdiff_t>(rules.daily, complete.end() - complete.begin());
     ASSERT_THAT(open(false).backups(), testing::IsSupersetOf(newest_complete, complete.end())) << "day " << day;
   }
   EXPECT_LT(complete.size(), 250U) << "failures are frequent";
+  for (const auto kind : {missing, unreadable, unmounted})
+    EXPECT_GT(failures[kind], 5);
 }
 
 } // namespace overwatch::backup

@@ -1,6 +1,7 @@
 #include "config/text/path_text.hpp"
 #include "runtime/tasks/backup/data_backup.hpp"
 #include "tests/tasks/backup/backup_fixture.hpp"
+#include "tests/tasks/backup/ordinary_permissions.hpp"
 #include "tests/handlers/attempt.hpp"
 
 #include <boost/json.hpp>
@@ -26,6 +27,7 @@ protected:
     make_directory(tree());
     write_file(tree("/a.txt"), "hello");
     config.backup.roots = {at.path()};
+    config.node.data_dir = at.path();
   }
 
   /// Runs a task with this payload; its result as JSON goes into `result`.
@@ -54,6 +56,22 @@ protected:
   json::value result;
   attempt_report::content content;
 };
+
+TEST_F(DataBackupTest, AnUnreadableFileFailsTheTaskNamesTheFixAndRemovesNothing) {
+  const test::ordinary_permissions permissions;
+  write_file(tree("/key"), "key");
+  json::object nightly{{"sources", json::array{tree()}}, {"destination", destination()}};
+  nightly["keep"] = json::object{{"last", 1}};
+  ASSERT_EQ(run(nightly).kind, violation::none);
+  ASSERT_EQ(::chmod(tree("/key").c_str(), 0), 0);
+  const auto error = refusal(nightly);
+  for (const auto& part : {"INCOMPLETE: 1 path could not be read (" + tree("/key") + ": Permission denied)",
+                           "--exclude '" + tree("/key") + "'", std::string{"CAP_DAC_READ_SEARCH"}})
+    EXPECT_NE(error.find(part), std::string::npos) << error;
+  EXPECT_FALSE(result.at("complete").as_bool());
+  EXPECT_NE(error.find(result.at("fix").as_string().c_str()), std::string::npos);
+  EXPECT_EQ(open(false).backups().size(), 2U);
+}
 
 TEST_F(DataBackupTest, ServesEveryAction) {
   auto made = create_one();
@@ -102,6 +120,15 @@ TEST_F(DataBackupTest, AnEmptyPayloadTakesWhatIsConfigured) {
 TEST_F(DataBackupTest, WhatIsNotConfiguredIsSaidWithTheWayOut) {
   EXPECT_NE(refusal({}).find("overwatch start --backup-sources"), std::string::npos);
   EXPECT_NE(refusal({{"destination", destination()}}).find("backup.sources is not configured"), std::string::npos);
+}
+
+TEST_F(DataBackupTest, RootThatDoesNotExistIsNamed) {
+  const auto root = at.path() + "/unmounted";
+  config.backup.roots = {at.data(), root};
+  const json::object payload{{"sources", json::array{tree()}}, {"destination", root}};
+  EXPECT_NE(refusal(payload).find("the root '" + root + "' does not exist"), std::string::npos);
+  ASSERT_EQ(::mkdir(root.c_str(), 0700), 0);
+  EXPECT_EQ(run(payload).kind, violation::none);
 }
 
 TEST_F(DataBackupTest, PayloadsReachOnlyWhatTheOperatorAllows) {

@@ -1,4 +1,5 @@
 #include "runtime/tasks/backup/node_backup.hpp"
+#include "runtime/tasks/backup/expected_mounts.hpp"
 
 #include "actors/state/keys.hpp"
 #include "actors/state/partition_state.hpp"
@@ -46,6 +47,7 @@ class NodeBackupTest : public testing::Test {
 protected:
   NodeBackupTest() {
     config_.node.name = "node one";
+    config_.node.data_dir = path_.string();
     config_.backup.roots = {path_.string()};
     auto opened = open_rocks_store((path_ / "data").string(), {8, 8});
     EXPECT_TRUE(opened);
@@ -86,6 +88,19 @@ protected:
 };
 
 } // namespace
+
+TEST_F(NodeBackupTest, ADestinationThatHasLostItsMountIsRefusedUntilThatIsAccepted) {
+  const auto point = (path_ / "backups").string();
+  const auto mounted = [&] { return backup::expected_mounts::mount_table{{"8:1", "/", point, "ext4", {}, {}, false}}; };
+  ASSERT_EQ(backup::expected_mounts(backup::expected_mounts_file(path_.string()), point, {}, mounted).save(true), "");
+  for (const auto* action : {"create", "verify"})
+    EXPECT_THAT(run({{"action", action}}).message, HasSubstr("--accept-unmounted"));
+  EXPECT_FALSE(fs::exists(point));
+  json::object accepting;
+  accepting["accept_unmounted"].emplace_array().emplace_back(point);
+  good(accepting);
+  good({});
+}
 
 TEST_F(NodeBackupTest, IsAskedForByItsSource) {
   EXPECT_TRUE(is_node_backup(R"({"source": "node"})"));

@@ -80,7 +80,8 @@ export default function Backups({query}) {
     {name: 'Added', class: 'number', of: (x) => size(x.stored_bytes || 0)},
     {name: 'State', of: (x) => x.damaged ? html`<${Status} value="unhealthy" word="damaged" />`
       : x.missing ? html`<${Status} value="unhealthy" word="incomplete" /> without ${x.missing.join(', ')}`
-      : x.unreadable + x.vanished + x.changed > 0 ? `${x.unreadable} unreadable, ${x.vanished} vanished, ${x.changed} changed during the backup`
+      : x.unreadable > 0 ? html`<${Status} value="unhealthy" word="incomplete" /> ${x.unreadable} unreadable`
+      : x.vanished + x.changed > 0 ? `${x.vanished} vanished, ${x.changed} changed during the backup`
       : html`<${Status} value="healthy" word="complete" />`},
   ];
   if (may) columns.push({name: 'Actions', class: 'actions', of: ({id}) => store

@@ -23,7 +23,7 @@ namespace json = boost::json;
 
 struct backup_options {
   std::string destination, key_file, backup, target, on;
-  std::vector<std::string> sources, excludes, paths, remove, postgresql;
+  std::vector<std::string> sources, excludes, paths, remove, postgresql, unmounted;
   std::optional<uint32_t> level, keep_last, keep_daily, keep_weekly, keep_monthly, limit;
   bool one_file_system = false, no_sqlite = false, no_space_check = false;
   bool overwrite = false, dry_run = false, mend = false, detach = false;
@@ -79,6 +79,7 @@ json::object payload_of(const char* action, const backup_options& options) {
   add_path("target", options.target);
   add_list("paths", options.paths, false);
   add_list("remove", options.remove, false);
+  add_list("accept_unmounted", options.unmounted, true);
   if (options.limit)
     result["limit"] = *options.limit;
   for (const auto& [name, set, value] :
@@ -109,6 +110,9 @@ struct backup_group {
     command->add_option("--key-file", options->key_file, "Key file of an encrypted repository")->type_name("FILE");
     command->add_flag("--node", options->node,
                       "Use the node's store instead of files; its backups need a separate directory");
+    if (const std::string_view action{name}; action != "list" && action != "restore")
+      add_list_option(command, "--accept-unmounted", options->unmounted,
+                      "Accept that this mount point of earlier backups is no longer mounted", "DIR");
     add_on_option(command, options->on);
     command->add_flag("--detach", options->detach, "Return as soon as the task is submitted");
     runs(command, context, [&context = context, name, options] { return run_backup(context, name, *options); });

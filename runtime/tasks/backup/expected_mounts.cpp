@@ -1,0 +1,181 @@
+#include "runtime/tasks/backup/expected_mounts.hpp"
+
+#include "config/fs/durable_files.hpp"
+#include "config/fs/paths.hpp"
+#include "config/text/path_text.hpp"
+#include "config/text/strings.hpp"
+#include "messages/codec.hpp"
+#include "runtime/snapshots/places.hpp"
+#include "runtime/tasks/backup/failure.hpp"
+#include "runtime/tasks/backup/file_bytes.hpp"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+
+#include <algorithm>
+#include <array>
+#include <mutex>
+
+namespace overwatch::backup {
+
+namespace {
+
+constexpr size_t max_mounts_file_bytes = 4 << 20; // beyond it, the entries that changed longest ago are forgotten
+
+// These come and go with containers and chroots, and hold nothing to back up.
+constexpr std::array<std::string_view, 12> passing_mount_types{"binfmt_misc", "cgroup",   "cgroup2",   "debugfs",
+                                                               "devpts",      "devtmpfs", "hugetlbfs", "mqueue",
+                                                               "nsfs",        "overlay",  "proc",      "sysfs"};
+
+struct stored_expectation {
+  std::string destination;
+  std::string source; // empty: the destination itself
+  std::vector<std::string> points;
+};
+template <class Inspector>
+typename Inspector::result_type inspect(Inspector& f, stored_expectation& x) {
+  return f(x.destination, x.source, x.points);
+}
+
+struct stored_expectations {
+  std::vector<stored_expectation> all; // in the order of their last change
+};
+template <class Inspector>
+typename Inspector::result_type inspect(Inspector& f, stored_expectations& x) {
+  return f(x.all);
+}
+
+stored_expectations read_expectations(const std::string& file) {
+  stored_expectations result;
+  const owned_fd opened{::open(file.c_str(), O_RDONLY | O_CLOEXEC)};
+  if (!opened && errno == ENOENT)
+    return result;
+  const auto bytes = opened ? read_rest(opened.get(), max_mounts_file_bytes) : std::nullopt;
+  if (!bytes || !decode(*bytes, result))
+    throw backup_failed{"cannot read '" + file +
+                        "', which lists the mounts of earlier backups: check that all are mounted, then remove it"};
+  return result;
+}
+
+// An automounter mounts on access, but not for the last component of a path.
+bool can_enter(const std::string& directory) {
+  struct stat st {};
+  return ::stat((directory + "/.").c_str(), &st) == 0;
+}
+
+bool is_gone(const std::string& path) {
+  struct stat st {};
+  return ::lstat(path.c_str(), &st) != 0 && errno == ENOENT;
+}
+
+/// The device and the path within its file system that `x` shows at `path`.
+std::string location_in(const procfs::mount& x, const std::string& path) {
+  return x.device + (x.root == "/" ? "" : x.root) + path.substr(x.point == "/" ? 0 : x.point.size());
+}
+
+} // namespace
+
+expected_mounts::expected_mounts(std::string file, std::string destination, const std::vector<std::string>& accepted,
+                                 const std::function<mount_table()>& read_mounts)
+  : file_{std::move(file)}, destination_{std::move(destination)} {
+  can_enter(destination_);
+  for (const auto& x : read_expectations(file_).all)
+    if (x.destination == destination_) {
+      auto& expected = expected_[x.source];
+      expected.insert(x.points.begin(), x.points.end());
+      for (const auto& point : accepted)
+        expected.erase(point.substr(0, point.find_last_not_of('/') + 1));
+      std::for_each(expected.begin(), expected.end(), can_enter);
+    }
+  mounts_ = read_mounts();
+  seen_[{}] = mount_of(destination_);
+}
+
+expected_mounts::mount_table expected_mounts::read_own_mounts() {
+  return procfs::read("/proc/self/mountinfo", procfs::parse_mountinfo);
+}
+
+// A service's sandbox binds directories onto themselves. That shows what is there anyway, so it does not count.
+bool expected_mounts::is_mounted(const std::string& point) const {
+  const auto* top = mount_containing(mounts_, point);
+  if (point == "/" || top == nullptr || top->point != point || top->type == "autofs")
+    return false;
+  const auto* parent = mount_containing(mounts_, snapshots::directory_of(point));
+  return parent == nullptr || location_in(*parent, point) != location_in(*top, point);
+}
+
+expected_mounts::points expected_mounts::mount_of(const std::string& path) const {
+  for (const auto* x = mount_containing(mounts_, path); x != nullptr && x->point != "/";
+       x = mount_containing(mounts_, snapshots::directory_of(x->point)))
+    if (is_mounted(x->point))
+      return {x->point};
+  return {};
+}
+
+void expected_mounts::check_destination() const {
+  if (const auto found = expected_.find({}); found != expected_.end())
+    for (const auto& point : found->second)
+      if (!is_mounted(point))
+        throw backup_failed{"nothing is mounted at '" + path_to_text(point) +
+                            "', which held the destination in the last backup. " + fix_for_lost_mount(point)};
+}
+
+// Whoever mounts a removable disk or a container's files also removes the mount point. That is an ordinary deletion.
+std::vector<std::string> expected_mounts::check_source(const std::string& name, const std::vector<std::string>& paths,
+                                                       const std::function<bool(const std::string&)>& is_skipped) {
+  auto& seen = seen_[name];
+  for (const auto& path : paths) {
+    seen.merge(mount_of(path));
+    for (const auto& x : mounts_)
+      if (is_within(x.point, path) &&
+          std::find(passing_mount_types.begin(), passing_mount_types.end(), x.type) == passing_mount_types.end() &&
+          is_mounted(x.point) && !is_skipped(x.point))
+        seen.insert(x.point);
+  }
+  std::vector<std::string> lost;
+  for (const auto& point : expected_[name])
+    if (!is_mounted(point) && !is_gone(point) && !is_skipped(point))
+      lost.push_back(point);
+  return lost;
+}
+
+std::string expected_mounts::save(bool is_complete) const {
+  static std::mutex one_writer;
+  const std::lock_guard lock{one_writer};
+  auto stored = read_expectations(file_);
+  auto& all = stored.all;
+  auto has_changed = false;
+  for (const auto& [source, seen] : seen_) {
+    auto wanted = seen;
+    if (const auto before = expected_.find(source); !is_complete && before != expected_.end())
+      wanted.insert(before->second.begin(), before->second.end());
+    stored_expectation next{destination_, source, {wanted.begin(), wanted.end()}};
+    const auto found = std::find_if(all.begin(), all.end(), [&](const auto& x) {
+      return x.destination == next.destination && x.source == next.source;
+    });
+    if (found == all.end() ? wanted.empty() : found->points == next.points)
+      continue;
+    has_changed = true;
+    if (found != all.end())
+      all.erase(found);
+    if (!wanted.empty())
+      all.push_back(std::move(next));
+  }
+  while (encode(stored).size() > max_mounts_file_bytes)
+    all.erase(all.begin());
+  if (!has_changed || write_atomically(file_, encode(stored)))
+    return {};
+  return "cannot write '" + file_ +
+         "', so the next backup may not notice a lost mount: " + std::generic_category().message(errno);
+}
+
+std::string expected_mounts_file(const std::string& data_directory) {
+  return data_directory + "/node.checks.backup-mounts";
+}
+
+std::string fix_for_lost_mount(const std::string& point) {
+  return "Mount it. If the data has moved, run this backup once with --accept-unmounted " +
+         strings::shell_quoted(path_to_text(point)) + " (payload: accept_unmounted)";
+}
+
+} // namespace overwatch::backup

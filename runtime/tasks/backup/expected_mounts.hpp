@@ -1,0 +1,59 @@
+#pragma once
+
+#include "runtime/platform/system/procfs.hpp"
+
+#include <functional>
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+namespace overwatch::backup {
+
+/// The mounts on which one destination and its sources were in earlier backups. They are kept in a file of the node,
+/// because an unmounted destination takes its repository with it.
+///
+/// A mount is expected from the first backup that saw it. Only a complete backup or `accepted` ends that. An object
+/// serves one run on one thread, and several objects of one process may share the file. All methods block.
+class expected_mounts {
+public:
+  using mount_table = std::vector<procfs::mount>;
+
+  /// `destination` is resolved. `accepted`: mount points that may be gone. Throws `backup_failed` if the file exists
+  /// and cannot be read.
+  expected_mounts(std::string file, std::string destination, const std::vector<std::string>& accepted,
+                  const std::function<mount_table()>& read_mounts = read_own_mounts);
+
+  /// Throws `backup_failed` if the destination's mount is gone.
+  void check_destination() const;
+
+  /// The mount points that the source has lost. `name` is the source as it was given, and `paths` are where it leads.
+  /// `is_skipped` is true for a directory below one of them that the backup does not enter.
+  std::vector<std::string> check_source(const std::string& name, const std::vector<std::string>& paths,
+                                        const std::function<bool(const std::string&)>& is_skipped);
+
+  /// Call it when a backup is stored. Returns why the file could not be written, or an empty string.
+  std::string save(bool is_complete) const;
+
+  static mount_table read_own_mounts();
+
+private:
+  using points = std::set<std::string>;
+
+  bool is_mounted(const std::string& point) const;
+  points mount_of(const std::string& path) const;
+
+  std::string file_;
+  std::string destination_;
+  mount_table mounts_;
+  std::map<std::string, points> expected_; // by source; the destination has the empty name
+  std::map<std::string, points> seen_;     // likewise
+};
+
+/// The file of the node with this data directory.
+std::string expected_mounts_file(const std::string& data_directory);
+
+/// What an operator can do about a lost mount.
+std::string fix_for_lost_mount(const std::string& point);
+
+} // namespace overwatch::backup

@@ -1,0 +1,119 @@
+#include "runtime/tasks/backup/expected_mounts.hpp"
+
+#include "tests/tasks/backup/backup_fixture.hpp"
+
+#include <gmock/gmock.h>
+
+namespace overwatch::backup {
+
+namespace {
+
+using testing::ElementsAre;
+using testing::HasSubstr;
+using testing::IsEmpty;
+
+/// Runs on a simulated mount table. Each run has a new object, as after a restart.
+class ExpectedMountsTest : public BackupFixture {
+protected:
+  ExpectedMountsTest() {
+    make_directory(tree());
+    make_directory(tree("/nas"));
+    options.sources = {tree()};
+    options.check_space = false;
+  }
+
+  void mount(const std::string& point, const std::string& type = "ext4") {
+    table.push_back({"8:" + std::to_string(table.size()), "/", point, type, {}, {}, false});
+  }
+
+  /// The refusal, or the problems of the backup.
+  std::string back_up(const std::vector<std::string>& accepted = {}) {
+    write_file(tree("/file"), "content");
+    try {
+      expected_mounts mounts{at.path() + "/mounts", destination(), accepted, [this] { return table; }};
+      mounts.check_destination();
+      options.mounts = &mounts;
+      const auto made = create();
+      options.mounts = nullptr;
+      EXPECT_EQ(mounts.save(made.counts.unreadable == 0), "");
+      return problems_text();
+    } catch (const backup_failed& error) {
+      return error.what();
+    }
+  }
+
+  expected_mounts::mount_table table{{"8:0", "/", "/", "ext4", {}, {}, false}};
+};
+
+} // namespace
+
+TEST_F(ExpectedMountsTest, ALostDestinationIsRefusedUntilItIsBackOrAccepted) {
+  mount(at.path());
+  EXPECT_EQ(back_up(), "");
+  table.pop_back();
+  for (int run = 0; run < 2; ++run)
+    EXPECT_THAT(back_up(), HasSubstr("--accept-unmounted '" + at.path() + "'"));
+  EXPECT_THAT(back_up({"/elsewhere"}), HasSubstr("nothing is mounted"));
+  EXPECT_EQ(open(false).backups().size(), 1U);
+  EXPECT_EQ(back_up({at.path() + "/"}), "");
+  EXPECT_EQ(back_up(), "");
+}
+
+TEST_F(ExpectedMountsTest, AMountAtOrBelowASourceIsMissedInEveryRunUntilItIsBack) {
+  for (const auto& point : {tree(), tree("/nas")}) {
+    mount(point);
+    EXPECT_EQ(back_up(), "");
+    table.pop_back();
+    for (int run = 0; run < 2; ++run)
+      EXPECT_EQ(back_up(), "unreadable " + point + ": no longer mounted\n");
+    mount(point);
+    EXPECT_EQ(back_up(), "");
+  }
+}
+
+TEST_F(ExpectedMountsTest, AMountThatIsExcludedOrRemovedWithItsDirectoryIsNotMissed) {
+  make_directory(tree("/stick"));
+  mount(tree("/nas"));
+  mount(tree("/stick"));
+  EXPECT_EQ(back_up(), "");
+  table.resize(1);
+  test::remove_all(tree("/stick"));
+  options.excludes = {"nas/"};
+  EXPECT_EQ(back_up(), "");
+}
+
+TEST_F(ExpectedMountsTest, NeitherASandboxNorAnIdleAutomounterCountsAsTheMount) {
+  const procfs::mount bound_to_itself{"8:0", tree(), tree(), "ext4", {}, {}, true};
+  table.push_back(bound_to_itself);
+  EXPECT_EQ(back_up(), "");
+  table.pop_back();
+  EXPECT_EQ(back_up(), "") << "the sandbox was changed";
+  mount(tree());
+  EXPECT_EQ(back_up(), "");
+  table.back() = bound_to_itself;
+  EXPECT_THAT(back_up(), HasSubstr("no longer mounted"));
+  table.pop_back();
+  mount(tree(), "autofs");
+  EXPECT_THAT(back_up(), HasSubstr("no longer mounted"));
+}
+
+TEST_F(ExpectedMountsTest, APatternMissesTheMountOfAMatchThatIsGone) {
+  make_directory(tree("/local"));
+  for (const auto* path : {"/local/data", "/nas/data"})
+    write_file(tree(path), "data");
+  options.sources = {tree("/*/data")};
+  mount(tree("/nas"));
+  back_up();
+  EXPECT_THAT(problems, IsEmpty());
+  table.pop_back();
+  test::remove_all(tree("/nas/data"));
+  back_up();
+  EXPECT_THAT(problems, ElementsAre(testing::Field(&problem::path, tree("/nas"))));
+}
+
+TEST_F(ExpectedMountsTest, ADamagedListStopsTheBackup) {
+  write_file(at.path() + "/mounts", "\x05\xFF");
+  EXPECT_THAT(back_up(), HasSubstr("then remove it"));
+}
+
+} // namespace overwatch::backup
