@@ -128,6 +128,29 @@ class UnitTest(unittest.TestCase):
             expected = "will never fire again" if is_bad else "healthy"
             wait_for(lambda x=unit, text=expected: text in self.check(x)[x])
 
+    def test_a_timer_is_unhealthy_if_its_last_trigger_did_not_start_its_unit(self) -> None:
+        run = "[Service]\nType=oneshot\nExecStart=/bin/true\n"
+        define("nas.service", "[Service]\nType=oneshot\nExecStart=/usr/bin/test -e /run/nas\n")
+        cases = {
+            "required": ("Requires=nas.service\nAfter=nas.service\n" + run, "a unit that it requires failed"),
+            "asserted": ("AssertPathExists=/run/nas\n" + run, "one of its assertions failed"),
+            "skipped": ("ConditionPathExists=/run/nas\n" + run, "healthy"),
+            "declined": (run + "ExecCondition=/bin/false\n", "healthy"),
+            "failing": (run + "ExecStart=/bin/false\n", "healthy"),
+        }
+        for name, (service, _) in cases.items():
+            define(f"copy-{name}.service", service)
+            define(timer := f"copy-{name}.timer", "[Timer]\nAccuracySec=1ms\nOnActiveSec=1ms\n")
+            systemctl("start", timer)
+            wait_for(lambda x=timer: systemctl("show", "--value", "-p", "SubState", x) == "elapsed")
+        found = self.check("copy-*.timer")
+        for name, (_, expected) in cases.items():
+            self.assertIn(expected, found[f"copy-{name}.timer"])
+        self.assertEqual(self.check("copy-declined"), {"copy-declined": "healthy"})
+        Path("/run/nas").touch()
+        systemctl("start", "copy-required", "copy-asserted")
+        self.assertEqual(set(self.check("copy-*.timer").values()), {"healthy"})
+
     def test_a_crashed_service_is_unhealthy_although_it_runs_again(self) -> None:
         define("shop.service", DAEMON + "Restart=always\nRestartSec=0\n")
         systemctl("start", "shop")

@@ -21,6 +21,27 @@ caf::expected<std::vector<unit_state>> show_units(const std::vector<std::string>
   return parse_units(answer.output);
 }
 
+using units_by_name = std::map<std::string, unit_state>;
+
+/// The units of those timers that have fired, read with one call.
+caf::expected<units_by_name> show_triggered_units(const std::vector<unit_state>& units, milliseconds limit) {
+  units_by_name result;
+  std::vector<std::string> names;
+  for (const auto& x : units)
+    if (!x.starts.empty() && x.triggered_at.count() > 0 && result.try_emplace(x.starts).second)
+      names.push_back(x.starts);
+  if (names.empty())
+    return result;
+  auto triggered = show_units(names, limit);
+  if (!triggered)
+    return std::move(triggered.error());
+  if (triggered->size() != names.size())
+    return make_error(ec::unavailable, "systemctl did not report all units that the timers start");
+  for (size_t i = 0; i < names.size(); ++i)
+    result[names[i]] = std::move((*triggered)[i]);
+  return result;
+}
+
 /// Checks a systemd unit, or each one that matches a pattern. systemd's state gives the verdict.
 class unit_probe : public probe {
 public:
@@ -40,6 +61,9 @@ public:
       units->erase(std::remove_if(units->begin(), units->end(),
                                   [](const auto& x) { return x.load != "loaded" && x.state == "inactive"; }),
                    units->end());
+    const auto triggered = show_triggered_units(*units, limit / 4);
+    if (!triggered)
+      return without_data(describe(triggered.error()).message);
     const auto list = read_processes(*units, limit);
     auto before = std::exchange(known_, {});
     std::vector<probe_finding> result;
@@ -47,7 +71,8 @@ public:
       const auto& id = is_pattern_ ? unit.id : target_;
       known_.insert(before.extract(id));
       auto& memory = known_.try_emplace(id, unit_memory{new_meter_, {}}).first->second;
-      auto& finding = result.emplace_back(finding_of(unit, std::exchange(memory.restarts, unit.restarts), limit));
+      auto& finding =
+        result.emplace_back(finding_of(unit, *triggered, std::exchange(memory.restarts, unit.restarts), limit));
       finding.resource_id = id;
       if (finding.unreachable)
         continue;
@@ -87,7 +112,8 @@ private:
     return is_outdated ? table_->read(milliseconds{0}) : list;
   }
 
-  probe_finding finding_of(const unit_state& unit, std::optional<uint64_t> restarts_before, milliseconds limit) const {
+  probe_finding finding_of(const unit_state& unit, const units_by_name& triggered,
+                           std::optional<uint64_t> restarts_before, milliseconds limit) const {
     const auto now =
       std::chrono::duration_cast<std::chrono::microseconds>(std::chrono::steady_clock::now().time_since_epoch());
     auto verdict = evaluate_unit(unit, {now, restarts_before, may_be_idle_});
@@ -101,13 +127,9 @@ private:
             other.health != unit_health::good && verdict.health != unit_health::bad)
           verdict = std::move(other);
     }
-    if (verdict.health == unit_health::good && unit.step == "running" && unit.repeats) {
-      const auto started = show_units({unit.starts}, limit / 4);
-      if (!started)
-        return {{}, {}, describe(started.error()).message, true};
-      for (const auto& one : *started)
-        verdict = evaluate_running_timer(unit, one);
-    }
+    if (const auto started = triggered.find(unit.starts);
+        verdict.health == unit_health::good && started != triggered.end())
+      verdict = evaluate_timer(unit, started->second, now);
     probe_finding result{{}, {}, std::move(verdict.reason)};
     result.undecided = verdict.health == unit_health::undecided;
     return result;

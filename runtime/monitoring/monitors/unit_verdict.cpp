@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <cmath>
 #include <map>
 
 namespace overwatch::monitors {
@@ -11,7 +12,8 @@ namespace overwatch::monitors {
 const char* const unit_properties =
   "Id,LoadState,ActiveState,SubState,Result,Type,RemainAfterExit,TimeoutStartUSec,TriggeredBy,ConsistsOf,NRestarts,"
   "InactiveExitTimestampMonotonic,ActiveEnterTimestampMonotonic,MainPID,ControlGroup,TimersMonotonic,TimersCalendar,"
-  "Unit";
+  "Unit,LastTriggerUSecMonotonic,InactiveEnterTimestampMonotonic,ConditionResult,ConditionTimestampMonotonic,"
+  "AssertResult,AssertTimestampMonotonic,Job";
 
 namespace {
 
@@ -21,6 +23,23 @@ bool is_repeating_timer_setting(const std::string& text) {
   if (setting.find("OnCalendar=") == std::string::npos)
     return setting.find("OnUnit") != std::string::npos;
   return setting.find_first_of("*,") != std::string::npos || setting.find("..") != std::string::npos;
+}
+
+// Unlike the other times, `systemctl show` prints a timer's as a span, such as `2d 3h 39min 45.126530s`.
+std::chrono::microseconds parse_systemd_span(const std::string& text) {
+  static const std::map<std::string_view, double> units{{"y", 31'557'600e6}, {"month", 2'629'800e6},
+                                                        {"w", 604'800e6},    {"d", 86'400e6},
+                                                        {"h", 3'600e6},      {"min", 60e6},
+                                                        {"s", 1e6},          {"ms", 1e3},
+                                                        {"us", 1},           {"", 1}};
+  int64_t result = 0;
+  for (const auto& word : strings::words(text, " ")) {
+    double count = 0;
+    const auto* end = std::from_chars(word.data(), word.data() + word.size(), count, std::chars_format::fixed).ptr;
+    if (const auto unit = units.find(end); unit != units.end() && std::isfinite(count))
+      result += std::llround(count * unit->second);
+  }
+  return std::chrono::microseconds{result};
 }
 
 unit_state unit_of_properties(std::map<std::string, std::string>& x) {
@@ -52,6 +71,13 @@ unit_state unit_of_properties(std::map<std::string, std::string>& x) {
   const auto timers = strings::words(x["TimersMonotonic"] + x["TimersCalendar"], "{}");
   result.repeats = std::any_of(timers.begin(), timers.end(), is_repeating_timer_setting);
   result.starts = x["Unit"];
+  result.triggered_at = parse_systemd_span(x["LastTriggerUSecMonotonic"]);
+  result.ended_at = std::chrono::microseconds{number("InactiveEnterTimestampMonotonic")};
+  if (x["ConditionResult"] == "no")
+    result.skipped_at = std::chrono::microseconds{number("ConditionTimestampMonotonic")};
+  if (x["AssertResult"] == "no")
+    result.refused_at = std::chrono::microseconds{number("AssertTimestampMonotonic")};
+  result.is_queued = !x["Job"].empty() && x["Job"] != "0";
   return result;
 }
 
@@ -61,7 +87,10 @@ bool is_unit_active(const unit_state& x) {
 
 bool unit_awaits_restart(const unit_state& x) { return x.step.find("auto-restart") != std::string::npos; }
 
-bool has_unit_failed(const unit_state& x) { return !x.result.empty() && x.result != "success"; }
+// `exec-condition`: its `ExecCondition` has skipped the run.
+bool has_unit_failed(const unit_state& x) {
+  return !x.result.empty() && x.result != "success" && x.result != "exec-condition";
+}
 
 // A one-shot unit is meant to end. A timer can also start a daemon, so a unit of another type counts only with
 // `least=0`.
@@ -143,11 +172,28 @@ unit_verdict evaluate_unit(const unit_state& unit, const unit_context& context) 
                              : bad_unit(unit, "is " + unit.state + "; set least=0 if it only runs on demand");
 }
 
-unit_verdict evaluate_running_timer(const unit_state& timer, const unit_state& started) {
-  if (timer.repeats && is_unit_active(started) && started.step == "exited")
-    return bad_unit(timer,
-                    "will never fire again, because " + started.id + " stays active; remove its RemainAfterExit");
-  return {};
+unit_verdict evaluate_timer(const unit_state& timer, const unit_state& started, std::chrono::microseconds now) {
+  if (timer.step == "running" && timer.repeats && is_unit_active(started)) {
+    const auto stays = "will never fire again, because " + started.id + " stays active; ";
+    if (started.step == "exited")
+      return bad_unit(timer, stays + "remove its RemainAfterExit");
+    if (started.id.substr(started.id.rfind('.') + 1) == "target" && now - started.active_at > longest_unit_start)
+      return bad_unit(timer, stays + "give it StopWhenUnneeded=yes");
+  }
+  const auto is_idle = started.state == "inactive" || started.state == "failed";
+  // A trigger joins a run that is in progress, so the end of a run counts too.
+  if (!is_idle || std::max({started.started_at, started.ended_at, started.skipped_at}) >= timer.triggered_at)
+    return {};
+  if (started.is_queued && now - timer.triggered_at <= longest_one_shot_run)
+    return {unit_health::undecided};
+  const auto cause =
+    started.is_queued
+      ? "it has waited for other units for more than " + std::to_string(longest_one_shot_run.count()) + " hours"
+    : started.load != "loaded"                 ? "it cannot be loaded: " + started.load
+    : started.refused_at >= timer.triggered_at ? "one of its assertions failed"
+    : started.result == "start-limit-hit"      ? "it has reached its start limit"
+                                               : "a unit that it requires failed, or the start was cancelled";
+  return bad_unit(timer, "did not start " + started.id + " at its last trigger: " + cause);
 }
 
 bool is_unit_running(const unit_state& unit) {

@@ -32,8 +32,13 @@ struct unit_state {
   std::chrono::microseconds active_at{0};
   pid_t main = 0;
   std::string control_group;
-  bool repeats = false; ///< it is a timer that is meant to fire more than once
-  std::string starts;   ///< of a timer: the unit that it starts
+  bool repeats = false;                      ///< it is a timer that is meant to fire more than once
+  std::string starts;                        ///< of a timer: the unit that it starts
+  std::chrono::microseconds triggered_at{0}; ///< of a timer: when it last fired
+  std::chrono::microseconds ended_at{0};
+  std::chrono::microseconds skipped_at{0}; ///< when its conditions were last checked, if they were not met
+  std::chrono::microseconds refused_at{0}; ///< likewise for its assertions
+  bool is_queued = false;                  ///< a start or stop is queued or in progress
 };
 
 /// Reads the output of `systemctl show`, which has one block for each unit.
@@ -65,8 +70,10 @@ struct unit_verdict {
 /// Good is an active unit, or a one-shot unit whose last run succeeded. A start or a run in progress is undecided.
 unit_verdict evaluate_unit(const unit_state& unit, const unit_context& context);
 
-/// For a timer that waits for the end of the unit that it has started. Bad if that unit will stay active.
-unit_verdict evaluate_running_timer(const unit_state& timer, const unit_state& started);
+/// For a timer that `evaluate_unit` finds good. Bad if its last trigger did not start its unit `started`, or if that
+/// will stay active and so keeps it from firing again. A unit that its own condition skips counts as started, and so
+/// does one that was started by other means since. `started` must have been read after `timer`.
+unit_verdict evaluate_timer(const unit_state& timer, const unit_state& started, std::chrono::microseconds now);
 
 /// False if the unit has stopped or failed, or waits for a restart. What it left behind is not measured.
 bool is_unit_running(const unit_state& unit);

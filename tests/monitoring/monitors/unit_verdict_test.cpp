@@ -87,4 +87,44 @@ TEST(UnitVerdictTest, OnlyAFinishedRunMakesAOneShotUnitGood) {
   EXPECT_EQ(unit_verdict_of(one_shot + "deactivating Result=exit-code"), "has failed (exit-code)");
 }
 
+TEST(UnitVerdictTest, AJobThatItsConditionSkipsHasNotFailed) {
+  EXPECT_EQ(unit_verdict_of("Type=oneshot ActiveState=inactive Result=exec-condition"), "good");
+}
+
+TEST(UnitVerdictTest, ATimersTriggerIsReadInEveryUnitOfTime) {
+  const auto trigger_of = [](const std::string& text) {
+    return parse_units("LastTriggerUSecMonotonic=" + text).at(0).triggered_at;
+  };
+  EXPECT_EQ(trigger_of("0"), 0us);
+  EXPECT_EQ(trigger_of("infinity"), 0us);
+  EXPECT_EQ(trigger_of("500.250ms"), 500'250us);
+  EXPECT_EQ(trigger_of("1y 2month 3w 4d 5h 6min 7.000008s"),
+            31'557'600s + 2 * 2'629'800s + 25 * 24h + 5h + 6min + 7s + 8us);
+}
+
+TEST(UnitVerdictTest, ATimerIsBadIfItsLastTriggerDidNotStartItsJob) {
+  const auto timer = parse_units("Id=a.timer\nActiveState=active\nLastTriggerUSecMonotonic=9s").at(0);
+  const auto verdict_with = [&](std::string job, std::chrono::microseconds now = 1h) {
+    std::replace(job.begin(), job.end(), ' ', '\n');
+    const auto x = evaluate_timer(timer,
+                                  parse_units("Id=a.service\nLoadState=loaded\nActiveState=inactive\n"
+                                              "InactiveExitTimestampMonotonic=1000000\n" +
+                                              job)
+                                    .at(0),
+                                  now);
+    return x.health == unit_health::good ? "good" : x.health == unit_health::undecided ? "undecided" : x.reason;
+  };
+  for (const auto* job : {"InactiveExitTimestampMonotonic=9000000", "InactiveEnterTimestampMonotonic=9500000",
+                          "ActiveState=activating", "ConditionResult=no ConditionTimestampMonotonic=9000001"})
+    EXPECT_EQ(verdict_with(job), "good") << job;
+  for (const auto* job : {"", "ConditionResult=no ConditionTimestampMonotonic=8000000"})
+    EXPECT_THAT(verdict_with(job), testing::HasSubstr("a unit that it requires failed")) << job;
+  EXPECT_THAT(
+    verdict_with(
+      "ConditionResult=yes ConditionTimestampMonotonic=9000001 AssertResult=no AssertTimestampMonotonic=9000002"),
+    testing::HasSubstr("assertions"));
+  EXPECT_EQ(verdict_with("Job=21"), "undecided");
+  EXPECT_THAT(verdict_with("Job=21", 25h), testing::HasSubstr("has waited"));
+}
+
 } // namespace overwatch::monitors
