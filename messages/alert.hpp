@@ -74,6 +74,7 @@ typename Inspector::result_type inspect(Inspector& f, alert_record& x) {
 
 inline constexpr size_t max_open_alerts = 10'000;
 inline constexpr size_t max_alert_story = 200;
+inline constexpr size_t max_edge_story = 50; ///< lines; bounds the log entries that an edge node can cause
 
 /// Holds the messages of some alerts back, never the checks. Patterns have `*` and `?`; empty: any.
 struct silence {

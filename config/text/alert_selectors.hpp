@@ -69,4 +69,13 @@ bool selects_source(const Receiver& to, const alert_source& x) {
          std::any_of(to.tags.begin(), to.tags.end(), [&](const auto& one) { return matches_tags(one, x.tags); });
 }
 
+/// Whether the patterns of a silence fit an alert, or what would be the alert of a resource. Both have the members
+/// `monitor`, `resource_type`, `resource_id`, `metric` and `node`.
+template <class Silence, class Alert>
+bool silence_fits(const Silence& what, const Alert& x) {
+  return fits_filter(what.monitor, x.monitor) && fits_filter(what.resource_type, x.resource_type) &&
+         fits_filter(what.resource_id, x.resource_id) && fits_filter(what.metric, x.metric) &&
+         fits_filter(what.node, x.node);
+}
+
 } // namespace overwatch

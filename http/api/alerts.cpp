@@ -9,8 +9,26 @@ namespace overwatch::http {
 
 namespace {
 
+// An alert that fires again soon continues, and its `started_at` moves. The timeline still has the earlier times.
+std::vector<std::pair<timestamp, timestamp>> earlier_outages_of(const alert_record& x) {
+  std::vector<std::pair<timestamp, timestamp>> result;
+  const auto has_gap = x.story.size() == max_edge_story || x.story.size() >= max_alert_story; // after its first entry
+  const alert_entry* begin = nullptr;
+  for (const auto& entry : x.story) {
+    if (entry.step == alert_step::raised && !(has_gap && &entry == &x.story.front()))
+      begin = &entry;
+    else if (entry.step == alert_step::resolved && begin != nullptr && begin->time < x.started_at &&
+             entry.time <= x.started_at)
+      result.emplace_back(std::exchange(begin, nullptr)->time, entry.time);
+  }
+  return result;
+}
+
 void add_alert_members(object_writer& json, const alert_record& x) {
   add_fields(json, fields::alert_fields(), x);
+  json.array("earlier_outages", earlier_outages_of(x), [](std::string& out, const auto& one) {
+    object_writer{out}.time("started_at", one.first).time("resolved_at", one.second).close();
+  });
   if (x.metric.empty())
     json.null("reading");
   else

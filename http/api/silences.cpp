@@ -1,27 +1,40 @@
 #include "http/api/definitions.hpp"
 #include "http/api/described_bodies.hpp"
 #include "http/api/shared_parameters.hpp"
+#include "http/api/silence_scope.hpp"
 
 /// Silences: list, get, put, delete.
 namespace overwatch::http {
 
 namespace {
 
-void append_silence(std::string& out, const silence_record& x) {
+void append_silence(std::string& out, const silence_record& x, const std::optional<silence_scope>& scope, bool warns) {
   object_writer json{out};
   add_fields(json, fields::silence_state_fields(), x);
-  add_fields(json, fields::silence_fields(), x.what).close();
+  add_fields(json, fields::silence_fields(), x.what);
+  if (scope)
+    scope->describe(x.what, warns, json);
+  json.close();
 }
 
-response silence_response(const caf::expected<silence_record>& silence) {
-  return definition_response(silence, append_silence);
+response silence_response(const caf::expected<silence_record>& silence,
+                          const std::optional<silence_scope>& scope = {}) {
+  return definition_response(silence,
+                             [&](std::string& out, const silence_record& x) { append_silence(out, x, scope, true); });
 }
 
-response list_silences(service& s, const request&) {
+response list_silences(service& s, const request& x) {
+  error_list errors;
+  auto with_matches = false;
+  x.parameters.read_boolean("matches", with_matches, errors);
+  if (!errors.empty())
+    return error_response(errors);
   auto reply = s.ask<silences_reply>(silences_request{});
   if (!reply)
     return error_response(reply.error());
-  return list_response("silences", reply->silences, append_silence);
+  const auto scope = with_matches && !reply->silences.empty() ? silence_scope::read(s) : std::nullopt;
+  return list_response("silences", reply->silences,
+                       [&](std::string& out, const silence_record& one) { append_silence(out, one, scope, false); });
 }
 
 response get_silence(service& s, const request& x) {
@@ -46,7 +59,8 @@ response store_silence(service& s, const request& x, std::string name) {
   if (auto error = read_body(x, read))
     return std::move(*error);
   what.by = author(x.who, std::move(what.by));
-  return silence_response(put_definition(s, x, put_silence_request{std::move(name), std::move(what)}));
+  const auto stored = put_definition(s, x, put_silence_request{std::move(name), std::move(what)});
+  return silence_response(stored, stored ? silence_scope::read(s) : std::nullopt);
 }
 
 response put_silence(service& s, const request& x) { return store_silence(s, x, x.values.front()); }
@@ -65,6 +79,7 @@ std::vector<route> silence_routes() {
   std::vector<route> rows{
     route{"GET", "/api/overwatch/silences", needs::viewer, list_silences}
       .named("listSilences", "List silences")
+      .takes(in_query("matches", "boolean", "Add what each silence applies to.").by_default("false"))
       .returns(200, "Silences", "All silences."),
     route{"POST", "/api/overwatch/silences", needs::operator_, add_silence}
       .named("addSilence", "Create a silence")

@@ -80,8 +80,7 @@ struct kept_alert {
 std::string encode_alert(const kept_alert& x);
 [[nodiscard]] bool decode_alert(std::string_view bytes, kept_alert& x);
 
-inline constexpr size_t max_edge_story = 50;  ///< lines; bounds the log entries that an edge node can cause
-inline constexpr size_t max_story_text = 512; ///< bytes; longer ones are cut
+inline constexpr size_t max_story_text = 512;                     ///< bytes; longer ones are cut
 inline constexpr auto repair_patience = std::chrono::minutes{10}; ///< for so long people hear nothing
 
 } // namespace overwatch

@@ -3,7 +3,7 @@
 #include "actors/automation/open_hours.hpp"
 #include "actors/state/described_checks.hpp"
 #include "actors/state/document_name.hpp"
-#include "config/text/glob.hpp"
+#include "config/text/alert_selectors.hpp"
 #include "messages/fields/tables.hpp"
 
 namespace overwatch {
@@ -59,13 +59,9 @@ std::vector<silence_record> silence_book::list(timestamp now) const {
 }
 
 std::optional<std::string> silence_book::covering(const alert_record& x, timestamp now) const {
-  for (const auto& [name, entry] : silences_) {
-    const auto& what = entry.what;
-    if (fits_filter(what.monitor, x.monitor) && fits_filter(what.resource_type, x.resource_type) &&
-        fits_filter(what.resource_id, x.resource_id) && fits_filter(what.metric, x.metric) &&
-        fits_filter(what.node, x.node) && is_active(entry, now))
+  for (const auto& [name, entry] : silences_)
+    if (silence_fits(entry.what, x) && is_active(entry, now))
       return name;
-  }
   return std::nullopt;
 }
 

@@ -12,7 +12,7 @@ namespace {
 
 const std::string on_sundays =
   R"({"name":"nightly","active":false,"monitor":"*","resource_type":null,"resource_id":null,"metric":"cpu_percent","node":
-  null,"reason":"window \u001b","by":"ann","starts_at":"2026-11-22T05:06:16.000000Z","ends_at":null,"hours":[{"days":
+  null,"reason":"window \u001b","by":"ann","starts_at":"2020-11-22T05:06:16.000000Z","ends_at":null,"hours":[{"days":
   ["sun"],"from":"02:00","to":"04:00"}],"time_zone":"Europe/Berlin"})";
 
 } // namespace
@@ -53,6 +53,18 @@ TEST(SilenceTest, RemoveNamesWho) {
   stub_node node;
   EXPECT_EQ(run_command({"silence", "remove", "nightly", "--url", node.url()}).code, 4);
   EXPECT_THAT(node.last("DELETE /silences/nightly").target, HasSubstr("?by="));
+}
+
+TEST(SilenceTest, ANameThatNoMonitorHasSelectsItsSchedule) {
+  stub_node node;
+  node.on("PUT /silences/draft?dry_run=true", {200, R"({"matches":{"count":0,"first":[]}})"});
+  node.on("PUT /silences/draft?dry_run=true",
+          {200, R"({"matches":{"count":1,"first":[{"kind":"schedule","name":"offsite"}]}})"});
+  node.on("POST /silences", {200, on_sundays});
+  EXPECT_EQ(run_command({"silence", "add", "offsite", "--for", "2h", "--reason", "move", "--url", node.url()}).code, 0);
+  const auto sent = node.last("POST /silences").body;
+  EXPECT_THAT(sent, HasSubstr(R"("resource_type":"schedule","resource_id":"offsite")"));
+  EXPECT_THAT(sent, testing::Not(HasSubstr("monitor")));
 }
 
 } // namespace overwatch::cli

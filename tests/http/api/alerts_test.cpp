@@ -49,6 +49,22 @@ TEST_F(AlertsTest, AreListedByPages) {
   EXPECT_EQ(json_of(call("GET", "/alerts?state=open,acknowledged,resolved")).at("alerts").as_array().size(), 3u);
 }
 
+TEST_F(AlertsTest, AnAlertThatFiredAgainListsItsEarlierOutages) {
+  const auto id = *parse_task_id(add());
+  {
+    std::lock_guard lock{node->mutex};
+    auto& x = node->alerts[id];
+    const auto at = [](int second) { return timestamp{std::chrono::seconds{second}}; };
+    x.story = {{at(1), alert_step::raised, {}, {}, {}},
+               {at(2), alert_step::resolved, {}, {}, {}},
+               {at(3), alert_step::raised, {}, {}, {}},
+               {at(4), alert_step::resolved, {}, {}, {}}};
+    x.started_at = at(3);
+  }
+  EXPECT_EQ(boost::json::serialize(json_of(call("GET", "/alerts")).at("alerts").at(0).at("earlier_outages")),
+            R"([{"started_at":"1970-01-01T00:00:01.000000Z","resolved_at":"1970-01-01T00:00:02.000000Z"}])");
+}
+
 TEST_F(AlertsTest, FiltersReachTheNode) {
   EXPECT_EQ(call("GET", "/alerts?resource_type=agent&resource_id=a*&monitor=m").status, 200);
   ASSERT_EQ(node->alert_lists.size(), 1u);

@@ -62,3 +62,18 @@ TEST_F(SilencesTest, NeedAReasonAndAnEnd) {
     EXPECT_EQ(error_field(reply), field) << body;
   }
 }
+
+TEST_F(SilencesTest, ReportWhatTheyMatchAndWarnIfItIsNothing) {
+  ASSERT_EQ(call("PUT", "/monitors/web", R"({"kind":"service","target":"http://127.0.0.1:1"})").status, 200);
+  ASSERT_EQ(call("PUT", "/schedules/offsite", R"({"cron":"0 3 * * *","task":{"name":"copy"}})").status, 200);
+  const auto added = [&](const std::string& patterns) {
+    return call("POST", "/silences", R"({"reason":"r","ends_at":"+1h",)" + patterns + "}").body;
+  };
+  const auto has = [](const std::string& text, const char* part) { return text.find(part) != std::string::npos; };
+  EXPECT_PRED2(has, added(R"("monitor":"w*")"), R"("count":1,"first":[{"kind":"monitor","name":"web"}]}})");
+  EXPECT_PRED2(has, added(R"("resource_type":"schedule","resource_id":"off*")"), R"("name":"offsite"}]}})");
+  EXPECT_PRED2(has, added(R"("monitor":"offsite")"), "is not silenced");
+  EXPECT_PRED2(has, added(R"("monitor":"wbe")"), "matches no monitor");
+  EXPECT_PRED2(has, added(R"("monitor":"web","metric":"latncy")"), "matches no monitor");
+  EXPECT_PRED2(has, call("GET", "/silences?matches=true").body, R"("count":0)");
+}

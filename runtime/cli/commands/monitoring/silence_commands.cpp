@@ -12,7 +12,10 @@
 
 #include <boost/json.hpp>
 #include <memory>
+#include <optional>
 #include <ostream>
+#include <set>
+#include <utility>
 
 /// `overwatch silence ...`
 namespace overwatch::cli {
@@ -33,20 +36,31 @@ std::string scope_of_silence(const json::value& silence) {
 std::string times_of_silence(const json::value& silence) {
   const auto hours = windows_text(silence, "hours");
   const auto ends = short_time(text_of(silence, "ends_at"));
+  const auto start = parse_api_time(text_of(silence, "starts_at"));
+  const auto is_planned = start && *start > now() + std::chrono::minutes{1}; // the node's clock may be ahead
+  const auto from = is_planned ? "from " + short_time(text_of(silence, "starts_at")) + " " : "";
   if (hours.empty())
-    return "until " + ends;
-  return hours + " " + text_of(silence, "time_zone") + (ends.empty() ? "" : " until " + ends);
+    return from + "until " + ends;
+  return from + hours + " " + text_of(silence, "time_zone") + (ends.empty() ? "" : " until " + ends);
+}
+
+// False also if the node does not report it.
+bool matches_nothing(const json::value& silence) {
+  const auto* matches = find_field(silence, "matches");
+  return matches != nullptr && count_of(*matches, "count") == 0;
 }
 
 exit_code list_silences(const command_context& context) {
-  const auto reply = context.client().request("GET", "/silences");
+  auto reply = context.client().send("GET", "/silences?matches=true");
+  if (!reply.good()) // a node of an earlier release refuses the parameter
+    reply = context.client().request("GET", "/silences");
   return answer(context, reply, [&](const json::value& content) {
     table result{{{"SILENCE"}, {"NOW", false, true}, {"OF"}, {"WHEN"}, {"BY", false, false, 1}, {"REASON"}}};
     for (const auto& silence : list_of(content, "silences")) {
       const bool active = is_true(silence, "active");
       result.add({text_of(silence, "name"),
                   {active ? "active" : "-", active ? colour::yellow : colour::dim},
-                  scope_of_silence(silence),
+                  scope_of_silence(silence) + (matches_nothing(silence) ? " (matches nothing)" : ""),
                   times_of_silence(silence),
                   text_of(silence, "by"),
                   text_of(silence, "reason")});
@@ -59,7 +73,7 @@ exit_code list_silences(const command_context& context) {
 }
 
 struct silence_options {
-  std::string monitor, name, type, resource, metric, node, starts, lasting, until, time_zone;
+  std::string monitor, schedule, name, type, resource, metric, node, starts, lasting, until, time_zone;
   std::vector<std::string> hours;
   account who;
 };
@@ -71,14 +85,14 @@ json::object body_of(const silence_options& options) {
       body[field] = text;
   };
   add("monitor", options.monitor);
-  add("resource_type", options.type);
-  add("resource_id", options.resource);
+  add("resource_type", options.schedule.empty() ? options.type : "schedule");
+  add("resource_id", options.schedule.empty() ? options.resource : options.schedule);
   add("metric", options.metric);
   add("node", options.node);
   add("time_zone", options.time_zone);
   if (options.monitor.empty() && options.type.empty() && options.resource.empty() && options.metric.empty() &&
-      options.node.empty())
-    throw usage_failure("silence add: name a monitor or pass a filter; '*' matches all");
+      options.node.empty() && options.schedule.empty())
+    throw usage_failure("silence add: name a monitor or a schedule, or pass a filter; '*' matches all");
   if (options.lasting.empty() && options.until.empty() && options.hours.empty())
     throw usage_failure("silence add: --for, --until or --hours is required: a silence cannot be permanent");
   const auto begin = options.starts.empty() ? std::string{} : time_text(options.starts, "--starts");
@@ -105,7 +119,37 @@ json::object body_of(const silence_options& options) {
   return body;
 }
 
-exit_code add_silence(const command_context& context, const silence_options& options) {
+/// The kinds of the first things that the silence would apply to. Nothing if the node does not report them.
+std::optional<std::set<std::string>> matched_kinds(const command_context& context, const silence_options& options) {
+  const auto reply = context.client().send("PUT", "/silences/draft?dry_run=true", json_of(body_of(options)));
+  const auto content = reply.good() ? content_of(reply) : json::value{};
+  const auto* matches = find_field(content, "matches");
+  if (matches == nullptr)
+    return std::nullopt;
+  std::set<std::string> result;
+  for (const auto& x : list_of(*matches, "first"))
+    result.insert(text_of(x, "kind"));
+  return result;
+}
+
+// A name selects what it would for a receiver: a monitor, else a schedule, else a pushed resource without a monitor.
+silence_options with_resolved_name(const command_context& context, const silence_options& given) {
+  using kinds = std::set<std::string>;
+  if (given.monitor.empty() || !given.type.empty() || !given.resource.empty() ||
+      matched_kinds(context, given) != kinds{})
+    return given;
+  for (const auto& [field, kind] :
+       {std::pair{&silence_options::schedule, "schedule"}, std::pair{&silence_options::resource, "resource"}}) {
+    auto other = given;
+    other.*field = std::exchange(other.monitor, {});
+    if (matched_kinds(context, other) == kinds{kind})
+      return other;
+  }
+  return given;
+}
+
+exit_code add_silence(const command_context& context, const silence_options& given) {
+  const auto options = with_resolved_name(context, given);
   const auto path = options.name.empty() ? "/silences" : "/silences/" + percent_encode(options.name);
   const auto reply = context.client().request(options.name.empty() ? "POST" : "PUT", path, json_of(body_of(options)));
   return answer(context, reply, [&](const json::value& silence) {
@@ -124,10 +168,16 @@ exit_code remove_silence(const command_context& context, const std::string& name
 void add_add_command(CLI::App* silences, command_context& context) {
   auto options = std::make_shared<silence_options>();
   auto* add = silences->add_subcommand("add", "Suppress alert notifications; monitors keep running");
-  add->add_option("MONITOR", options->monitor, "Monitor whose alerts to silence; * is a wildcard")
-    ->type_name("PATTERN");
-  add->add_option("--type", options->type, "Match only this resource type")->type_name("PATTERN");
-  add->add_option("--resource", options->resource, "Match only these resources")->type_name("PATTERN");
+  auto* named = add
+                  ->add_option("MONITOR", options->monitor,
+                               "Monitor to silence, or a schedule if no monitor matches; * is a wildcard")
+                  ->type_name("PATTERN");
+  auto* schedule =
+    add->add_option("--schedule", options->schedule, "Schedule to silence")->type_name("PATTERN")->excludes(named);
+  add->add_option("--type", options->type, "Match only this resource type")->type_name("PATTERN")->excludes(schedule);
+  add->add_option("--resource", options->resource, "Match only these resources")
+    ->type_name("PATTERN")
+    ->excludes(schedule);
   add->add_option("--metric", options->metric, "Match only this metric")->type_name("PATTERN");
   add->add_option("--node", options->node, "Match only alerts from this node")->type_name("PATTERN");
   auto* lasting = add->add_option("--for", options->lasting, "Duration of the silence")->type_name("DURATION");
