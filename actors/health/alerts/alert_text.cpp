@@ -4,17 +4,51 @@
 #include "messages/front_bytes.hpp"
 
 #include <algorithm>
+#include <array>
 
 namespace overwatch {
 
 namespace {
 
-std::string with_unit(double value, const std::string& unit) {
-  auto text = short_number(value);
-  return unit.empty() || unit == "bool" ? text : text + ' ' + unit;
+constexpr double longest_in_seconds = 120;
+constexpr double longest_span = 1e12; // seconds
+constexpr double megabytes_per_gigabyte = 1'024;
+
+bool is_long_span(double value, const std::string& unit) {
+  return unit == "s" && value >= longest_in_seconds && value < longest_span;
+}
+
+bool is_large_size(double value, const std::string& unit) { return unit == "MB" && value >= megabytes_per_gigabyte; }
+
+/// In its two largest units.
+std::string span_text(int64_t seconds) {
+  constexpr std::array<std::pair<int64_t, const char*>, 4> units{
+    {{86'400, " d"}, {3'600, " h"}, {60, " min"}, {1, " s"}}};
+  const auto* large = std::find_if(units.begin(), units.end() - 2, [&](const auto& x) { return seconds >= x.first; });
+  const auto* small = std::next(large);
+  const auto rest = seconds % large->first / small->first;
+  return std::to_string(seconds / large->first) + large->second +
+         (rest == 0 ? "" : ' ' + std::to_string(rest) + small->second);
 }
 
 } // namespace
+
+std::string amount_text(double value, const std::string& unit) {
+  if (is_long_span(value, unit))
+    return span_text(static_cast<int64_t>(value));
+  if (is_large_size(value, unit))
+    return short_number(value / megabytes_per_gigabyte) + " GB";
+  return short_number(value) + (unit.empty() || unit == "bool" ? "" : ' ' + unit);
+}
+
+std::string metric_label(const metric_reading& x) {
+  const auto at = x.metric.rfind('_');
+  const auto suffix = at == std::string::npos || at == 0 ? "" : x.metric.substr(at);
+  const auto value = x.value.value_or(0);
+  const auto misleads =
+    (suffix == "_s" && is_long_span(value, x.unit)) || (suffix == "_mb" && is_large_size(value, x.unit));
+  return misleads ? x.metric.substr(0, at) : x.metric;
+}
 
 std::string cut(std::string text, size_t bytes) {
   text.resize(front_bytes(text, bytes).size());
@@ -36,10 +70,10 @@ std::string sentence_of(const resource_state& resource, const metric_reading& x)
   auto above = x.limits.side == comparison::above;
   std::string beyond;
   if (limit && (above ? *x.value >= *limit : *x.value <= *limit))
-    beyond = (above ? " (threshold " : " (lower threshold ") + with_unit(*limit, x.unit) + ')';
+    beyond = (above ? " (threshold " : " (lower threshold ") + amount_text(*limit, x.unit) + ')';
   else if (limit) // it came back, and not far enough
-    beyond = " (recovering, but still near the threshold " + with_unit(*limit, x.unit) + ')';
-  return title + ": " + x.metric + " = " + with_unit(*x.value, x.unit) + beyond + note;
+    beyond = " (recovering, but still near the threshold " + amount_text(*limit, x.unit) + ')';
+  return title + ": " + metric_label(x) + " = " + amount_text(*x.value, x.unit) + beyond + note;
 }
 
 const alert_entry* data_loss_of(const alert_record& x) {

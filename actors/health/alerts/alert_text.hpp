@@ -27,4 +27,10 @@ std::string title_of(const std::string& resource_type, const std::string& resour
 /// and returns it.
 std::string take_run_output(resource_state& x);
 
+/// A value with its unit, in a larger one where that is easier to read: `96.25 %`, `2 d 7 h`, `1.5 GB`.
+std::string amount_text(double value, const std::string& unit);
+
+/// The metric's name for a sentence with `amount_text`: without a suffix such as `_s` if that shows another unit.
+std::string metric_label(const metric_reading& x);
+
 } // namespace overwatch

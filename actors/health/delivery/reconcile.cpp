@@ -161,6 +161,10 @@ private:
       out.wish = change;
     else if (const auto* word = memory.expected(); word != nullptr && to_->repeat > milliseconds{0})
       out.wish = {notice_reason::still_open, std::max(word->time, free_since(memory)) + to_->repeat};
+    // What the end of a mute releases does not repeat the alerts that were delivered before it.
+    if (!change && out.wish && !to_->tracks_groups && free_since(memory) > memory.expected()->time)
+      out.wish->ripe = std::min<timestamp>(out.wish->due, free_since(memory) + to_->group_wait + to_->group_interval +
+                                                            escalation_wait);
   }
 
   /// The verdict without the mutes of `alert_mutes`.

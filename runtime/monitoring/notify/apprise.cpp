@@ -16,21 +16,30 @@ namespace {
 
 constexpr milliseconds apprise_limit{60'000};
 
-/// What a service accepts. Vendors count characters, and bytes are never fewer.
+/// What some services accept. Vendors count characters, and bytes are never fewer.
 struct apprise_service {
-  std::string_view scheme{};
-  size_t title_bytes = 250;
+  std::string_view schemes{}; ///< separated by blanks
   size_t text_bytes = 4'000;
-  bool has_title = true;        ///< false: Apprise puts the title in front of the text, where it counts too
+  size_t title_bytes = 0;       ///< 0: Apprise may put the title in front of the text, where it counts too
   bool opens_incidents = false; ///< each message opens one, and Apprise cannot close it
 };
 
-// Apprise does not know PagerDuty's limit, and the URL's `overflow` can turn its other limits off.
+constexpr size_t longest_apprise_title = 250;
+
+// The limits at which Debian's Apprise 1.2.0 truncates; some vendors accept more. It does not know PagerDuty's.
 constexpr std::array apprise_services{
-  apprise_service{"opsgenie", 130, 15'000, true, true},
-  apprise_service{"pagerduty", 250, 1'024, false, true},
-  apprise_service{"pover", 250, 1'024},
-  apprise_service{"twilio", 250, 1'600, false},
+  apprise_service{"opsgenie", 15'000, 130, true},
+  apprise_service{"pagerduty", 1'024, 0, true},
+  apprise_service{"dapnet", 80},
+  apprise_service{"bulksms clicksend d7sms kavenegar msg91 msgbird nexmo pushed sinch sns twilio vonage", 160},
+  apprise_service{"kumulos", 240, 64},
+  apprise_service{"strmlabs", 255, longest_apprise_title},
+  apprise_service{"tweet twitter", 280},
+  apprise_service{"mastodon mastodons notifico toot toots", 500},
+  apprise_service{"pover", 512, longest_apprise_title},
+  apprise_service{"enigma2 enigma2s rocket rockets smseagle smseagles wxteams", 1'000},
+  apprise_service{"fcm join matrix matrixs msteams push ryver twist", 1'000, longest_apprise_title},
+  apprise_service{"discord guilded", 2'000, longest_apprise_title},
 };
 
 // `http` and `https` are the services' own webhook URLs, which Apprise recognizes.
@@ -42,14 +51,18 @@ constexpr std::array<std::string_view, 24> apprise_chat_schemes{
 std::string apprise_scheme_of(std::string_view url) { return strings::lower(url.substr(0, url.find("://"))); }
 
 apprise_service apprise_service_of(std::string_view url) {
-  const auto* found = std::find_if(apprise_services.begin(), apprise_services.end(),
-                                   [scheme = apprise_scheme_of(url)](const auto& x) { return x.scheme == scheme; });
-  return found == apprise_services.end() ? apprise_service{} : *found;
+  const auto scheme = apprise_scheme_of(url);
+  for (const auto& x : apprise_services)
+    for (const auto& one : strings::words(x.schemes, " "))
+      if (one == scheme)
+        return x;
+  return {};
 }
 
-// The message about a recovery also lists the alerts of its group that stay open. Its reason is the most important one.
-bool reports_only_recovery(const alert_message& x) {
-  return !x.trial && (urgency_of(x) == urgency::resolved || x.reason == "resolved" || x.reason == "severity decreased");
+// A message also lists the alerts of its group that stay open. Its reason is the most important one.
+bool reports_no_new_problem(const alert_message& x) {
+  return !x.trial && (urgency_of(x) == urgency::resolved || x.reason == "resolved" ||
+                      x.reason == "severity decreased" || x.reason == "flapping" || x.reason == "still open");
 }
 
 const char* apprise_type_of(const alert_message& x) {
@@ -106,20 +119,36 @@ std::string apprise_text(std::string_view url, std::string_view text) {
   return result;
 }
 
+bool apprise_opens_incidents(std::string_view url) { return apprise_service_of(url).opens_incidents; }
+
+apprise_message apprise_message_of(std::string_view url, const alert_message& x) {
+  constexpr size_t title_markup = std::string_view{"# \r\n"}.size();
+  constexpr size_t short_text = 512; // the text begins with the names, so a title would only repeat them
+  const auto service = apprise_service_of(url);
+  const auto is_shared = service.title_bytes == 0;
+  const auto title_bytes = is_shared ? std::min(longest_apprise_title, service.text_bytes / 2) : service.title_bytes;
+  apprise_message result;
+  if (!is_shared || service.text_bytes > short_text || x.alerts.size() + x.left_out <= 1)
+    result.title = shortened(apprise_text(url, title_of(x)), title_bytes);
+  const auto limit = service.text_bytes - (is_shared && !result.title.empty() ? result.title.size() + title_markup : 0);
+  result.text = apprise_text(url, text_of(x, limit));
+  for (auto budget = limit; result.text.size() > limit; result.text = apprise_text(url, text_of(x, budget)))
+    budget = budget * 7 / 8;
+  return result;
+}
+
 delivery run_apprise(const receiver_secrets& secrets, const alert_message& x, const stop_signal& stop) {
-  const auto service = apprise_service_of(secrets.url);
-  if (service.opens_incidents && reports_only_recovery(x))
-    return {true, false, "not sent, because a recovery would open an incident", {}};
-  const auto title = shortened(title_of(x), service.title_bytes);
-  const auto text_bytes = service.text_bytes - (service.has_title ? 0 : title.size() + std::string_view{"\r\n"}.size());
+  if (apprise_opens_incidents(secrets.url) && reports_no_new_problem(x))
+    return {true, false, "not sent, because it reports no new problem and would open an incident", {}};
+  auto message = apprise_message_of(secrets.url, x);
   process_options options;
   const auto program = find_system_program("apprise");
   if (program.empty())
     return delivery::failed("the program apprise is not installed on this node: run `apt install apprise`", true);
   options.argv = {program, "-vv", "--input-format=text", std::string{"--notification-type="} + apprise_type_of(x),
-                  "--title=" + apprise_text(secrets.url, title)};
+                  "--title=" + message.title};
   options.environment = apprise_environment(secrets.url);
-  options.input = apprise_text(secrets.url, text_of(x, text_bytes));
+  options.input = std::move(message.text);
   const auto end = run_program(stop.fd, options, x.trial ? awaited_limit : apprise_limit);
   const auto failures = apprise_log(end.output, {" - WARNING - ", " - ERROR - "});
   auto answer = one_line(secrets.hidden_in(apprise_log(end.output, {" - INFO - ", " - WARNING - ", " - ERROR - "})),

@@ -188,12 +188,16 @@ void notifier_state::tell(const urgent_alert& x) {
     auto is_due = is_over(x.alert) || x.alert.started_at + rule.after <= message.time;
     // Alertmanager resolves an alert that is not repeated.
     auto quiet = receiver.kind == "alertmanager" ? milliseconds{0} : options_.quiet;
+    const auto told = told_.find(name + '\n' + key_of(x.alert));
+    const auto is_reminder = !is_over(x.alert) && told != told_.end() && !told->second.over;
     if (!is_severe_enough(x.alert.severity, rule) || !selects_source(rule, source) || !is_due ||
         !is_news(name, x.alert, quiet))
       continue;
     message.receiver = name;
     message.id = to_string(ids_.next(message.time, control_partition));
+    const auto waited = waiting_.size();
     forget_older(message);
+    message.reason = is_reminder && waiting_.size() == waited ? "still open" : ""; // or the first never arrived
     waiting_[++last_number_] = {message, options_.first_pause};
     if (waiting_.size() > options_.max_waiting)
       waiting_.erase(waiting_.begin());

@@ -1,6 +1,7 @@
 #include "runtime/monitoring/notify/receivers.hpp"
 
 #include "config/text/json.hpp"
+#include "runtime/monitoring/notify/apprise.hpp"
 #include "runtime/monitoring/notify/courier.hpp"
 #include "runtime/monitoring/notify/receiver_directory.hpp"
 
@@ -85,6 +86,8 @@ receiver_rule rule_of(const std::string& name, const receiver_settings& x) {
     rule.group_interval = std::chrono::seconds{10};
     rule.repeat = {};
   }
+  if (x.kind == "apprise" && apprise_opens_incidents(x.url)) // a URL in a file is only known at the delivery
+    rule.repeat = {};
   return rule;
 }
 

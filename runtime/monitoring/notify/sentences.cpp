@@ -3,13 +3,14 @@
 #include "actors/health/alerts/alert_text.hpp"
 #include "actors/health/alerts/schedule_alerts.hpp"
 #include "config/text/encoding.hpp"
-#include "config/text/number.hpp"
 #include "config/text/strings.hpp"
 #include "runtime/handlers/output_lines.hpp"
 
 #include <algorithm>
 #include <ctime>
 #include <map>
+#include <set>
+#include <utility>
 
 namespace overwatch {
 
@@ -54,7 +55,7 @@ std::string length_of(std::chrono::microseconds duration) {
 std::string quantity(double value, const std::string& unit) {
   if (unit == "bool")
     return value != 0 ? "yes" : "no";
-  return short_number(value) + (unit.empty() ? "" : " " + one_line(unit, 20));
+  return amount_text(value, one_line(unit, 20));
 }
 
 std::optional<double> limit_of(const alert_record& x) {
@@ -65,7 +66,9 @@ std::optional<double> limit_of(const alert_record& x) {
 std::string value_line(const alert_record& x) {
   if (x.metric.empty() || !x.reading.value || x.no_data)
     return {};
-  auto result = one_line(x.metric) + " is " + quantity(*x.reading.value, x.reading.unit);
+  auto reading = x.reading;
+  reading.metric = x.metric;
+  auto result = one_line(metric_label(reading)) + " is " + quantity(*x.reading.value, x.reading.unit);
   if (auto limit = limit_of(x); limit && x.reading.unit != "bool")
     result += (x.reading.limits.side == comparison::above ? " (threshold: " : " (minimum: ") +
               quantity(*limit, x.reading.unit) + ")";
@@ -166,6 +169,82 @@ std::string count_line(const alert_message& x) {
   return x.left_out == 0 ? result : result + ", " + std::to_string(x.left_out) + " more";
 }
 
+std::string place_of(const alert_record& x) {
+  return x.node.empty() || x.node == x.resource_id ? "" : " on " + one_line(x.node, 64);
+}
+
+/// `disk /srv on db1`
+std::string full_name_of(const alert_record& x) {
+  const auto has_id = !x.resource_id.empty() && x.resource_id != x.resource_type;
+  return one_line(x.resource_type, 60) + (has_id ? " " + one_line(subject_of(x), 120) : "") + place_of(x);
+}
+
+/// `/srv`, with the node if another alert of the message has the same subject elsewhere.
+std::string short_name_of(const alert_record& x, const std::vector<alert_record>& all) {
+  const auto is_ambiguous = std::any_of(all.begin(), all.end(), [&](const auto& other) {
+    return subject_of(other) == subject_of(x) && other.node != x.node;
+  });
+  return one_line(subject_of(x).empty() ? x.resource_type : subject_of(x), 60) + (is_ambiguous ? place_of(x) : "");
+}
+
+struct alert_names {
+  std::string lines;
+  size_t count = 0; ///< of the alerts that they name, from the first on
+};
+
+/// One line for each severity, such as `Unhealthy: shop, wiki`.
+alert_names names_of(const std::vector<alert_record>& all, bool in_full, size_t max_bytes) {
+  alert_names result;
+  std::string_view word;
+  std::set<std::string> in_line;
+  for (const auto& x : all) {
+    const auto continues = std::exchange(word, word_of(x)) == word_of(x);
+    if (!continues)
+      in_line.clear();
+    if (in_line.insert(full_name_of(x)).second) {
+      const auto begin = continues ? ", " : (result.lines.empty() ? "" : "\n") + std::string{word} + ": ";
+      const auto next = begin + (in_full ? full_name_of(x) : short_name_of(x, all));
+      if (result.lines.size() + next.size() + 1 > max_bytes)
+        break;
+      result.lines += next;
+    }
+    ++result.count;
+  }
+  result.lines += result.lines.empty() ? "" : "\n";
+  return result;
+}
+
+std::string more_line(uint64_t count) { return std::to_string(count) + " more: overwatch alerts\n"; }
+
+/// `reason` is added beyond `max_bytes`.
+std::string names_and_details(const alert_message& x, size_t max_bytes, const std::string& reason) {
+  const auto total = x.alerts.size() + x.left_out;
+  auto names = names_of(x.alerts, true, max_bytes / 2);
+  if (names.count < total)
+    names = names_of(x.alerts, false, max_bytes);
+  if (names.count < total) {
+    names = names_of(x.alerts, false, max_bytes - std::min(max_bytes, more_line(total).size()));
+    return names.lines + reason + more_line(total - names.count);
+  }
+  const std::string details_of_rest = "Details of ";
+  const auto room = max_bytes - std::min(max_bytes, details_of_rest.size() + more_line(total).size());
+  auto result = names.lines + "\n";
+  auto rest = total;
+  for (const auto& alert : x.alerts) {
+    auto block = headline_of(alert) + "\n" + details_of(alert, x.web_ui, x.context_of(alert)) + "\n";
+    if (constexpr size_t shortest_block = 100;
+        rest == total && result.size() + shortest_block <= room && result.size() + block.size() > room)
+      block = shortened(block, room - result.size() - 1) + "\n";
+    if (result.size() + block.size() > room)
+      break;
+    result += block;
+    --rest;
+  }
+  if (rest == total)
+    return names.lines + reason + (names.lines.size() <= room ? "Details: overwatch alerts\n" : "");
+  return result + reason + (rest == 0 ? "" : details_of_rest + more_line(rest));
+}
+
 } // namespace
 
 std::string shortened(std::string_view text, size_t max_bytes) {
@@ -195,14 +274,7 @@ std::string link_of(const alert_record& x, const std::string& web_ui) {
   return web_ui + (run.is_nil() ? "/#/health/alerts/" + to_string(x.id) : "/#/tasks/" + to_string(run));
 }
 
-std::string headline_of(const alert_record& x) {
-  auto result = std::string{word_of(x)} + ": " + one_line(x.resource_type, 60);
-  if (!x.resource_id.empty() && x.resource_id != x.resource_type)
-    result += " " + one_line(subject_of(x), 120);
-  if (!x.node.empty() && x.node != x.resource_id)
-    result += " on " + one_line(x.node, 64);
-  return result;
-}
+std::string headline_of(const alert_record& x) { return std::string{word_of(x)} + ": " + full_name_of(x); }
 
 std::string details_of(const alert_record& x, const std::string& web_ui, const alert_context& context) {
   auto result = cause_lines(x) + value_line(x) + context_lines(context) + time_line(x) + resolution_line(x);
@@ -232,23 +304,14 @@ std::string title_of(const alert_message& x) {
 
 std::string text_of(const alert_message& x, size_t max_bytes) {
   const auto reason = reason_line(x);
-  const auto room_for_count = 100 + reason.size();
-  auto alone = x.alerts.size() == 1 && x.left_out == 0;
   std::string result;
-  auto missing = x.left_out;
-  for (const auto& alert : x.alerts) {
-    auto block = (alone ? "" : headline_of(alert) + "\n") + details_of(alert, x.web_ui, x.context_of(alert)) + "\n";
-    auto is_first = &alert == &x.alerts.front();
-    if (is_first && result.size() + block.size() + room_for_count > max_bytes)
-      block = shortened(block, max_bytes - std::min(max_bytes, result.size() + room_for_count)) + "\n";
-    if (missing > x.left_out || (!is_first && result.size() + block.size() + room_for_count > max_bytes))
-      ++missing;
-    else
-      result += block;
+  if (x.alerts.size() == 1 && x.left_out == 0) {
+    const auto& alert = x.alerts.front();
+    const auto room = max_bytes - std::min(max_bytes / 2, reason.size() + 1);
+    result = shortened(details_of(alert, x.web_ui, x.context_of(alert)), room) + "\n" + reason;
+  } else {
+    result = names_and_details(x, max_bytes - std::min(max_bytes / 2, reason.size()), reason);
   }
-  result += reason;
-  if (missing > 0)
-    result += std::to_string(missing) + " more: overwatch alerts\n";
   while (!result.empty() && result.back() == '\n')
     result.pop_back();
   return shortened(result, max_bytes);

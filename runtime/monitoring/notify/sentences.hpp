@@ -12,7 +12,8 @@ namespace overwatch {
 /// One line: `Critical: disk /srv on db1`.
 std::string title_of(const alert_message& x);
 
-/// One block of lines for each alert, an empty line between two. What is longer than `max_bytes` is counted instead.
+/// The names of all alerts if there are several, then one block of lines for each, with an empty line between two. What
+/// does not fit into `max_bytes` is counted instead: first the blocks, then the names.
 std::string text_of(const alert_message& x, size_t max_bytes);
 
 /// The lines about one alert, without its headline and with the cause first. With the address of the web UI, they

@@ -2,6 +2,7 @@
 #include "config/text/percent.hpp"
 #include "config/text/strings.hpp"
 #include "runtime/monitoring/notify/apprise.hpp"
+#include "runtime/monitoring/notify/receivers.hpp"
 #include "runtime/monitoring/notify/courier.hpp"
 #include "runtime/monitoring/notify/sentences.hpp"
 #include "runtime/platform/system/system_program.hpp"
@@ -13,6 +14,7 @@
 #include <filesystem>
 #include <fstream>
 #include <future>
+#include <sstream>
 #include <string>
 
 using namespace overwatch;
@@ -143,4 +145,44 @@ TEST_F(AppriseTest, UrlIsInNoCommandLineAndTheProgramStopsWithTheNode) {
   EXPECT_GT(found, 0U);
   stop.request(cancellation::cause::shutdown);
   EXPECT_TRUE(result.get().again);
+}
+
+TEST_F(ChannelTest, AReminderOpensNoSecondIncident) {
+  receiver.kind = "apprise";
+  for (const auto* url : {"pagerduty://key@key", "opsgenie://key"}) {
+    receiver.url = url;
+    EXPECT_EQ(rule_of("ops", receiver).repeat.count(), 0);
+    auto reminder = message();
+    reminder.reason = "still open";
+    receiver_secrets from_file;
+    from_file.url = url;
+    ASSERT_TRUE(apprise_opens_incidents(url));
+    EXPECT_THAT(run_apprise(from_file, reminder, {}).answer, HasSubstr("not sent"));
+  }
+  receiver.url = "pover://user@token";
+  EXPECT_GT(rule_of("ops", receiver).repeat.count(), 0);
+}
+
+TEST_F(AppriseTest, NoServiceTruncatesAMessage) {
+  std::string interpreter;
+  std::getline(std::ifstream{find_system_program("apprise")}.ignore(2), interpreter);
+  auto argv = strings::words(interpreter, " ");
+  argv.insert(argv.end(), {"-c", "import apprise\n"
+                                 "for scheme, x in apprise.common.NOTIFY_SCHEMA_MAP.items():\n"
+                                 "  if isinstance(x.body_maxlen, int) and isinstance(x.title_maxlen, int):\n"
+                                 "    print(scheme, x.body_maxlen, x.title_maxlen)"});
+  const auto limits = ask_program(-1, argv, milliseconds{60'000});
+  ASSERT_THAT(limits.output, HasSubstr("pover")) << limits.complaint();
+  std::vector<alert_record> many(max_told_alerts, alert);
+  for (size_t i = 0; i < many.size(); ++i)
+    many[i].resource_id = std::string(50, '@') + std::to_string(i);
+  std::istringstream lines{limits.output};
+  std::string scheme;
+  for (size_t text = 0, title = 0; lines >> scheme >> text >> title;)
+    for (const auto& x : {message(), message_of(many)}) {
+      const auto sent = apprise_message_of(scheme + "://", x);
+      EXPECT_LE(sent.text.size() + (title == 0 && !sent.title.empty() ? sent.title.size() + 4 : 0), text) << scheme;
+      EXPECT_LE(sent.title.size(), title == 0 ? text : title) << scheme;
+      EXPECT_EQ(sent.text.find("more: overwatch alerts") != std::string::npos, x.alerts.size() > 1) << scheme;
+    }
 }

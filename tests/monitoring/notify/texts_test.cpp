@@ -356,3 +356,30 @@ TEST(SentencesTest, CauseComesFirstAndThenTheDescriptionAndTheTags) {
   EXPECT_THAT(text("new"),
               testing::StartsWith("no data for disk /srv: I/O error\nLast known problem: The disk is nearly full.\n"));
 }
+
+TEST(SentencesTest, AllAlertsAreNamedBeforeAnyDetails) {
+  std::vector<alert_record> alerts(12, full_disk());
+  for (size_t i = 0; i < alerts.size(); ++i)
+    alerts[i].resource_id = "/disk" + std::string(1, static_cast<char>('a' + i));
+  for (const size_t limit : {160, 512, 1'024, 4'000}) {
+    const auto text = text_of(message_of(alerts), limit);
+    EXPECT_LE(text.size(), limit);
+    for (const auto& x : alerts)
+      EXPECT_LT(text.find(x.resource_id), text.find("The disk")) << text;
+  }
+  EXPECT_EQ(text_of(message_of(alerts), 60), "Critical: /diska, /diskb, /diskc\n9 more: overwatch alerts");
+}
+
+TEST(SentencesTest, LongTimesAndLargeSizesHaveReadableUnits) {
+  auto alert = full_disk();
+  alert.metric = "age_s";
+  alert.reading.unit = "s";
+  alert.reading.value = 200'068;
+  alert.reading.limits.critical = 86'400;
+  EXPECT_THAT(details_of(alert), HasSubstr("age is 2 d 7 h (threshold: 1 d)"));
+  alert.metric = "size_mb";
+  alert.reading.unit = "MB";
+  alert.reading.value = 1'536;
+  alert.reading.limits.critical = 500;
+  EXPECT_THAT(details_of(alert), HasSubstr("size is 1.5 GB (threshold: 500 MB)"));
+}

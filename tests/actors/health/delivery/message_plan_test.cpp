@@ -128,4 +128,17 @@ TEST_F(MessagePlanTest, AlertsBeyondAReceiversLimitFollowInTheNextNotification) 
   EXPECT_EQ(contents(), (texts{"mail cluster: a b", "mail service c: c"}));
 }
 
+TEST_F(MessagePlanTest, TheEndOfASilenceDoesNotRepeatWhatWasDelivered) {
+  lead();
+  set_metric("/a", "used", 97, health_status::critical);
+  advance(10min);
+  EXPECT_THAT(contents(), testing::ElementsAre(testing::EndsWith(": /a")));
+  silence all;
+  all.ends_at = now + std::chrono::minutes{2};
+  book->silences().set("upgrade", all);
+  set_metric("/b", "used", 97, health_status::critical);
+  advance(10min);
+  EXPECT_THAT(contents(), testing::ElementsAre(testing::EndsWith(": /b")));
+}
+
 } // namespace overwatch::test
