@@ -108,12 +108,14 @@ struct limit_record {
   uint64_t waiting = 0; ///< queued tasks, whatever they wait for
   uint64_t running = 0;
   std::vector<stated_limit> stated{}; ///< the lowest `max_stated_limits`, ascending; a leader before 0.5.0 reports none
+  /// Of a lock, by priority: the task that starts next, or nil. Only a request with the `limit` 1 gets them.
+  std::vector<task_id> in_front{};
 };
 
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, limit_record& x) {
-  return in_envelope(f, {2}, x.kind, x.key, x.limit, x.per, x.overridden, x.paused, x.held_until, x.waiting, x.running,
-                     x.stated);
+  return in_envelope(f, {3}, x.kind, x.key, x.limit, x.per, x.overridden, x.paused, x.held_until, x.waiting, x.running,
+                     x.stated, x.in_front);
 }
 
 inline constexpr uint32_t max_listed_limits = 1'000;

@@ -158,7 +158,7 @@ void worker_sessions_state::check_drained(std::function<void()> then) {
 
 void worker_sessions_state::declare_types(const attach_request& x,
                                           caf::typed_response_promise<worker_registration> promise) {
-  settings_request declared;
+  settings_request declared{{}, true};
   for (const auto& type : x.registration.worker.types)
     if (options_.task_types.count(type.task_type) == 0)
       declared.set["task_types." + type.task_type] = "1";
@@ -195,6 +195,10 @@ void worker_sessions_state::open(const attach_request& x, caf::typed_response_pr
   auto most_slots = session.is_bounded() ? x.capacity.concurrency : limits::slots;
   for (const auto& type : worker.types)
     session.services[type.task_type].slots = std::min(type.slots, most_slots) + x.prefetch;
+  // The scheduler must know all its types before the first claim, or tasks of the others would step aside at locks.
+  if (session.services.size() > 1)
+    for (auto& [task_type, served] : session.services)
+      start_pool(session, task_type, served);
   if (worker.program)
     self_->monitor(caf::actor_cast<caf::actor>(worker.program));
   keep_ticking();

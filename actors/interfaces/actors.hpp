@@ -60,7 +60,9 @@ struct propose_reply {
   std::vector<command_result> results;
 };
 
-struct scheduler_status_request {};
+struct scheduler_status_request {
+  std::vector<std::string> only_settings{}; ///< if it has any, the status has only these, and no `ready_in_memory`
+};
 
 struct scheduler_status {
   bool leads = false;

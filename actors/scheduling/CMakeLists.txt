@@ -1,6 +1,7 @@
 overwatch_library(actors_scheduling LOOPS
   SOURCES
     attempts.cpp
+    blocking_classes.cpp
     captured_files.cpp
     corrected_times.cpp
     driven_attempts.cpp

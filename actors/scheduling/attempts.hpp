@@ -92,6 +92,9 @@ public:
   /// Likewise for a gate that closes on some nodes.
   std::vector<cancel_command> close_gate_on(const std::string& gate, const std::set<std::string>& nodes) const;
 
+  /// Whether the task requires a gate that is closed for all tasks.
+  bool finds_closed_gate(const task_spec& x) const;
+
   /// Null: it does not run, or another attempt does.
   const attempt* find(const task_id& id) const;
   const attempt* find(const task_id& id, const fencing_token& fence) const;
@@ -198,7 +201,6 @@ private:
   void leave_pool(attempt& x, time_point lost_at);
   void lose_at(attempt& x, time_point time);
   attempt_outcome outcome_of_absence(const attempt& x) const;
-  bool finds_closed_gate(const task_spec& x) const;
 
   options options_;
   fleet& nodes_;

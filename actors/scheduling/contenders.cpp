@@ -33,6 +33,8 @@ void contenders::add(queue x) {
 // Within a type, ranks are strict, and a page that may bring a more important task is waited for. So is that of an
 // equal queue which starts have emptied, but not that of a backlog which is being parked or cancelled.
 bool contenders::waits_for_its_type(const queue& x) const {
+  if (x.of_type->size() == 1)
+    return false;
   const auto& own = x.lanes->id();
   auto may_fit = [&](const tenant_lanes& other) {
     return other.sample() == nullptr || pool_for_(*x.task_type, *other.sample()) != nullptr;
@@ -52,7 +54,8 @@ bool contenders::waits_for_its_type(const queue& x) const {
 
 // An older task that could start has one of the same serial limits.
 bool contenders::waits_for_lock(const level& all, const ready_key& own) const {
-  if (std::none_of(own.limits.begin(), own.limits.end(), [](const ready_limit& y) { return y.is_serial; }))
+  if (!orders_locks_ ||
+      std::none_of(own.limits.begin(), own.limits.end(), [](const ready_limit& y) { return y.is_serial; }))
     return false;
   return std::any_of(all.begin(), all.end(), [&](const queue& y) {
     const auto& other = *y.lanes->next();
@@ -64,9 +67,13 @@ bool contenders::waits_for_lock(const level& all, const ready_key& own) const {
 turn_time contenders::turn_of_older_task(const level& all, const queue& x, const fleet::pool& on) const {
   const auto& own = *x.lanes->next();
   turn_time result;
+  if (x.of_type->size() == 1)
+    return result;
+  examined_ += all.size();
   for (const auto& y : all) {
     const auto& id = y.lanes->id();
-    if (y.lanes->tenants() < 2 || y.of_type != x.of_type || id.is_contested || id.rank != x.lanes->id().rank)
+    if (y.lanes->tenants() < 2 || y.of_type != x.of_type || id.is_contested != x.lanes->id().is_contested ||
+        id.rank != x.lanes->id().rank)
       continue;
     if (const auto [older, turn] = y.lanes->next_of(own.tenant);
         older != nullptr && older->is_older_than(own) && fleet::may_run_on(*older, on) && fleet::has_room(on, *older) &&
@@ -81,7 +88,7 @@ turn_time contenders::turn_of_older_task(const level& all, const queue& x, const
 // because they could not use the resources, so its whole queue waits for its turn.
 template <class Predicate>
 contenders::level::iterator contenders::find(level& all, Predicate is_wanted) {
-  for (auto i = all.begin(); i != all.end();) {
+  for (auto i = all.begin(); i != all.end(); ++examined_) {
     if (!is_wanted(*i) || waits_for_its_type(*i)) {
       ++i;
       continue;
@@ -96,7 +103,7 @@ contenders::level::iterator contenders::find(level& all, Predicate is_wanted) {
     auto turn = turns_.turn_for_slot(i->next());
     if (is_locked && i->lanes->tenants() > 1)
       turn = std::max(turn, turns_.last());
-    if (!(i->turn < turn) && !is_locked && !i->lanes->id().is_contested)
+    if (!(i->turn < turn) && !is_locked)
       turn = turn_of_older_task(all, *i, *pool);
     if (i->turn < turn) {
       auto node = all.extract(i++);
@@ -120,14 +127,17 @@ template <class Place>
 contenders::level::iterator contenders::find_first_of_tenant(level& all, level::iterator chosen, double needed_priority,
                                                              Place place_of) {
   const auto own = chosen->next();
-  if (all.size() == 1 || own.queue.is_contested)
+  if (all.size() == 1)
     return chosen;
   const auto& pool = *pool_for(*chosen);
+  if (chosen->of_type->size() == 1 && !nodes_.affects_other_types(pool, own.task.demand.takes_resources()))
+    return chosen;
+  examined_ += all.size();
   const auto before = chosen;
   for (auto i = all.begin(); i != all.end(); ++i)
     if (const auto other = i->next();
-        other.task.tenant == own.task.tenant && !other.queue.is_contested && i->risen <= needed_priority &&
-        place_of(other) < place_of(chosen->next()) &&
+        other.task.tenant == own.task.tenant && other.queue.is_contested == own.queue.is_contested &&
+        i->risen <= needed_priority && place_of(other) < place_of(chosen->next()) &&
         nodes_.competes(other.task_type, other.task, pool, own.task.demand.takes_resources()) && may_start(*i) &&
         !waits_for_lock(all, other.task))
       chosen = i;

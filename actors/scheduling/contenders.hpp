@@ -14,7 +14,7 @@ namespace overwatch {
 /// 1. The highest priority goes first, unless aged work may pass it (`aged_share`).
 /// 2. Then the tenant that has waited longest goes (`start_turns`), with its oldest task. On a worker with a
 ///    `concurrency`, the tenant's types take turns.
-/// 3. Of two tasks with the same serial limit, the older one goes.
+/// 3. Before `lock_order_format`, the older of two tasks with the same lock goes. Since then, only that one is offered.
 ///
 /// Capacity only shrinks meanwhile, so a queue whose next task does not fit is dropped for good.
 class contenders {
@@ -39,8 +39,8 @@ public:
   /// The pool that could take the task now, at least by prefetching it; null if there is none.
   using find_pool = std::function<fleet::pool*(const std::string& task_type, const ready_key&)>;
 
-  contenders(fleet& nodes, start_turns& turns, limit_races& races, find_pool pool_for)
-    : nodes_{nodes}, turns_{turns}, races_{races}, pool_for_{std::move(pool_for)} {}
+  contenders(fleet& nodes, start_turns& turns, limit_races& races, find_pool pool_for, bool orders_locks)
+    : nodes_{nodes}, turns_{turns}, races_{races}, pool_for_{std::move(pool_for)}, orders_locks_{orders_locks} {}
 
   /// A queue without a task in memory counts only if it awaits a page. While it is added, only this class may change
   /// it.
@@ -48,6 +48,9 @@ public:
 
   /// Removes the queue whose task starts next. Add it again afterwards.
   std::optional<choice> take(timestamp now);
+
+  /// How often it has looked at a queue.
+  uint64_t examined() const { return examined_; }
 
 private:
   struct by_turn {
@@ -70,6 +73,8 @@ private:
   start_turns& turns_;
   limit_races& races_;
   find_pool pool_for_;
+  bool orders_locks_;
+  mutable uint64_t examined_ = 0;
   std::array<level, priority_names.size()> levels_;
   std::vector<queue> awaiting_pages_;
 };

@@ -429,7 +429,7 @@ void explain_starvation(const task_record& record, const scheduler_view& by, why
   const auto key = ready_key_of(spec, record.state);
   auto has_overtaken = [&](const task_id& id) {
     const auto& other = *by.running.find(id);
-    if (other.spec->importance <= spec.importance || other.state.started_at < record.state.queued_at)
+    if (other.spec->importance <= spec.importance || other.state.started_at <= record.state.queued_at)
       return false;
     const auto theirs = ready_limits_of(*other.spec);
     return std::any_of(theirs.begin(), theirs.end(),
@@ -507,7 +507,7 @@ void explain_owed_undo(const task_record& record, const owed_undo& owed, why_rep
   else if (owed.is_compensation)
     reply.sentence += "Retry its compensating task.";
   else
-    reply.sentence += "`overwatch rollback " + id + "` tries it again.";
+    reply.sentence += "`overwatch rollback " + id + "` tries it again, even if that erases later changes.";
   reply.sentence += " `overwatch rollback " + id + " --give-up` gives it up.";
 }
 

@@ -15,6 +15,14 @@ bool is_placed(const ready_key& task) {
          (!task.where->node.empty() || std::any_of(task.where->labels.begin(), task.where->labels.end(), is_label));
 }
 
+enum class capacity_kind : uint8_t { slots, concurrency, node_limit, resources };
+
+fleet::capacity_id capacity_id_of(capacity_kind kind, uint64_t number) {
+  return number << 2 | static_cast<uint64_t>(kind);
+}
+
+uint32_t free_slots_of(const fleet::pool& x) { return x.usable_slots() - std::min(x.usable_slots(), x.work.busy); }
+
 template <class Each>
 void for_each_share(fleet::pool& x, Each each) {
   each(x.work.aged);
@@ -32,8 +40,11 @@ void fleet::start_over() {
   removed_.clear();
   timed_drains_.clear();
   content_pools_ = 0;
-  for (auto& [who, pool] : pools_)
+  ++changes_;
+  for (auto& [who, pool] : pools_) {
     pool->work = {};
+    note_slots(*pool);
+  }
   for (auto& [name, node] : nodes_)
     node.work = {};
   for (const auto& [id, known] : programs_)
@@ -53,7 +64,9 @@ bool fleet::add(const pool_actor& handle, const address& who, const pool_offer& 
     return false;
   i->second = std::make_unique<pool>();
   auto& added = *i->second;
+  ++changes_;
   added.who = who;
+  added.number = ++last_number_;
   added.handle = handle;
   added.task_type = x.task_type;
   added.name = x.name.empty() ? x.task_type : x.name;
@@ -68,9 +81,12 @@ bool fleet::add(const pool_actor& handle, const address& who, const pool_offer& 
     added.owner = known.lock();
     if (!added.owner) {
       known = added.owner = std::make_shared<program>();
+      added.owner->number = ++last_number_;
       added.owner->labels = capacity.labels;
-      if (capacity.memory_mb)
+      if (capacity.memory_mb) {
         (added.owner->machine = node{})->memory_mb = *capacity.memory_mb;
+        added.owner->machine->number = ++last_number_;
+      }
     }
     added.owner->concurrency = capacity.concurrency;
     added.owner->pools.push_back(&added);
@@ -88,7 +104,9 @@ fleet::pool& fleet::put(const pool_actor& handle, const address& who, const edge
   auto& host = at(x.pool.node);
   if (!host.session) {
     auto& added = *(pools_[who] = std::make_unique<pool>());
+    ++changes_;
     added.who = who;
+    added.number = ++last_number_;
     added.handle = handle;
     added.host = &host;
     added.edge = {x.task_types, x.epoch, false, x.remembers_since};
@@ -102,6 +120,7 @@ fleet::pool& fleet::put(const pool_actor& handle, const address& who, const edge
   auto& own = *host.session;
   own.name = x.pool.name;
   update(x.capacity);
+  changes_ += own.edge.any_work != x.any_work ? 1 : 0;
   if (std::exchange(own.edge.any_work, x.any_work))
     general_edges_.erase(std::find(general_edges_.begin(), general_edges_.end(), &own));
   if (x.any_work)
@@ -128,7 +147,23 @@ bool fleet::update(pool& to, const pool_offer& x) {
   to.live = x.live;
   to.shared = x.shared;
   share(to);
+  note_slots(to);
   return true;
+}
+
+// Every change that can give a pool a free slot ends here.
+void fleet::note_slots(const pool& x) {
+  if (free_slots_of(x) == 0)
+    return;
+  if (!x.is_edge())
+    types_with_slots_.insert(x.task_type);
+  types_with_slots_.insert(x.edge.task_types.begin(), x.edge.task_types.end());
+}
+
+void fleet::forget_if_full(const std::string& task_type) {
+  const auto& all = pools_of(task_type);
+  if (std::none_of(all.begin(), all.end(), [](const pool* x) { return free_slots_of(*x) > 0; }))
+    types_with_slots_.erase(task_type);
 }
 
 // Every change that can affect `pool::is_content` goes through here.
@@ -163,6 +198,7 @@ std::unique_ptr<fleet::pool> fleet::remove(const address& who) {
     return nullptr;
   auto gone = std::move(i->second);
   pools_.erase(i);
+  ++changes_;
   set_agreed(*gone, false); // its attempts are given back afterwards
   if (gone->owner.use_count() == 1)
     programs_.erase(gone->name);
@@ -178,12 +214,15 @@ std::unique_ptr<fleet::pool> fleet::remove(const address& who) {
     leave(edges_);
     leave(general_edges_);
     for (const auto& task_type : gone->edge.task_types)
-      if (leave(pools_of_type_[task_type]))
+      if (leave(pools_of_type_[task_type])) {
         pools_of_type_.erase(task_type);
+        types_with_slots_.erase(task_type);
+      }
     return gone;
   }
   server_pools_.erase(who);
-  leave(pools_of_type_[gone->task_type]);
+  if (leave(pools_of_type_[gone->task_type]))
+    types_with_slots_.erase(gone->task_type);
   auto& by_subsystem = pools_of_subsystem_[gone->task_type];
   for (auto own = by_subsystem.begin(); own != by_subsystem.end();)
     own = leave(own->second) ? by_subsystem.erase(own) : std::next(own);
@@ -199,9 +238,11 @@ void fleet::update(const node_capacity& x) {
   auto& to = at(x.node);
   to.limit = x.max_concurrent_tasks;
   to.cpus = x.cpus;
+  auto labels = x.labels;
+  to.limit_is_default = labels.erase(std::string{default_limit_label}) > 0;
+  changes_ += to.memory_mb != x.memory_mb || to.labels != labels ? 1 : 0;
   to.memory_mb = x.memory_mb;
-  to.labels = x.labels;
-  to.limit_is_default = to.labels.erase(std::string{default_limit_label}) > 0;
+  to.labels = std::move(labels);
 }
 
 bool fleet::update(const slot_share& x, const caf::strong_actor_ptr& keeper) {
@@ -218,8 +259,10 @@ bool fleet::update(const slot_share& x, const caf::strong_actor_ptr& keeper) {
   for (const auto& part : x.pools)
     to.pool_shares[{part.task_type, part.name}] = part.slots;
   for (auto& [who, pool] : server_pools_)
-    if (pool->host == &to)
+    if (pool->host == &to) {
       share(*pool);
+      note_slots(*pool);
+    }
   return true;
 }
 
@@ -232,6 +275,8 @@ void fleet::share(pool& x) {
 fleet::node& fleet::at(const std::string& name) {
   auto& result = nodes_[name];
   result.name = name;
+  if (result.number == 0)
+    result.number = ++last_number_;
   return result;
 }
 
@@ -249,6 +294,7 @@ const std::vector<fleet::pool*>& fleet::pools_of(const std::string& task_type) c
 // -- settings ------------------------------------------------------------------
 
 void fleet::set_paused(const std::string& task_type, bool paused) {
+  ++changes_;
   if (paused)
     paused_.insert(task_type);
   else
@@ -256,6 +302,7 @@ void fleet::set_paused(const std::string& task_type, bool paused) {
 }
 
 void fleet::drain(const std::string& name, std::optional<timestamp> until) {
+  ++changes_;
   auto& work = at(name).work;
   work.draining = true;
   work.drain_until = until;
@@ -266,6 +313,7 @@ void fleet::drain(const std::string& name, std::optional<timestamp> until) {
 }
 
 void fleet::end_drain(const std::string& name) {
+  ++changes_;
   auto& work = at(name).work;
   work.draining = false;
   work.drain_until.reset();
@@ -273,6 +321,7 @@ void fleet::end_drain(const std::string& name) {
 }
 
 void fleet::close_gate_on(const std::string& setting, const std::set<std::string>& names) {
+  ++changes_;
   for (auto& [name, node] : nodes_)
     node.work.closed_gates.erase(setting);
   for (const auto& name : names)
@@ -340,6 +389,27 @@ bool fleet::has_room(const pool& x, const ready_key& task) {
   if (x.owner && (x.owner->work.suspects > 0 || (task.demand.isolated == isolation::alone && x.owner->work.busy > 0)))
     return false;
   return has_room(x.machine(), task);
+}
+
+// Of those on which the task may run. A task that names an edge node looks at no other pool.
+template <class Predicate>
+bool fleet::any_pool_for(const std::string& task_type, const ready_key& task, Predicate is_wanted) const {
+  auto test = [&](const pool* x) { return may_run_on(task, *x) && is_wanted(*x); };
+  if (task.where && !task.where->node.empty()) {
+    const auto* named = find_node(task.where->node);
+    if (named == nullptr || named->pools == 0)
+      return false;
+    if (named->session != nullptr && named->pools == 1)
+      return named->session->has_type(task_type) && test(named->session);
+  }
+  const auto& all = pools_of(task_type);
+  return std::any_of(all.begin(), all.end(), test);
+}
+
+bool fleet::has_pool_for(const std::string& task_type, const ready_key& task) const {
+  return any_pool_for(task_type, task, [&](const pool& x) {
+    return !x.host->work.draining && task.demand.memory_mb <= x.machine().memory_mb;
+  });
 }
 
 bool fleet::captures(const task_spec& x) const {
@@ -451,19 +521,58 @@ fleet::pool* fleet::free_pool(const std::string& task_type, const ready_key& tas
 
 // -- who competes --------------------------------------------------------------
 
+// These three: it runs out before the pool's own slots do.
+bool fleet::is_short_of_concurrency(const pool& x) {
+  return x.is_bounded() && x.owner->concurrency + x.prefetch <= x.owner->work.busy + free_slots_of(x);
+}
+
+bool fleet::is_short_of_node_limit(const pool& x) const {
+  return counts(x.kind, *x.host) && limit_of(*x.host) <= load_of(*x.host) + free_slots_of(x);
+}
+
+bool fleet::is_short_of_resources(const pool& x, const ready_key& task) {
+  const auto more = free_slots_of(x) + 1;
+  const auto& demand = task.demand;
+  return demand.takes_resources() &&
+         !has_room(x.machine(), {0, task.id, {}, {demand.cpu * more, demand.io * more, demand.memory_mb * more}});
+}
+
 bool fleet::shares_capacity(const pool& own, const ready_key& task, const pool& used, bool took_resources) const {
-  const auto free = own.usable_slots() - std::min(own.usable_slots(), own.work.busy);
-  if (own.is_bounded() && own.owner == used.owner &&
-      own.owner->concurrency + own.prefetch <= own.owner->work.busy + free)
-    return true;
-  if (const auto& host = *own.host;
-      &host == used.host && counts(own.kind, host) && counts(used.kind, host) && limit_of(host) <= load_of(host) + free)
-    return true;
-  if (!took_resources || !task.demand.takes_resources() || &own.machine() != &used.machine())
+  return (own.owner == used.owner && is_short_of_concurrency(own)) ||
+         (own.host == used.host && counts(used.kind, *used.host) && is_short_of_node_limit(own)) ||
+         (took_resources && &own.machine() == &used.machine() && is_short_of_resources(own, task));
+}
+
+bool fleet::affects_other_types(const pool& used, bool took_resources) const {
+  return used.is_edge() || used.is_bounded() || counts(used.kind, *used.host) || took_resources;
+}
+
+void fleet::capacities_taken(const pool& used, bool took_resources, std::vector<capacity_id>& to) const {
+  to.assign(1, capacity_id_of(capacity_kind::slots, used.number));
+  if (used.is_edge())
+    return;
+  if (used.is_bounded())
+    to.push_back(capacity_id_of(capacity_kind::concurrency, used.owner->number));
+  if (counts(used.kind, *used.host))
+    to.push_back(capacity_id_of(capacity_kind::node_limit, used.host->number));
+  if (took_resources)
+    to.push_back(capacity_id_of(capacity_kind::resources, used.machine().number));
+}
+
+void fleet::capacities_needed(const std::string& task_type, const ready_key& task, std::vector<capacity_id>& to) const {
+  to.clear();
+  any_pool_for(task_type, task, [&](const pool& x) {
+    to.push_back(capacity_id_of(capacity_kind::slots, x.number));
+    if (x.is_edge())
+      return false;
+    if (is_short_of_concurrency(x))
+      to.push_back(capacity_id_of(capacity_kind::concurrency, x.owner->number));
+    if (is_short_of_node_limit(x))
+      to.push_back(capacity_id_of(capacity_kind::node_limit, x.host->number));
+    if (is_short_of_resources(x, task))
+      to.push_back(capacity_id_of(capacity_kind::resources, x.machine().number));
     return false;
-  const auto more = free + 1;
-  return !has_room(own.machine(),
-                   {0, task.id, {}, {task.demand.cpu * more, task.demand.io * more, task.demand.memory_mb * more}});
+  });
 }
 
 bool fleet::competes(const std::string& task_type, const ready_key& task, const pool& used, bool took_resources) const {
@@ -513,6 +622,8 @@ void fleet::take(pool& x, const resource_demand& demand) {
 void fleet::give_back(pool& x, const resource_demand& demand) {
   for_each_share(x, [&](aged_share& share) { --share.held[static_cast<size_t>(demand.importance)]; });
   change_work(x, [](auto& own) { --own.busy; });
+  if (free_slots_of(x) == 1 && find(x.who) == &x) // a pool is removed before its attempts are given back
+    note_slots(x);
   x.work.need_free_slots -= demand.needs_free_slot ? 1 : 0;
   auto& work = x.host->work;
   --work.busy;

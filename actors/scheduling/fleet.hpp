@@ -28,7 +28,8 @@ public:
 
   struct node {
     std::string name;
-    uint32_t limit = 0; ///< attempts at once; 0: not told
+    uint64_t number = 0; ///< no other node, program or pool has it, now or later
+    uint32_t limit = 0;  ///< attempts at once; 0: not told
     bool limit_is_default = false;
     double cpus = 0;
     uint64_t memory_mb = 0;
@@ -61,6 +62,7 @@ public:
 
   /// What the pools of one attached worker have in common.
   struct program {
+    uint64_t number = 0;                       ///< as for a node
     std::map<std::string, std::string> labels; ///< empty: those of its node
     std::optional<node> machine;               ///< its own resources; none: those of its node
 
@@ -80,6 +82,7 @@ public:
 
   struct pool {
     address who;
+    uint64_t number = 0; ///< as for a node
     pool_actor handle;
     std::string task_type;
     std::string name; ///< on its node
@@ -173,7 +176,14 @@ public:
   const std::map<address, std::unique_ptr<pool>>& pools() const { return pools_; }
   const std::map<address, pool*>& server_pools() const { return server_pools_; } ///< without those of edge nodes
   const std::vector<pool*>& pools_of(const std::string& task_type) const;
-  const std::map<std::string, std::vector<pool*>>& pools_by_type() const { return pools_of_type_; }
+
+  /// Has every type of which a pool has a free slot, and others until `forget_if_full` is called for them.
+  const std::set<std::string>& types_with_slots() const { return types_with_slots_; }
+  void forget_if_full(const std::string& task_type);
+
+  /// Grows whenever `has_pool_for` or `is_paused` may have changed.
+  uint64_t changes() const { return changes_; }
+
   std::map<std::string, node>& nodes() { return nodes_; }
   const std::map<std::string, node>& nodes() const { return nodes_; }
 
@@ -209,6 +219,9 @@ public:
   /// Also respects the `isolation` of the task, and of those that the pool's worker runs.
   static bool has_room(const pool& x, const ready_key& task);
 
+  /// Whether the task could start on some pool if nothing else ran.
+  bool has_pool_for(const std::string& task_type, const ready_key& task) const;
+
   /// Something is captured before each attempt of the task. A node that is away is taken for one like the others.
   bool captures(const task_spec& x) const;
   uint32_t limit_of(const node& x) const;
@@ -229,6 +242,15 @@ public:
   /// worker's `concurrency`, a node's limit or a machine's resources that runs out before the task's own slots do.
   bool competes(const std::string& task_type, const ready_key& task, const pool& used, bool took_resources) const;
 
+  /// Names the slots of a pool, a worker's `concurrency`, a node's limit or a machine's resources. A start `competes`
+  /// with a task if `capacities_taken` and `capacities_needed` have one in common. Both replace the content of `to`.
+  using capacity_id = uint64_t;
+  void capacities_taken(const pool& used, bool took_resources, std::vector<capacity_id>& to) const;
+  void capacities_needed(const std::string& task_type, const ready_key& task, std::vector<capacity_id>& to) const;
+
+  /// False if a start on the pool competes only with tasks of its own type.
+  bool affects_other_types(const pool& used, bool took_resources) const;
+
   /// Whether aged work may start on the pool while a task of this type and priority competes with it.
   static bool lets_aged_pass(const pool& x, const std::string& task_type, priority higher, timestamp now);
 
@@ -244,6 +266,12 @@ private:
   static void share(pool& x);
   template <class Change>
   void change_work(pool& x, Change change);
+  void note_slots(const pool& x);
+  template <class Predicate>
+  bool any_pool_for(const std::string& task_type, const ready_key& task, Predicate is_wanted) const;
+  static bool is_short_of_concurrency(const pool& x);
+  bool is_short_of_node_limit(const pool& x) const;
+  static bool is_short_of_resources(const pool& x, const ready_key& task);
   bool shares_capacity(const pool& own, const ready_key& task, const pool& used, bool took_resources) const;
   pool* best_of(const std::vector<pool*>& candidates, const std::string& task_type, const ready_key& task,
                 bool ahead = false) const;
@@ -264,6 +292,9 @@ private:
   std::map<std::string, std::map<std::string, std::vector<pool*>>>
     pools_of_subsystem_; // by task type and subsystem; "": those that take all
   std::set<std::string> paused_;
+  std::set<std::string> types_with_slots_;
+  uint64_t last_number_ = 0;
+  uint64_t changes_ = 0;
   uint32_t limit_ = 0;
   bool has_shares_ = false;
 };

@@ -8,7 +8,8 @@ leadership::leadership(uint64_t its_number, const role_report& role, replica_act
                        fleet& nodes, links to)
   : number{its_number}, partitions{role.partitions}, replica{std::move(of)}, entries{x.entries, std::move(to.wake)},
     waiting{x.waiting, x.partition}, talk{{x.partition, x.node, x.lease}, role.epoch, nodes, std::move(to.to_pools)},
-    running{{x.adopt_timeout, x.max_lost}, nodes, talk, role.closed_gates}, driven{x.clock},
+    running{{x.adopt_timeout, x.max_lost}, nodes, talk, role.closed_gates}, driven{x.clock}, blockers{nodes, running,
+                                                                                                      x.adopt_timeout},
     starts{x.reserve_after, waiting.ready(), nodes, running}, files{{x.partition, role.partitions, x.restore_limit,
                                                                      x.clock, to.undos.steady_clock},
                                                                     times.clock(),

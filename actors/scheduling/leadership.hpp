@@ -1,6 +1,7 @@
 #pragma once
 
 #include "actors/scheduling/attempts.hpp"
+#include "actors/scheduling/blocking_classes.hpp"
 #include "actors/scheduling/captured_files.hpp"
 #include "actors/scheduling/corrected_times.hpp"
 #include "actors/scheduling/driven_attempts.hpp"
@@ -47,6 +48,7 @@ struct leadership {
   pool_talk talk;
   attempts running;
   driven_attempts driven;
+  blocking_classes blockers;
   task_starts starts;
   slot_demands demands;
   captured_files files;

@@ -10,15 +10,15 @@ namespace {
 
 constexpr size_t max_limit_shares = 10'000;
 
-bool has_same_queue(const limit_races::entrant& x, const limit_races::entrant& y) {
-  return x.task_type == y.task_type && !(x.queue < y.queue) && !(y.queue < x.queue);
+bool has_same_lane(const limit_races::entrant& x, const limit_races::entrant& y) {
+  return x.task.tenant == y.task.tenant && x.task_type == y.task_type && !(x.queue < y.queue) && !(y.queue < x.queue);
 }
 
 } // namespace
 
 // Serial limits come last, because their order is a promise.
 void limit_races::put_in_order(const std::vector<entrant>& all, command_batch& entry, timestamp now) {
-  auto is_alike = [&](const entrant& x) { return has_same_queue(x, all.front()); };
+  auto is_alike = [&](const entrant& x) { return has_same_lane(x, all.front()); };
   if (shares_.empty() && std::all_of(all.begin(), all.end(), is_alike))
     return;
   std::map<std::tuple<bool, bool, uint64_t>, entrants> by_limit;
@@ -31,7 +31,7 @@ void limit_races::put_in_order(const std::vector<entrant>& all, command_batch& e
   for (auto& [name, race] : by_limit) {
     const ready_limit limit{std::get<2>(name), std::get<0>(name), std::get<1>(name)};
     const auto& first = *race.front();
-    if (std::any_of(race.begin(), race.end(), [&](const entrant* x) { return !has_same_queue(*x, first); }))
+    if (std::any_of(race.begin(), race.end(), [&](const entrant* x) { return !has_same_lane(*x, first); }))
       sort_by_turn(race, limit);
     else if (shares_.count(limit.name) == 0)
       continue;
@@ -62,12 +62,11 @@ void limit_races::sort_by_turn(entrants& all, const ready_limit& limit) {
   if (limit.is_serial)
     return;
   using round_and_turn = std::pair<size_t, turn_time>;
-  std::map<std::tuple<priority, uint64_t, uint64_t>, round_and_turn> next; // by tenant, and its contested queue
+  std::map<std::pair<priority, uint64_t>, round_and_turn> next; // by tenant
   std::map<const entrant*, round_and_turn> place;
   for (const auto* x : all) {
-    const auto queue = x->queue.is_contested ? queue_hash_of(*x->task_type, x->queue) : 0;
     const round_and_turn first{0, turns_.turn_for_limit(x->candidate(), limit.name)};
-    auto& own = next.try_emplace({x->queue.importance, x->task.tenant, queue}, first).first->second;
+    auto& own = next.try_emplace({x->queue.importance, x->task.tenant}, first).first->second;
     place[x] = own;
     ++own.first;
     turns_.count_for_limit(x->candidate(), limit.name);

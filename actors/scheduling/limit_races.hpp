@@ -10,8 +10,9 @@
 
 namespace overwatch {
 
-/// Each group of a limit offers tasks for all of its capacity, so a log entry can propose more starts than the limit
-/// admits, and the first ones win. This class puts them in order, by the rule of `contenders`.
+/// Each group of a limit offers tasks for all of its capacity and for each of its tenants, so a log entry can propose
+/// more starts than the limit admits, and the first ones win. This class puts them in order, by the rule of
+/// `contenders`.
 class limit_races {
 public:
   /// A proposed start of a task with limits.

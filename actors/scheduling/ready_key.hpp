@@ -68,7 +68,7 @@ inline bool operator==(const ready_key& x, const ready_key& y) { return x.order 
 /// is unknown.
 struct turn_time {
   uint64_t arrival = 0; ///< of a start: the newest arrival before it
-  uint64_t start = 0;   ///< counts the leader's starts; 0: this is an arrival
+  uint64_t start = 0;   ///< grows with the leader's starts; 0: this is an arrival
 
   bool operator<(const turn_time& y) const { return std::tie(arrival, start) < std::tie(y.arrival, y.start); }
 };

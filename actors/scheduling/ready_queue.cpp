@@ -78,6 +78,8 @@ ready_key ready_queue::key_of(const task_spec& spec, const task_state& state) {
   constexpr size_t many = 1'000;
   auto key = ready_key_of(spec, state);
   newest_arrival_ = std::max(newest_arrival_, key.arrival);
+  if (key.demand.takes_resources())
+    types_with_demand_.insert(spec.task_type);
   if (!key.where)
     return key;
   if (placements_.size() >= used_placements_ * 2 + many) {
@@ -110,6 +112,49 @@ ready_queue::queues* ready_queue::queues_of(const std::string& task_type) {
   return own != nullptr && own->is_listed ? &own->all : nullptr;
 }
 
+std::vector<std::string> ready_queue::types_among(const std::set<std::string>& some) const {
+  std::vector<std::string> result;
+  if (some.size() < types_.size()) {
+    std::copy_if(some.begin(), some.end(), std::back_inserter(result), [&](auto& x) { return types_.count(x) > 0; });
+    return result;
+  }
+  for (const auto& [task_type, own] : types_)
+    if (some.count(task_type) > 0)
+      result.push_back(task_type);
+  return result;
+}
+
+void ready_queue::set_aside(const std::string& task_type, const ready_queue_id& id) {
+  auto& own = types_.at(task_type);
+  const auto& queue = own.aside.insert(own.all.extract(id)).position->second;
+  own.aside_lanes += queue.tenants();
+  own.aside_tasks += queue.size();
+  types_with_aside_.insert(task_type);
+}
+
+ready_queue::queues::iterator ready_queue::wake(of_type& x, queues::iterator aside) {
+  x.aside_lanes -= aside->second.tenants();
+  x.aside_tasks -= aside->second.size();
+  x.may_be_low = x.may_be_low || aside->second.is_low();
+  return x.all.insert(x.aside.extract(aside)).position;
+}
+
+void ready_queue::wake_all(of_type& x) {
+  while (!x.aside.empty())
+    wake(x, x.aside.begin());
+}
+
+void ready_queue::wake_queues() {
+  for (const auto& task_type : std::exchange(types_with_aside_, {}))
+    wake_all(activate(task_type));
+}
+
+// In `x.all`, for a change.
+ready_queue::queues::iterator ready_queue::find_queue(of_type& x, const ready_queue_id& id) {
+  const auto aside = x.aside.find(id);
+  return aside != x.aside.end() ? wake(x, aside) : x.all.find(id);
+}
+
 size_t ready_queue::lane_limit(const of_type& x, size_t least) const {
   return std::min(options_.window, std::max(least, options_.window / (x.lanes + 1)));
 }
@@ -122,8 +167,11 @@ void ready_queue::expect(const std::string& task_type) { activate(task_type).is_
 void ready_queue::insert(const task_spec& spec, const task_state& state, uint64_t index) {
   const auto id = ready_position_of(spec, state.order).queue;
   if (id.is_contested)
-    erase(spec, state.order & ~contested_order_bit);
+    erase(spec, state.order & ~contested_order_bits);
+  if ((state.order & contested_order_bit) != 0) // likewise when it is converted
+    erase(spec, state.order ^ contested_order_bits);
   auto& own = activate(spec.task_type);
+  find_queue(own, id);
   auto& queue = own.all.try_emplace(id, id, options_.window, own.is_listed).first->second;
   const auto before = queue.tenants();
   queue.insert(key_of(spec, state), index, lane_limit(own, least_lane_limit));
@@ -135,7 +183,7 @@ void ready_queue::erase(const task_spec& spec, uint64_t order, bool started) {
   if (order == 0 || own == types_.end())
     return;
   const auto position = ready_position_of(spec, order);
-  if (const auto queue = own->second.all.find(position.queue); queue != own->second.all.end()) {
+  if (const auto queue = find_queue(own->second, position.queue); queue != own->second.all.end()) {
     active_.insert(spec.task_type);
     queue->second.erase(position, started);
   }
@@ -183,14 +231,21 @@ std::vector<ready_key> ready_queue::take_stranded(const std::function<bool(const
                                                   size_t limit) {
   std::vector<ready_key> result;
   for (const auto& task_type : active_) {
-    auto& all = types_.at(task_type).all;
-    size_t size = 0;
-    for (const auto& [id, queue] : all)
+    auto& own = types_.at(task_type);
+    auto size = own.aside_tasks;
+    for (const auto& [id, queue] : own.all)
       size += queue.size();
     if (size <= tolerated_growth * options_.window)
       continue;
-    for (auto& [id, queue] : all)
-      if (const auto* key = queue.next(); key && key->where && !key->where->node.empty() && is_absent(key->where->node))
+    auto is_stranded = [&](const tenant_lanes& queue) {
+      const auto* key = queue.next();
+      return key && key->where && !key->where->node.empty() && is_absent(key->where->node);
+    };
+    for (auto queue = own.aside.begin(); queue != own.aside.end();)
+      if (const auto current = queue++; is_stranded(current->second))
+        wake(own, current);
+    for (auto& [id, queue] : own.all)
+      if (is_stranded(queue))
         queue.take(std::nullopt, limit - result.size(), result);
   }
   return result;
@@ -200,6 +255,7 @@ std::vector<ready_key> ready_queue::take_of_tenants(const std::set<uint64_t>& te
   std::vector<ready_key> result;
   for (auto& [task_type, own] : types_) {
     active_.insert(task_type);
+    wake_all(own);
     for (auto& [id, queue] : own.all)
       for (const auto tenant : tenants)
         queue.take(tenant, limit - result.size(), result);
@@ -210,7 +266,9 @@ std::vector<ready_key> ready_queue::take_of_tenants(const std::set<uint64_t>& te
 std::vector<ready_key> ready_queue::take_of_class(const task_spec& like, size_t limit) {
   std::vector<ready_key> result;
   const auto constraints = constraint_class_of(like);
-  for (auto& [id, queue] : activate(like.task_type).all)
+  auto& own = activate(like.task_type);
+  wake_all(own);
+  for (auto& [id, queue] : own.all)
     if (id.constraints == constraints)
       queue.take(std::nullopt, limit - result.size(), result);
   return result;
@@ -224,7 +282,8 @@ bool ready_queue::idle(const task_spec& spec) const {
   ready_queue_id id{priority::critical, spec.further.get(task_rank).value_or(0), false, constraint_class_of(spec)};
   for (size_t i = 0; i < priority_names.size(); ++i) {
     id.importance = static_cast<priority>(i);
-    if (const auto queue = all.find(id); queue != all.end() && !queue->second.idle())
+    if (const auto queue = all.find(id);
+        (queue != all.end() && !queue->second.idle()) || own->second.aside.count(id) > 0)
       return false;
   }
   return own->second.is_listed;
@@ -251,7 +310,7 @@ std::vector<ready_request> ready_queue::wanted_pages() {
   std::vector<ready_request> result;
   for (const auto& task_type : std::exchange(active_, {})) {
     auto& own = types_.at(task_type);
-    own.lanes = 0;
+    own.lanes = own.aside_lanes;
     for (auto queue = own.all.begin(); queue != own.all.end();) {
       own.lanes += queue->second.tenants();
       own.may_be_low = queue->second.take_shortage() || own.may_be_low;
@@ -262,7 +321,8 @@ std::vector<ready_request> ready_queue::wanted_pages() {
     if (auto parts = wanted_parts(own); !parts.empty()) {
       own.is_loading = true;
       result.push_back({task_type, std::move(parts), static_cast<uint32_t>(options_.window)});
-    } else if (own.all.empty()) {
+    } else if (own.all.empty() && own.aside.empty()) {
+      types_with_demand_.erase(task_type);
       types_.erase(task_type);
     }
   }
@@ -285,12 +345,13 @@ void ready_queue::add_page(const ready_page& page) {
         keys[i]->tenant = part.positions[i].at.tenant;
       }
     if (part.asked.by != ready_request::step::queue) {
-      if (const auto queue = own.all.find(part.asked.at.queue); queue != own.all.end())
+      if (const auto queue = find_queue(own, part.asked.at.queue); queue != own.all.end())
         queue->second.add_page(part, keys, page.applied, lane_limit(own, least_stored_lane_limit));
       continue;
     }
     for (size_t i = 0; i < keys.size(); ++i) {
       const auto id = *(own.listed_to = part.positions[i].at.queue);
+      find_queue(own, id);
       auto& queue = own.all.try_emplace(id, id, options_.window, false).first->second;
       if (keys[i])
         queue.set_sample(std::move(*keys[i]));
@@ -303,6 +364,7 @@ void ready_queue::page_failed(const ready_request& request) {
   auto& own = activate(request.task_type);
   own.is_loading = false;
   own.may_be_low = true;
+  wake_all(own);
   for (auto& [id, queue] : own.all)
     queue.page_failed();
 }
@@ -371,9 +433,11 @@ priority_counts ready_queue::waiting(const std::string& task_type, timestamp now
 
 uint64_t ready_queue::size() const {
   uint64_t total = 0;
-  for (const auto& [task_type, own] : types_)
+  for (const auto& [task_type, own] : types_) {
+    total += own.aside_tasks;
     for (const auto& [id, queue] : own.all)
       total += queue.size();
+  }
   return total;
 }
 

@@ -34,6 +34,9 @@ using priority_counts = std::array<uint32_t, priority_names.size()>;
 /// The tasks that wait only for a slot: for each type, one `tenant_lanes` per priority, rank and constraint class.
 /// `contenders` chooses between these queues. Only the next task of each is examined, so tasks that fit no free worker
 /// hold up no others, however many they are.
+///
+/// A queue that fits no worker at all can be set aside. It then costs nothing until it changes or `wake_queues` is
+/// called.
 class ready_queue {
 public:
   struct options {
@@ -62,21 +65,15 @@ public:
   /// until the next call of another function that is not const.
   queues* queues_of(const std::string& task_type);
 
-  /// The keys of `by_type` that have tasks in the queue, or may have. The smaller of the two sets decides the cost.
-  template <class Map>
-  std::vector<std::string> types_among(const Map& by_type) const {
-    std::vector<std::string> result;
-    auto intersect = [&](const auto& few, const auto& many) {
-      for (const auto& x : few)
-        if (many.count(x.first) > 0)
-          result.push_back(x.first);
-    };
-    if (by_type.size() < types_.size())
-      intersect(by_type, types_);
-    else
-      intersect(types_, by_type);
-    return result;
-  }
+  /// Takes a queue that has a `next` task out of `queues_of`.
+  void set_aside(const std::string& task_type, const ready_queue_id& id);
+  void wake_queues();
+
+  /// Those of `some` that have tasks in the queue, or may have. The smaller of the two sets decides the cost.
+  std::vector<std::string> types_among(const std::set<std::string>& some) const;
+
+  /// Has every type with a task in memory that asks for a share of a node.
+  const std::set<std::string>& types_with_demand() const { return types_with_demand_; }
 
   /// The priority to which a task has risen; smaller is higher. Below `critical`, a task that waits rises by one
   /// priority per `ageing_step` (0: never), up to `high`. A queue has risen as far as its oldest task.
@@ -128,7 +125,10 @@ public:
 private:
   struct of_type {
     queues all;
-    bool is_listed = true; // `all` has every queue of the store
+    queues aside; // they do not change, so their sums stay true
+    size_t aside_lanes = 0;
+    size_t aside_tasks = 0;
+    bool is_listed = true; // `all` and `aside` have every queue of the store
     std::optional<ready_queue_id> listed_to{};
     bool is_loading = false;
     bool may_be_low = false;
@@ -137,6 +137,9 @@ private:
 
   const queues& known_queues(const std::string& task_type) const;
   of_type& activate(const std::string& task_type);
+  static queues::iterator wake(of_type& x, queues::iterator aside);
+  static void wake_all(of_type& x);
+  static queues::iterator find_queue(of_type& x, const ready_queue_id& id);
   size_t lane_limit(const of_type& x, size_t least) const;
   ready_key key_of(const task_spec& spec, const task_state& state);
   std::vector<ready_request::part> wanted_parts(of_type& x) const;
@@ -145,6 +148,8 @@ private:
   clock_record clock_;
   std::map<std::string, of_type> types_;
   std::set<std::string> active_; // types that were used since `wanted_pages`, which removes what has become idle
+  std::set<std::string> types_with_aside_;
+  std::set<std::string> types_with_demand_;
   uint64_t newest_arrival_ = 0;
   std::map<std::pair<std::string, std::map<std::string, std::string>>, std::shared_ptr<const task_placement>>
     placements_;               // each once, so that pointers can be compared

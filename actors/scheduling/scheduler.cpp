@@ -114,6 +114,9 @@ void scheduler_state::take_role(const role_report& x, replica_actor replica) {
   if (!lead_)
     return;
   use_clock(x.clock);
+  lead_->blockers.expect(x, self_->clock().now());
+  if (x.has_work_left)
+    lead_->entries.add(continue_command{});
   load_running(x);
   for (const auto& [name, node] : fleet_.nodes())
     lead_->files.collect(name);
@@ -296,16 +299,20 @@ void scheduler_state::cancel_running() {
     lead_->entries.add(cancel_command{id, "dispatch was stopped and all running tasks were cancelled"});
 }
 
-scheduler_status scheduler_state::status() const {
+scheduler_status scheduler_state::status(const scheduler_status_request& x) const {
   scheduler_status result;
-  result.settings = settings_;
+  if (x.only_settings.empty())
+    result.settings = settings_;
+  for (const auto& key : x.only_settings)
+    if (const auto setting = settings_.find(key); setting != settings_.end())
+      result.settings.insert(*setting);
   result.dispatching = !is_stopped();
   if (!lead_)
     return result;
   result.leads = true;
   result.behind = lead_->formats.behind;
   result.running = static_cast<uint32_t>(lead_->running.size());
-  result.ready_in_memory = lead_->waiting.ready().size();
+  result.ready_in_memory = x.only_settings.empty() ? lead_->waiting.ready().size() : 0;
   return result;
 }
 
@@ -407,6 +414,7 @@ void scheduler_state::send_gathered() {
     return;
   lead_->starts.use_format(format_);
   auto add_starts = [this](command_batch& entry) {
+    lead_->blockers.add_to(entry, self_->clock().now());
     if (!lead_->times.moving())
       lead_->starts.add_to(entry, 2 * options_.entries.max_commands, options_.clock(), still());
   };
@@ -417,6 +425,8 @@ void scheduler_state::send_gathered() {
     next->batch.time = options_.clock();
     self_->send(lead_->replica, std::move(*next));
   }
+  if (lead_->blockers.next_time())
+    arm_watch();
   report_demand();
   load_pages();
 }
@@ -449,7 +459,10 @@ void scheduler_state::applied(const applied_entry& entry) {
     for (auto& cancel : lead_->running.follow(document))
       lead_->entries.add(std::move(cancel));
   lead_->waiting.follow(entry);
+  lead_->blockers.follow(entry);
   settle_commands(entry);
+  if (entry.has_work_left && lead_->entries.empty())
+    lead_->entries.add(continue_command{});
   for (const auto& workflow : entry.workflows)
     if (workflow->compensation == compensation_status::running)
       lead_->undone.compensate(*workflow);
@@ -819,7 +832,6 @@ void scheduler_state::remove_pool(const fleet::address& who) {
   if (!pool || !lead_)
     return;
   lead_->demands.forget(*pool);
-  lead_->starts.forget(*pool);
   end_attempts(lead_->running.remove(*pool, self_->clock().now()));
 }
 
@@ -827,7 +839,7 @@ void scheduler_state::remove_pool(const fleet::address& who) {
 
 bool scheduler_state::must_watch() const {
   return lead_->running.next_loss() || !lead_->files.empty() || lead_->undone.is_busy() || lead_->demands.waits() ||
-         fleet_.must_drain() || lead_->talk.must_look();
+         fleet_.must_drain() || lead_->talk.must_look() || lead_->blockers.next_time();
 }
 
 void scheduler_state::arm_watch() {
@@ -835,8 +847,9 @@ void scheduler_state::arm_watch() {
     return;
   watching_ = true;
   caf::actor_clock::duration_type wait = options_.watch_interval;
-  if (auto loss = lead_->running.next_loss())
-    wait = std::clamp(*loss - self_->clock().now(), caf::actor_clock::duration_type{0}, wait);
+  for (const auto& time : {lead_->running.next_loss(), lead_->blockers.next_time()})
+    if (time)
+      wait = std::clamp(*time - self_->clock().now(), caf::actor_clock::duration_type{0}, wait);
   self_->delayed_send(self_, wait, caf::monitor_atom::value);
 }
 
@@ -1162,7 +1175,7 @@ scheduler_state::interface::behavior_type scheduler(scheduler_state::pointer sel
   return {
     [=](propose_request& x) { return self->state.propose(x); },
     [=](const why_request& x) { return self->state.why(x); },
-    [=](const scheduler_status_request&) { return self->state.status(); },
+    [=](const scheduler_status_request& x) { return self->state.status(x); },
     [=](const settle_request&) { return self->state.settle(); },
     [=](const retention_request&) { return self->state.terms_of_retention(); },
     [=](const rollback_request& x) { return self->state.roll_back(x); },

@@ -35,7 +35,7 @@ public:
   caf::result<why_reply> why(const why_request& x);
   caf::result<task_record> roll_back(const rollback_request& x);
   resources_reply resources() const { return fleet_.resources(); }
-  scheduler_status status() const;
+  scheduler_status status(const scheduler_status_request& x = {}) const;
   retention_terms terms_of_retention();
   caf::result<scheduler_status> settle();
   void take_role(const role_report& x, replica_actor replica);

@@ -14,13 +14,15 @@ struct start_candidate {
   const ready_key& task;
 };
 
-/// Remembers when each tenant last started, by priority. A start counts only against the tenant's tasks that compete
-/// with it, or a busy tenant would never get its turn on other workers. A start that is refused does not count.
+/// Remembers when each tenant last started, by priority, on each `fleet::capacity_id` and under each limit. A start
+/// counts only against the tenant's tasks that compete with it, or a busy tenant would never get its turn on other
+/// workers. A start that is refused does not count.
 ///
-/// The tasks of a contested queue have turns of their own: other tenants wait behind them under a limit, so they must
-/// not wait for their tenant's older tasks.
+/// Contested tasks use their tenant's turns too. Other tenants wait behind them under a limit, so they get every second
+/// turn even if the tenant has older tasks.
 ///
-/// This is in memory and bounded. After a leader change, the tenants begin in the order of their oldest tasks.
+/// This is in memory and bounded. The oldest starts are forgotten first, and then count against nothing. After a leader
+/// change, the tenants begin in the order of their oldest tasks.
 class start_turns {
 public:
   explicit start_turns(const fleet& nodes) : nodes_{nodes} {}
@@ -45,41 +47,40 @@ public:
   /// The time of the last start that was counted.
   turn_time last() const { return last_; }
 
-  void forget(const fleet::pool& x);
+  /// It remembers at least this many entries, and at most twice as many.
+  static constexpr size_t least_remembered = 100'000;
 
 private:
-  // A tenant's last start on a pool, in a contested queue or under a limit.
-  struct last_start {
-    uint64_t scope = 0;
-    const fleet::pool* pool = nullptr;
-    bool took_resources = false;
+  struct noted_start {
+    turn_time time{};
+    uint64_t type = 0; // a hash
     uint64_t task_arrival = 0;
-    turn_time proposed{};
-    turn_time applied{};
+    bool was_contested = false;
   };
 
-  struct tenant {
-    turn_time since{};                // its turn where it has no last start
-    std::vector<last_start> starts{}; // the newest is last
-
-    last_start* find(uint64_t scope);
+  struct last_start {
+    noted_start proposed{};
+    noted_start applied{};
   };
 
   struct proposed_start {
-    uint64_t tenant = 0;
-    turn_time time{};
-    std::vector<uint64_t> scopes{};
-    uint64_t task_arrival = 0;
+    noted_start what{};
+    uint64_t task_arrival = 0; // of the task itself, which is what counts under a limit
+    std::vector<uint64_t> keys{};
+    size_t capacities = 0; // the first `keys`; the others are those of limits
   };
 
-  tenant& find_or_add(const start_candidate& x);
-  last_start& note(const start_candidate& x, proposed_start& start, uint64_t scope);
+  using table = std::unordered_map<uint64_t, last_start>; // by a hash of the tenant, the priority and a scope
+
+  const last_start* find(uint64_t key) const;
+  last_start& edit(uint64_t key);
+  turn_time waits_since(const start_candidate& x);
 
   const fleet& nodes_;
-  std::unordered_map<uint64_t, tenant> tenants_;        // by a hash with the priority
-  std::unordered_map<uint64_t, turn_time> type_starts_; // by a hash of the tenant, the priority and the type
+  table recent_;
+  table older_; // dropped as a whole when `recent_` is full
   std::unordered_map<task_id, proposed_start> proposed_;
-  turn_time forgotten_until_;
+  std::vector<fleet::capacity_id> capacities_; // saves allocations
   turn_time last_;
 };
 

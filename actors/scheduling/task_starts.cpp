@@ -13,6 +13,9 @@ namespace {
 /// Of a small pool, too, a few tasks more than it has slots are said to wait: it may get more slots at any time.
 constexpr uint32_t least_said = 16;
 
+// So many full types are examined again in each entry, which costs less than forgetting them.
+constexpr size_t few_types = 8;
+
 // A refused start has held a slot for one entry, so under a full limit only one entry in this time tries direct starts.
 constexpr std::chrono::seconds crowded_pause{1};
 
@@ -28,7 +31,7 @@ std::vector<const attempts::attempt*> find_slots_to_keep(const std::vector<conte
     const auto* ended = finish != nullptr ? running.find(finish->id) : nullptr;
     if (ended == nullptr || ended->reporter == nullptr || !has_ordered_name(*ended->spec))
       continue;
-    const auto was_contested = (ended->state.order & contested_order_bit) != 0;
+    const auto was_contested = (ended->state.order & contested_order_bits) != 0;
     auto competes = [&](const contenders::queue& x) {
       return nodes.competes(*x.task_type, *x.lanes->next(), *ended->reporter, true);
     };
@@ -59,9 +62,11 @@ bool holds_up(standstill x, const std::string& task_type) {
 void task_starts::add_to(command_batch& entry, size_t limit, timestamp now, standstill still) {
   auto submits = entry.commands.size();
   awaiting_slots_.clear();
-  auto types = ready_.types_among(nodes_.pools_by_type());
+  if (std::exchange(fleet_changes_, nodes_.changes()) != nodes_.changes())
+    ready_.wake_queues();
   if (still == standstill::none)
-    reserve(types, now);
+    reserve(now);
+  auto types = ready_.types_among(nodes_.types_with_slots());
   auto is_held = [&](const std::string& x) { return holds_up(still, x) || nodes_.is_paused(x); };
   types.erase(std::remove_if(types.begin(), types.end(), is_held), types.end());
   start_queued(types, entry, limit, now);
@@ -108,13 +113,20 @@ std::vector<contenders::queue> task_starts::find_queues(const std::vector<std::s
     const auto& pools = nodes_.pools_of(task_type);
     auto is_open = [&](const fleet::pool* x) { return nodes_.is_open(*x, true); };
     auto* all = std::any_of(pools.begin(), pools.end(), is_open) ? ready_.queues_of(task_type) : nullptr;
+    ++examined_;
+    if (all == nullptr && types.size() > few_types)
+      nodes_.forget_if_full(task_type);
     if (all == nullptr)
       continue;
-    for (auto& [id, queue] : *all)
+    for (auto i = all->begin(); i != all->end(); ++examined_) {
+      auto& queue = i++->second;
       if (queue.next() == nullptr)
         to.add({&task_type, all, &queue});
       else if (pool_for(task_type, *queue.next(), now) != nullptr)
         result.push_back({&task_type, all, &queue});
+      else if (!nodes_.has_pool_for(task_type, *queue.next()))
+        ready_.set_aside(task_type, queue.id());
+    }
   }
   auto differs = [&](const auto& x) { return x.lanes->id().importance != result.front().lanes->id().importance; };
   if (std::any_of(result.begin(), result.end(), differs))
@@ -137,7 +149,8 @@ void task_starts::await_slot(const std::string& task_type) {
 void task_starts::start_queued(const std::vector<std::string>& types, command_batch& entry, size_t limit,
                                timestamp now) {
   contenders all{nodes_, turns_, races_,
-                 [&](const auto& task_type, const auto& x) { return pool_for(task_type, x, now); }};
+                 [&](const auto& task_type, const auto& x) { return pool_for(task_type, x, now); },
+                 format_ < lock_order_format};
   const auto queues = find_queues(types, all, now);
   if (queues.empty())
     return;
@@ -175,6 +188,7 @@ void task_starts::start_queued(const std::vector<std::string>& types, command_ba
   }
   for (const auto* x : kept)
     nodes_.give_back(*x->reporter, x->demand);
+  examined_ += all.examined();
   races_.put_in_order(limited, entry, now);
 }
 
@@ -259,14 +273,15 @@ priority_counts task_starts::waiting_for(const fleet::pool& x, timestamp now) co
                         [&](const ready_key& task) { return fleet::may_run_on(task, x) && fleet::has_room(x, task); });
 }
 
-void task_starts::reserve(const std::vector<std::string>& types, timestamp now) {
+void task_starts::reserve(timestamp now) {
   if (std::exchange(has_reserved_, false)) {
     for (auto& [name, node] : nodes_.nodes())
       node.work.reserved_for.reset();
     for (const auto& [who, pool] : nodes_.pools())
       pool->machine().work.reserved_for.reset();
   }
-  for (const auto& task_type : types) {
+  for (const auto& task_type : ready_.types_with_demand()) {
+    ++examined_;
     auto find_pool = [&list = nodes_.pools_of(task_type)](const ready_key& task, bool reserved_too) {
       auto i = std::find_if(list.begin(), list.end(), [&](const auto* pool) {
         const auto& host = pool->machine();

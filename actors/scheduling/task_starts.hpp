@@ -58,8 +58,8 @@ public:
     races_.forget_times();
   }
 
-  /// The pool is being removed.
-  void forget(const fleet::pool& x) { turns_.forget(x); }
+  /// How often it has looked at a task type or a ready queue. This measures its work.
+  uint64_t examined() const { return examined_; }
 
 private:
   fleet::pool* pool_for(const std::string& task_type, const ready_key& task, timestamp now);
@@ -68,7 +68,7 @@ private:
   void note_age(const start_candidate& x, timestamp now);
   void await_slot(const std::string& task_type);
   void start_queued(const std::vector<std::string>& types, command_batch& entry, size_t limit, timestamp now);
-  void reserve(const std::vector<std::string>& types, timestamp now);
+  void reserve(timestamp now);
   fleet::pool* place(const std::string& task_type, ready_key& task, timestamp now);
   void start(const ready_key& task, fleet::pool& pool, passed_priorities passed, timestamp now, command_batch& entry);
   void start_submitted(command_batch& entry, size_t submits, timestamp now, standstill still);
@@ -90,6 +90,8 @@ private:
   // By a hash of a contested queue: when its last aged task was queued, and when that one started.
   std::map<uint64_t, std::pair<timestamp, timestamp>> aged_groups_;
   bool has_reserved_ = false;
+  uint64_t fleet_changes_ = 0; // when the queues that fit no pool were last woken
+  uint64_t examined_ = 0;
 };
 
 } // namespace overwatch

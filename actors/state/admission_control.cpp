@@ -21,6 +21,10 @@ uint64_t arrival_at(timestamp time) {
   return static_cast<uint64_t>(std::max(time.time_since_epoch().count(), static_cast<int64_t>(first_arrival)));
 }
 
+uint64_t with_contested_bit(uint64_t order, uint32_t format) {
+  return (order & ~contested_order_bits) | (format >= lock_order_format ? contested_order_bit : older_contested_bit);
+}
+
 // The ids of the tasks with `has_kept_locks` follow.
 std::string lock_keepers_prefix(partition_id partition) { return keys::prefix(partition, 'S') + 'k'; }
 
@@ -91,7 +95,7 @@ void admission_control::update_order(task_entry& x, queue_standing before) {
   auto& order = x.state.order;
   if (before == queue_standing::parked && arrival_in_order(order) < first_arrival) // it has no position yet
     order += arrival_at(*x.state.queued_at - context_.clock().offset) - arrival_in_order(order);
-  order = queues_.is_contested(*x.spec) ? order | contested_order_bit : order & ~contested_order_bit;
+  order = queues_.is_contested(*x.spec) ? with_contested_bit(order, context_.format) : order & ~contested_order_bits;
 }
 
 void admission_control::change_queue(task_entry& x, const task_spec& old) {
@@ -181,7 +185,7 @@ void admission_control::set_waits(task_entry& x, const wait_reason& reason) {
     return;
   parked_.add(key);
   if (has_joined)
-    queues_.withdraw(spec);
+    queues_.withdraw(spec, reason.cause == wait_cause::snapshot);
   if (is_in_parked_order(spec, reason))
     parked_order_.add(key, parked_rank(spec, x.state), spec.id);
 }
@@ -228,6 +232,10 @@ bool admission_control::resume_parked(task_entry& x, applied_entry& out) {
     report_change(change_kind::parked, x, x.state.status, out);
     if (reason.is_limit())
       limits().park(x, reason, out);
+    if (reason.cause == wait_cause::snapshot && context_.format >= lock_order_format && has_ordered_name(spec)) {
+      join_limits(x, true); // it may have been parked before `queue_format`
+      queues_.withdraw(spec, true);
+    }
     wake_others(spec, out); // it may have been let go for another reason that it had before
     return false;
   }
@@ -420,6 +428,8 @@ void admission_control::change_limit(const change_limit_request& x) {
   queues_.wake(reason);
   if (context_.format >= turns_format && (x.hold || x.paused.value_or(false)))
     queues_.recheck_offered(reason); // they are no longer runnable
+  if (x.paused.value_or(false))
+    queues_.watches().wake_all();
 }
 
 // A limit brings the backlog of a paused tenant forward task by task. To bound the work of one log entry, a task is
@@ -452,13 +462,18 @@ void admission_control::settle(applied_entry& out) {
   auto mark_contested = [&](const task_id& id) {
     auto* task = tasks_.lookup(id);
     invariant(task != nullptr, "a task that a limit offers exists");
-    if ((task->state.order & contested_order_bit) != 0)
-      return;
-    task->state.order |= contested_order_bit;
-    tasks_.touch_and_report(change_kind::parked, *task, task_status::queued, out);
+    const auto order = with_contested_bit(task->state.order, context_.format);
+    if (std::exchange(task->state.order, order) != order)
+      tasks_.touch_and_report(change_kind::parked, *task, task_status::queued, out);
   };
+  auto has_paused_tenant = [&](const task_id& id) {
+    return !paused_tenants_.empty() && paused_tenants_.count(tasks_.lookup(id)->spec->fairness_key) > 0;
+  };
+  auto park_for_tenant = [&](const task_id& id) { admit_and_report(*tasks_.lookup(id), task_status::queued, out); };
   size_t parked_for_tenants = 0;
-  queues_.settle({[&](const task_id& id) { readmit(id, parked_for_tenants, out); }, set_timer, mark_contested});
+  queues_.settle({[&](const task_id& id) { readmit(id, parked_for_tenants, out); }, set_timer, mark_contested,
+                  has_paused_tenant, park_for_tenant});
+  queues_.watches().end_entry(out);
   for (const auto& tenant : std::exchange(resuming_tenants_, {}))
     if (paused_tenants_.count(tenant) == 0)
       free_reason({wait_cause::tenant, tenant}, out);
@@ -488,7 +503,7 @@ limit_page admission_control::list_limits(const limits_request& x) const {
   limit_page page;
   page.more = found.size() > x.limit;
   for (auto i = found.begin(); i != found.end() && page.limits.size() < x.limit; ++i) {
-    queues_.describe(i->first, i->second);
+    queues_.describe(i->first, i->second, x.limit == 1);
     usage_.describe(i->first, i->second);
     page.limits.push_back(std::move(i->second));
   }

@@ -55,6 +55,13 @@ public:
 
   /// Ends each log entry: queues the parked tasks whose limits have capacity now.
   void settle(applied_entry& out);
+  bool has_work_left() const { return queues_.has_work_left(); }
+
+  /// The order under locks; see `limit_queues` and `lock_watches`.
+  void begin_lock_order() { queues_.begin_conversion(); }
+  void step_aside(const step_aside_command& x) { queues_.watches().set_aside(x); }
+  void wake_held_up_locks() { queues_.watches().wake_all(); } ///< after a tenant has been paused
+  std::vector<blocking_class> blocking_classes() const { return queues_.watches().classes(); }
 
   /// Finds only the keys that have been flushed, but their records are current.
   limit_page list_limits(const limits_request& x) const;
@@ -116,7 +123,7 @@ private:
   limit_usage usage_{context_};
   parked_counts parked_{context_.base, context_.partition, tasks_.outlines().begins_anew()};
   parked_order parked_order_{context_.base, context_.partition};
-  limit_queues queues_{context_, usage_, parked_}; // `parked_` and `parked_order_` do not have its tasks
+  limit_queues queues_{context_, tasks_, usage_, parked_}; // `parked_` and `parked_order_` do not have its tasks
   older_positions older_positions_{context_, tasks_, queues_};
   queued_limit_waits queued_waits_{queues_};
   older_limit_waits older_waits_{context_, usage_, parked_, parked_order_};

@@ -64,6 +64,23 @@ struct rate_wait {
   rate_limit rate;
 };
 
+/// Tasks that fit the same workers, and of which one is in front of other tasks at a lock; see `lock_watches`.
+struct blocking_class {
+  uint64_t id = 0;
+  std::string task_type{};
+  std::string subsystem{};
+  task_placement placement{};
+  std::vector<std::string> required_gates{};
+  uint64_t memory_mb = 0;
+  bool steps_aside = false; ///< see `step_aside_command`
+  uint64_t groups = 0;      ///< of locks, that have such tasks; 0: the class has been removed
+};
+
+template <class Inspector>
+typename Inspector::result_type inspect(Inspector& f, blocking_class& x) {
+  return f(x.id, x.task_type, x.subsystem, x.placement, x.required_gates, x.memory_mb, x.steps_aside, x.groups);
+}
+
 /// What applying one log entry did. Shared by all who react to it.
 struct applied_entry {
   partition_id partition = 0;
@@ -79,8 +96,10 @@ struct applied_entry {
   std::vector<rate_wait> rate_waits;
   std::vector<std::string> freed; ///< reasons for which parked tasks may try again; see `wait_reason.hpp`
   std::vector<task_id> watched;   ///< parents and children in other partitions whose end a task here needs to know
-  std::vector<task_id> forsaken_parents; ///< in other partitions; no task waits for them any more
-  std::optional<clock_record> clock;     ///< when it changed
+  std::vector<task_id> forsaken_parents;        ///< in other partitions; no task waits for them any more
+  std::optional<clock_record> clock;            ///< when it changed
+  std::vector<blocking_class> blocking_classes; ///< that were added or removed, or whose `steps_aside` changed
+  bool has_work_left = false;                   ///< a further entry must follow; see `continue_command`
   /// It stands for all entries that an installed Raft snapshot replaced, and has only their net effect on `settings`
   /// and `documents`.
   bool is_snapshot = false;

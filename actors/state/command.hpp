@@ -83,6 +83,15 @@ struct promote_command {
   task_id id;
 };
 
+/// Decides whether the tasks of a `blocking_class` let younger tasks take their locks, because they cannot run at all.
+struct step_aside_command {
+  uint64_t blocking_class = 0;
+  bool steps_aside = true;
+};
+
+/// Does nothing itself. Each log entry ends with a slice of the work that `applied_entry::has_work_left` reports.
+struct continue_command {};
+
 /// Deletes a finished task.
 struct remove_command {
   task_id id;
@@ -244,7 +253,7 @@ using command =
                mirror_command, parents_ended_command, clock_command, move_times_command, drive_command, import_command,
                output_command, series_command, write_steps_request, signal_request, retry_command,
                retry_workflow_command, compensate_command, park_command, change_limit_request, run_now_request,
-               overdue_undo_command, give_up_undo_request>;
+               overdue_undo_command, give_up_undo_request, step_aside_command, continue_command>;
 
 /// The format that all members must know before it is proposed.
 uint32_t needed_format(const command& x);

@@ -10,6 +10,15 @@ namespace {
 
 constexpr size_t max_results_bytes = 64 * task_limits::result_bytes; // of all parents: one message carries them
 
+std::string sliced_parents_prefix(partition_id partition) { return keys::prefix(partition, 'Z'); }
+
+// Each replica then has the same ones, also after a restart.
+void sort_watchers(std::vector<task_id>& x) {
+  if (!std::is_sorted(x.begin(), x.end()))
+    std::sort(x.begin(), x.end());
+  x.erase(std::unique(x.begin(), x.end()), x.end());
+}
+
 } // namespace
 
 std::string no_such_parent(const task_id& id) {
@@ -24,6 +33,9 @@ dependency_graph::dependency_graph(partition_context& context, task_table& tasks
     if (context_.is_remote(parent))
       remote_parents_.insert(parent);
   }
+  first = sliced_parents_prefix(context_.partition);
+  for (auto i = context_.base.scan(key_space::state, first, keys::after_prefix(first)); i->valid(); i->next())
+    sliced_[keys::id_of(i->key())] = static_cast<task_status>(i->value().at(0));
 }
 
 failure dependency_graph::check_parents(const task_spec& spec) {
@@ -96,9 +108,42 @@ std::vector<task_id> dependency_graph::take_children(const task_id& parent) {
   children_.erase(found);
   remote_parents_.erase(parent);
   changed_edges_.push_back({parent, {}, true});
-  std::sort(children.begin(), children.end()); // the order after a restart
-  children.erase(std::unique(children.begin(), children.end()), children.end());
+  sort_watchers(children);
   return children;
+}
+
+dependency_graph::slice dependency_graph::take_first_slice(const task_id& parent, task_status outcome) {
+  const auto found = children_.find(parent);
+  if (found == children_.end())
+    return {parent, outcome};
+  sort_watchers(found->second);
+  if (context_.format < slices_format || found->second.size() <= watchers_per_slice)
+    return {parent, outcome, take_children(parent)};
+  sliced_[parent] = outcome;
+  context_.unwritten.put(key_space::state, sliced_parents_prefix(context_.partition) + row_name(parent),
+                         std::string(1, static_cast<char>(outcome)));
+  return {parent, outcome};
+}
+
+std::optional<dependency_graph::slice> dependency_graph::take_next_slice() {
+  if (sliced_.empty())
+    return std::nullopt;
+  const auto [parent, outcome] = *sliced_.begin();
+  const auto found = children_.find(parent);
+  if (found != children_.end())
+    sort_watchers(found->second);
+  if (found == children_.end() || found->second.size() <= watchers_per_slice) {
+    sliced_.erase(parent);
+    context_.unwritten.erase(key_space::state, sliced_parents_prefix(context_.partition) + row_name(parent));
+    return slice{parent, outcome, take_children(parent)};
+  }
+  auto& rest = found->second;
+  const auto end = rest.begin() + watchers_per_slice;
+  slice result{parent, outcome, {rest.begin(), end}};
+  rest.erase(rest.begin(), end);
+  for (const auto& id : result.watchers)
+    changed_edges_.push_back({parent, id, true});
+  return result;
 }
 
 task_entry* dependency_graph::child_waiting_for(const task_id& parent, const task_id& child) {

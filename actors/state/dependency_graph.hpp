@@ -4,6 +4,8 @@
 #include "actors/state/task_table.hpp"
 
 #include <deque>
+#include <map>
+#include <optional>
 #include <set>
 #include <unordered_map>
 
@@ -45,6 +47,20 @@ public:
   /// Removes the edges of a task that has ended. Returns its watchers, sorted.
   std::vector<task_id> take_children(const task_id& parent);
 
+  /// Watchers of a task that has ended, whose edges have been removed.
+  struct slice {
+    task_id parent;
+    task_status outcome = task_status::completed;
+    std::vector<task_id> watchers{};
+  };
+  static constexpr size_t watchers_per_slice = 1'000;
+
+  /// Like `take_children`, but leaves a task with more than `watchers_per_slice` watchers to `take_next_slice`, which
+  /// each log entry calls once. That task `is_needed` meanwhile.
+  slice take_first_slice(const task_id& parent, task_status outcome);
+  std::optional<slice> take_next_slice();
+  bool has_slices() const { return !sliced_.empty(); }
+
   bool has_watchers(const task_id& id) const { return children_.count(id) > 0; }
 
   /// Makes the child name, and keep from deletion, the task that has continued its parent.
@@ -58,7 +74,7 @@ public:
   std::vector<parent_result> results_of_parents(const task_spec& spec);
 
   /// True while an unfinished task depends on this one.
-  bool is_needed(const task_id& id) { return children_of(id) > 0; }
+  bool is_needed(const task_id& id) { return children_of(id) > 0 || sliced_.count(id) > 0; }
 
   /// Makes `is_needed` include the children that have waited since before `kept_parents_format`.
   void count_waiting_children();
@@ -85,6 +101,7 @@ private:
   stored_table<parent_result> remote_results_{context_, keys::prefix(context_.partition, 'h')};
   std::unordered_map<task_id, std::vector<task_id>> children_; // the watchers of each unfinished task
   std::set<task_id> remote_parents_;                           // its keys in other partitions
+  std::map<task_id, task_status> sliced_;                      // its keys that have ended
   std::deque<edge_change> changed_edges_;
 };
 

@@ -15,8 +15,6 @@ using limit_stage = limit_place::stage;
 
 constexpr std::string_view line_reason = "line:"; // a hash of its limits follows; no task shows it
 
-bool is_line(std::string_view reason) { return reason.substr(0, line_reason.size()) == line_reason; }
-
 size_t offered_before(const limit_group& group, const limit_turn& turn) {
   return static_cast<size_t>(std::lower_bound(group.offered.begin(), group.offered.end(), turn) -
                              group.offered.begin());
@@ -26,7 +24,16 @@ bool has_numbers_of(const limit_group& x, const limit_group& y) { return x.limit
 
 } // namespace
 
+const size_t limit_queues::max_line_leaders = 32;
+
+limit_queues::limit_queues(partition_context& context, const task_table& tasks, limit_usage& usage,
+                           const parked_counts& older)
+  : context_{context}, tasks_{tasks}, usage_{usage}, older_{older},
+    unconverted_{context.base.get(key_space::state, keys::limits(context.partition, keys::limit_table::conversion))} {}
+
 // -- groups --------------------------------------------------------------------
+
+bool limit_queues::is_line(std::string_view reason) { return reason.substr(0, line_reason.size()) == line_reason; }
 
 // They stay the same from `join` to `leave`, except for what `set_turns` sets.
 limit_queues::seats limit_queues::find_seats(const task_spec& spec, const limit_place& place) {
@@ -109,7 +116,8 @@ bool limit_queues::yields_to_reservation(const std::string& reason, const limit_
   const auto* owner = find_group(reason, *queue->reserved_by);
   invariant(owner != nullptr && owner->first && owner->offered.empty(), "a key is reserved for a parked task");
   return !has_numbers_of(group, *owner) &&
-         (group.importance != priority::critical || owner->importance == priority::critical);
+         (group.importance != priority::critical || owner->importance == priority::critical) &&
+         !is_behind_front(reason, *owner, *owner->first);
 }
 
 void limit_queues::reserve_for_overtaken(const task_spec& spec) {
@@ -143,16 +151,31 @@ void limit_queues::end_reservation(const seat& x) {
   }
 }
 
-bool limit_queues::admits(const std::string& reason, const limit_group& group, const limit_turn& turn) {
-  return offered_before(group, turn) < std::min(capacity_of(reason, group).free, max_offered);
+bool limit_queues::has_room(const seat& x, const limit_group& group) {
+  const auto free = std::min(capacity_of(x.reason, group).free, max_offered);
+  return offered_before(group, x.turn) < free ||
+         (free > 0 && group.offered.size() < room_for_tenants(x.reason, x.group) && is_tenants_first(x));
+}
+
+// If this is true, so is `has_room` for that task.
+bool limit_queues::admits_first(const std::string& reason, uint64_t hash, const limit_group& group,
+                                const lock_fronts* known) {
+  if (!group.first)
+    return false;
+  const auto free = std::min(capacity_of(reason, group).free, max_offered);
+  const auto fits =
+    offered_before(group, *group.first) < free ||
+    (free > 0 && is_tenants_first(*group.first) && group.offered.size() < room_for_tenants(reason, hash));
+  return fits && !is_behind_front(reason, group, *group.first, known);
 }
 
 void limit_queues::offer(const seat& x) {
   end_reservation(x);
   auto& group = edit_group(x);
   group.offered.insert(group.offered.begin() + static_cast<ptrdiff_t>(offered_before(group, x.turn)), x.turn);
+  count_offer(x, true);
   // The scheduler goes by tenants' turns, so it must not have a younger task of a serial limit as well.
-  if (!is_line(x.reason) && shared_limit{{}, group.limit, group.per}.is_serial())
+  if (!is_line(x.reason) && group.is_serial())
     for (size_t i = capacity_of(x.reason, group).free; i < group.offered.size(); ++i)
       rechecks_.push_back(group.offered[i].id);
 }
@@ -163,6 +186,7 @@ void limit_queues::retract(const seat& x) {
   invariant(position < group.offered.size() && group.offered[position].id == x.turn.id,
             "an offered task is in the list of its group");
   group.offered.erase(group.offered.begin() + static_cast<ptrdiff_t>(position));
+  count_offer(x, false);
   wake(x.reason);
 }
 
@@ -247,6 +271,7 @@ void limit_queues::leave(const task_spec& spec, bool started) {
   if (!started && !place.has_left_lanes) // or tasks that expire could keep the front of the line for ever
     count_turns(own, place, false);
   unlink(own, place);
+  update_line_at_locks(own);
   places_.erase(row_of(spec.id));
   for (const auto& x : own.all) {
     auto& group = edit_group(x);
@@ -262,7 +287,10 @@ void limit_queues::leave(const task_spec& spec, bool started) {
       continue;
     invariant(group.offered.empty() && !group.first, "a group without tasks has none offered or parked");
     auto& queue = table_of(x.reason).edit(x.reason);
+    if (const auto watched = standing_of(queue, x.group).watched_class; watched != 0)
+      watches_.remove(x.reason, x.group, watched);
     queue.groups.erase(x.group);
+    queue.standings.erase(x.group);
     queue.sharing.erase(x.group);
     if (queue.groups.empty())
       table_of(x.reason).erase(x.reason);
@@ -270,8 +298,13 @@ void limit_queues::leave(const task_spec& spec, bool started) {
 }
 
 void limit_queues::unlink(const seats& x, limit_place& place) {
+  if (place.at != limit_stage::elsewhere)
+    wake_locks(x);
   switch (std::exchange(place.at, limit_stage::elsewhere)) {
   case limit_stage::elsewhere:
+    break;
+  case limit_stage::at_scope:
+    set_away(x, without_round(x.all.front().turn), false);
     break;
   case limit_stage::offered:
     for (size_t i = 0; i < x.limits.size(); ++i)
@@ -288,24 +321,33 @@ void limit_queues::unlink(const seats& x, limit_place& place) {
   }
 }
 
-void limit_queues::withdraw(const task_spec& spec) {
+void limit_queues::withdraw(const task_spec& spec, bool is_for_scope) {
   auto& place = places_.edit(row_of(spec.id));
   const auto& own = seats_of(spec, place);
   count_turns(own, place, false);
   unlink(own, place);
+  update_line_at_locks(own);
+  if (is_for_scope && context_.format >= lock_order_format) {
+    place.at = limit_stage::at_scope;
+    set_away(own, without_round(own.all.front().turn), true);
+  }
 }
 
 // Outside `settle`, which takes them in order, a parked task in front may be about to be offered.
 std::optional<size_t> limit_queues::find_blocker(const seats& x, std::string_view refused_by) {
+  for (size_t i = 0; i < x.limits.size(); ++i)
+    if (const auto& own = x.all[i]; is_behind_front(own.reason, *find_group(own.reason, own.group), own.turn))
+      return i;
   std::optional<size_t> crowded;
   for (size_t i = 0; i < x.limits.size(); ++i) {
-    const auto& reason = x.all[i].reason;
-    const auto& turn = x.all[i].turn;
-    const auto& group = *find_group(reason, x.all[i].group);
-    const auto free = std::min(capacity_of(reason, group).free, max_offered);
-    if (free == 0 || reason == refused_by)
+    const auto& own = x.all[i];
+    const auto& group = *find_group(own.reason, own.group);
+    if (capacity_of(own.reason, group).free == 0 || own.reason == refused_by)
       return i;
-    if (!crowded && (offered_before(group, turn) >= free || (!settling_ && group.first && *group.first < turn)))
+    const auto follows_parked_task =
+      !settling_ && group.first &&
+      (*group.first < own.turn || (context_.format >= lock_order_format && passes_own_lane(own)));
+    if (!crowded && (follows_parked_task || !has_room(own, group)))
       crowded = i;
   }
   return crowded;
@@ -335,10 +377,11 @@ std::string limit_queues::assign(const task_spec& spec, std::string_view refused
     for (size_t i = 0; i < own.limits.size(); ++i)
       offer(own.all[i]);
     count_turns(own, place, true);
+    update_line_at_locks(own);
     return {};
   }
   place.blocker = static_cast<uint32_t>(blocker.value_or(0));
-  if (follows_older_task || (line && !admits(line->reason, *find_group(line->reason, line->group), line->turn))) {
+  if (follows_older_task || (line && !has_room(*line, *find_group(line->reason, line->group)))) {
     place.at = limit_stage::behind;
     park(*line);
   } else {
@@ -348,6 +391,7 @@ std::string limit_queues::assign(const task_spec& spec, std::string_view refused
       offer(*line);
     count_turns(own, place, true);
   }
+  update_line_at_locks(own);
   return own.all[place.blocker].reason;
 }
 
@@ -356,21 +400,22 @@ std::string limit_queues::assign(const task_spec& spec, std::string_view refused
 bool limit_queues::passes_waking_group(const seat& x) {
   if (context_.format < arrival_format || woken_.count(x.reason) == 0)
     return false;
-  const auto& groups = queues_.find(x.reason)->groups;
-  const auto& own = groups.at(x.group);
-  return groups.size() > 1 && capacity_of(x.reason, own).free == 1 &&
-         std::any_of(groups.begin(), groups.end(), [&](const auto& other) {
-           const auto& group = other.second;
-           return other.first != x.group && group.first && group.offered.empty() &&
-                  group.importance <= own.importance && admits(x.reason, group, *group.first);
-         });
+  const auto& queue = *queues_.find(x.reason);
+  const auto& own = queue.groups.at(x.group);
+  if (queue.groups.size() == 1 || capacity_of(x.reason, own).free != 1)
+    return false;
+  const auto fronts = fronts_of(x.reason, queue);
+  return std::any_of(queue.groups.begin(), queue.groups.end(), [&](const auto& other) {
+    const auto& group = other.second;
+    return other.first != x.group && group.offered.empty() && group.importance <= own.importance &&
+           admits_first(x.reason, other.first, group, &fronts);
+  });
 }
 
-// A group that offers a task has had its chance: that task has no worker, or the scheduler prefers it.
 std::string limit_queues::overtaken_by(const task_spec& spec) {
   const auto& place = *places_.find(row_of(spec.id));
   const auto& own = seats_of(spec, place);
-  if (place.at == limit_stage::elsewhere)
+  if (place.at == limit_stage::elsewhere || place.at == limit_stage::at_scope)
     if (const auto blocker = find_blocker(own, {}))
       return own.all[*blocker].reason;
   if (own.line() && passes_own_lane(*own.line()))
@@ -382,12 +427,9 @@ std::string limit_queues::overtaken_by(const task_spec& spec) {
       return x.reason;
     if (passes_own_lane(x) || passes_waking_group(x) || yields_to_reservation(x.reason, *find_group(x.reason, x.group)))
       return x.reason;
-    if (!own.limits[i].is_serial())
-      continue;
-    for (const auto& [hash, group] : queues_.find(x.reason)->groups)
-      if (group.first && group.importance == place.importance && group.first->since < place.since &&
-          !(x.turn < *group.first) && offered_before(group, *group.first) == 0 && admits(x.reason, group, *group.first))
-        return x.reason;
+    if (context_.format >= lock_order_format ? is_behind_front(x.reason, *find_group(x.reason, x.group), x.turn)
+                                             : own.limits[i].is_serial() && passes_older_group(x, place))
+      return x.reason;
   }
   return {};
 }
@@ -413,8 +455,9 @@ void limit_queues::add_heads(const std::string& reason, std::set<head>& heads) {
   if (!queue)
     return;
   std::array<std::vector<std::pair<timestamp, uint64_t>>, priority_names.size()> open;
+  const auto fronts = fronts_of(reason, *queue);
   for (const auto& [hash, group] : queue->groups)
-    if (group.first && admits(reason, group, *group.first))
+    if (admits_first(reason, hash, group, &fronts))
       open[static_cast<size_t>(group.importance)].emplace_back(group.first->since, hash);
   for (size_t importance = 0; importance < open.size(); ++importance) {
     auto& groups = open[importance];
@@ -437,12 +480,17 @@ void limit_queues::set_timer(const std::string& reason, const hooks& to) {
     return;
   const limit_group* earliest = nullptr;
   timestamp time;
+  const auto fronts = fronts_of(reason, *queue);
   for (const auto& [hash, group] : queue->groups) {
     if (!group.first)
       continue;
-    const auto [free, later] = capacity_of(reason, group);
-    const auto is_open = offered_before(group, *group.first) < std::min(free, max_offered);
-    if (const auto next = is_open ? context_.now() : later; next && (!earliest || *next < time)) {
+    auto [free, next] = capacity_of(reason, group);
+    const auto widens = standing_of(*queue, hash).narrow_until;
+    if (admits_first(reason, hash, group, &fronts))
+      next = context_.now();
+    else if (free > 0 && is_tenants_first(*group.first) && widens > context_.steady_now())
+      next = widens + context_.clock().offset;
+    if (next && (!earliest || *next < time)) {
       earliest = &group;
       time = *next;
     }
@@ -453,11 +501,17 @@ void limit_queues::set_timer(const std::string& reason, const hooks& to) {
 
 void limit_queues::settle(const hooks& to) {
   settling_ = true;
+  convert_slice(to);
+  for (auto& reason : watches_.take_woken())
+    woken_.insert(std::move(reason));
+  size_t parked_for_tenants = 0;
   std::set<head> heads;
   while (!rechecks_.empty() || !woken_.empty() || !heads.empty()) {
     for (const auto& id : std::exchange(rechecks_, {}))
       to.recheck(id);
     for (const auto& reason : std::exchange(woken_, {})) {
+      note_capacity(reason);
+      watch_fronts(reason, parked_for_tenants, to);
       add_heads(reason, heads);
       timed_.insert(reason);
     }
@@ -465,7 +519,7 @@ void limit_queues::settle(const hooks& to) {
       continue;
     auto [importance, since, reason, hash] = std::move(heads.extract(heads.begin()).value());
     const auto* group = find_group(reason, hash);
-    if (!group || !group->first || !admits(reason, *group, *group->first))
+    if (!group || !admits_first(reason, hash, *group))
       continue;
     const auto id = group->first->id;
     to.recheck(id);
@@ -476,15 +530,19 @@ void limit_queues::settle(const hooks& to) {
   }
   settling_ = false;
   for (const auto& reason : std::exchange(timed_, {})) {
+    note_capacity(reason);
     set_timer(reason, to);
     find_contested(reason, to);
   }
 }
 
-void limit_queues::describe(const std::string& reason, limit_record& x) const {
+void limit_queues::describe(const std::string& reason, limit_record& x, bool with_fronts) const {
   const auto queue = queues_.peek(reason).value_or(limit_queue{});
   for (const auto& [hash, group] : queue.groups)
     add_stated_number(x, {group.limit, group.per, group.tasks, 0});
+  if (with_fronts)
+    for (const auto& front : fronts_of(reason, queue))
+      x.in_front.push_back(front ? front->turn.id : task_id{});
 }
 
 } // namespace overwatch

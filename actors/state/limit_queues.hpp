@@ -1,9 +1,12 @@
 #pragma once
 
 #include "actors/state/limit_usage.hpp"
+#include "actors/state/lock_watches.hpp"
 #include "actors/state/parked_counts.hpp"
 #include "actors/state/stored_set.hpp"
+#include "actors/state/task_table.hpp"
 
+#include <array>
 #include <functional>
 #include <map>
 #include <set>
@@ -34,6 +37,8 @@ struct limit_group {
   uint64_t virtual_time = 0;       ///< the greatest turn that has started
   std::vector<limit_turn> offered; ///< sorted; these are in the ready queue
   std::optional<limit_turn> first; ///< of those that are parked here
+
+  bool is_serial() const { return shared_limit{{}, limit, per}.is_serial(); }
 };
 
 template <class Inspector>
@@ -53,15 +58,33 @@ typename Inspector::result_type inspect(Inspector& f, limit_sharing& x) {
   return f(x.tenant, x.is_mixed, x.is_contested);
 }
 
+/// What a group has gained with `lock_order_format`.
+struct limit_standing {
+  /// Of a lock: its tasks that wait somewhere else, each line counted once, and the oldest of them. Of a line: only the
+  /// task that stands for it at its locks.
+  uint64_t away = 0;
+  std::optional<limit_turn> first_away;
+  uint64_t watched_class = 0; ///< of a lock; see `lock_watches`. 0: the group is not watched.
+  timestamp narrow_until{};   ///< of another limit, in `steady_now`; the greatest time while the limit is full
+};
+
+template <class Inspector>
+typename Inspector::result_type inspect(Inspector& f, limit_standing& x) {
+  return f(x.away, x.first_away, x.watched_class, x.narrow_until);
+}
+
 struct limit_queue {
-  std::map<uint64_t, limit_group> groups;    ///< by a hash of what their tasks have in common
-  std::optional<uint64_t> reserved_by;       ///< a group that has a parked task and offers none
-  std::map<uint64_t, limit_sharing> sharing; ///< by group; since `arrival_format`
+  std::map<uint64_t, limit_group> groups;       ///< by a hash of what their tasks have in common
+  std::optional<uint64_t> reserved_by;          ///< a group that has a parked task and offers none
+  std::map<uint64_t, limit_sharing> sharing;    ///< by group; since `arrival_format`
+  std::map<uint64_t, limit_standing> standings; ///< by group; one that is missing has the defaults
 };
 
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, limit_queue& x) {
-  if (!Inspector::writes_state && x.sharing.empty()) // the bytes that replicas of earlier formats store
+  if (Inspector::writes_state || !x.standings.empty())
+    return f(x.groups, x.reserved_by, x.sharing, x.standings);
+  if (x.sharing.empty()) // the bytes that replicas of earlier formats store
     return x.reserved_by ? f(x.groups, x.reserved_by) : f(x.groups);
   return f(x.groups, x.reserved_by, x.sharing);
 }
@@ -72,11 +95,14 @@ struct limit_tenant {
   uint64_t tasks = 0;              ///< never 0
   uint64_t with_lane = 0;          ///< those of `tasks` that have `limit_place::has_lanes`
   std::optional<limit_turn> first; ///< of its lane, with the tenant's next turn
+  uint64_t offers = 0;             ///< its offered tasks that have a lane; since `lock_order_format`
 };
 
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, limit_tenant& x) {
-  if (!Inspector::writes_state && x.with_lane == 0) // as for `limit_queue`
+  if (Inspector::writes_state || x.offers > 0)
+    return f(x.last_turn, x.tasks, x.with_lane, x.first, x.offers);
+  if (x.with_lane == 0) // as for `limit_queue`
     return f(x.last_turn, x.tasks);
   return f(x.last_turn, x.tasks, x.with_lane, x.first);
 }
@@ -88,6 +114,7 @@ struct limit_place {
     offered,   ///< in the ready queue
     parked,    ///< under its limit number `blocker`
     behind,    ///< in its line, behind a parked task
+    at_scope,  ///< it waits for a scope, and keeps its place at its locks; since `lock_order_format`
   };
   stage at = stage::elsewhere;
   uint32_t blocker = 0;
@@ -116,8 +143,16 @@ typename Inspector::result_type inspect(Inspector& f, limit_place& x) {
 /// tenant's starts and offered tasks, so a task that never ran uses none. A serial limit has no lanes, and neither
 /// has a task that has waited before: these go by arrival, in front of all lanes.
 ///
-/// Tasks with the same several limits form a line. Only its first task is parked under the limit that blocks it, so
-/// when another limit becomes the blocker, one task moves instead of the backlog.
+/// An offered task may wait long for a slot, behind its tenant's other tasks. So that it hides no other tenant, a group
+/// with capacity also offers the first task of each tenant that has no offer. The surplus is refused when the limit
+/// fills, so a group is *narrow*, and offers no such tasks, until its limit has had capacity for `narrow_time`.
+///
+/// Tasks with the same several limits form a line. Only each tenant's first task is parked under the limit that blocks
+/// it, so when another limit becomes the blocker, a few tasks move instead of the backlog.
+///
+/// A lock, which is a serial limit, has one *front* for each priority: its oldest task, in whichever group and wherever
+/// it waits. No younger task is offered or starts. Tasks that cannot run at all are left out: those that are withdrawn,
+/// those with a paused limit, and those whose class steps aside. All locks use the same order, so there is no cycle.
 ///
 /// Tasks may state different numbers for a key. When a larger number lets a task overtake one that is parked under a
 /// smaller number, that one's group reserves the key: groups with other numbers have no capacity until it has offered a
@@ -134,9 +169,13 @@ public:
   /// The groups of one limit and priority that begin to offer in one log entry. The others follow if capacity remains.
   static constexpr size_t max_woken_groups = 16;
 
+  /// The most tasks that a narrow group offers for its tenants' sake, and the most that lead one line.
+  static const size_t max_offered_while_narrow;
+  static const size_t max_line_leaders;
+  static constexpr milliseconds narrow_time{250};
+
   /// `older`: the tasks that were parked before `queue_format`. A limit offers nothing until those have joined.
-  limit_queues(partition_context& context, limit_usage& usage, const parked_counts& older)
-    : context_{context}, usage_{usage}, older_{older} {}
+  limit_queues(partition_context& context, const task_table& tasks, limit_usage& usage, const parked_counts& older);
 
   bool has(const task_spec& spec);
 
@@ -149,8 +188,8 @@ public:
   /// parked if `refused_by` names one of its limits.
   std::string assign(const task_spec& spec, std::string_view refused_by = {});
 
-  /// The task waits for something else now, and keeps its turns.
-  void withdraw(const task_spec& spec);
+  /// The task waits for something else now, and keeps its turns. Unless that is a scope, it steps aside at its locks.
+  void withdraw(const task_spec& spec, bool is_for_scope);
 
   /// The limit under which a start of this task would overtake one that has yet to be offered, or an empty string.
   std::string overtaken_by(const task_spec& spec);
@@ -173,13 +212,24 @@ public:
     std::function<void(const task_id&)> recheck; ///< must call `assign` or `withdraw` if the task is offered or parked
     std::function<void(const task_id&, const shared_limit&, timestamp)> set_timer; ///< `wake` the limit at that time
     std::function<void(const task_id&)> mark_contested; ///< `is_contested` has become true for this offered task
+    std::function<bool(const task_id&)> has_paused_tenant;
+    std::function<void(const task_id&)> park_for_tenant; ///< must call `withdraw`
   };
 
   /// Offers the tasks that the changes since the last call allow.
   void settle(const hooks& to);
 
-  /// Sets the record's numbers and its count of waiting tasks.
-  void describe(const std::string& reason, limit_record& x) const;
+  /// True if `settle` has left work for the next log entry.
+  bool has_work_left() const { return unconverted_.has_value() || watches_.has_woken(); }
+
+  /// `lock_order_format` has taken effect. The tasks that have joined before are converted in slices.
+  void begin_conversion() { unconverted_.emplace(); }
+
+  lock_watches& watches() { return watches_; }
+  const lock_watches& watches() const { return watches_; }
+
+  /// Sets the record's numbers and its count of waiting tasks, and if asked, its `in_front`.
+  void describe(const std::string& reason, limit_record& x, bool with_fronts) const;
 
   // -- Only for `older_positions`.
 
@@ -218,6 +268,14 @@ private:
 
   using head = std::tuple<priority, timestamp, std::string, uint64_t>; // of a group: and its reason and hash
 
+  struct lock_front {
+    limit_turn turn;
+    uint64_t group = 0;
+    bool is_away = false;
+  };
+  using lock_fronts = std::array<std::optional<lock_front>, priority_names.size()>;
+
+  static bool is_line(std::string_view reason);
   static seats find_seats(const task_spec& spec, const limit_place& place);
   static void set_turns(seats& x, const limit_place& place);
   seats& seats_of(const task_spec& spec, const limit_place& place); // valid until the call for another task
@@ -227,7 +285,9 @@ private:
   const limit_group* find_group(const std::string& reason, uint64_t group);
   std::string key_of(const seat& x, const limit_turn& turn) const;
   limit_usage::capacity capacity_of(const std::string& reason, const limit_group& group);
-  bool admits(const std::string& reason, const limit_group& group, const limit_turn& turn);
+  bool has_room(const seat& x, const limit_group& group);
+  bool admits_first(const std::string& reason, uint64_t hash, const limit_group& group,
+                    const lock_fronts* known = nullptr);
   std::optional<size_t> find_blocker(const seats& x, std::string_view refused_by);
   bool yields_to_reservation(const std::string& reason, const limit_group& group);
   bool passes_waking_group(const seat& x);
@@ -242,6 +302,8 @@ private:
   void set_timer(const std::string& reason, const hooks& to);
 
   // Lanes, in `limit_queues_lanes.cpp`.
+  static limit_turn without_round(limit_turn x); // the order within a lane, and under a lock
+  static void append_turn(std::string& key, const limit_turn& x);
   static limit_turn turn_in_key(std::string_view key);
   static bool holds_turn(const seats& x, const seat& own, const limit_place& place);
   std::string lane_of(const seat& x) const;
@@ -255,15 +317,36 @@ private:
   void park_in_lane(const seat& x);
   void unpark_from_lane(const seat& x);
   bool passes_own_lane(const seat& x);
+  static bool is_tenants_first(const limit_turn& parked);
+  bool is_tenants_first(const seat& x);
+  void count_offer(const seat& x, bool is_offered);
+  size_t room_for_tenants(const std::string& reason, uint64_t group);
+  void note_capacity(const std::string& reason);
   void note_tenant(const seat& x, const std::string& fairness_key);
   void find_contested(const std::string& reason, const hooks& to);
   void spread_over_tenants(const limit_queue& queue, std::vector<std::pair<timestamp, uint64_t>>& groups) const;
 
+  // The order under locks, in `limit_queues_locks.cpp`.
+  static const limit_standing& standing_of(const limit_queue& queue, uint64_t group);
+  std::string away_key_of(const std::string& reason, uint64_t group, const limit_turn* turn) const;
+  std::optional<limit_turn> next_away(const std::string& reason, uint64_t group, const limit_turn& after) const;
+  void set_away(const seats& x, const limit_turn& turn, bool is_away);
+  void update_line_at_locks(const seats& x);
+  void wake_locks(const seats& x);
+  bool has_paused_limit(const task_id& id, const std::string& except) const;
+  lock_fronts fronts_of(const std::string& reason, const limit_queue& queue) const;
+  bool is_behind_front(const std::string& reason, const limit_group& group, const limit_turn& turn,
+                       const lock_fronts* known = nullptr);
+  void watch_fronts(const std::string& reason, size_t& parked_for_tenants, const hooks& to);
+  void convert_slice(const hooks& to);
+
   // Tasks that got their turns when they joined, in `limit_queues_older.cpp`.
   void give_turns(const task_spec& spec, const seats& x, limit_place& place, const task_spec* replaced);
   void renew_turns(const seats& x, limit_place& place);
+  bool passes_older_group(const seat& x, const limit_place& place); // only before `lock_order_format`
 
   partition_context& context_;
+  const task_table& tasks_;
   limit_usage& usage_;
   const parked_counts& older_;
   stored_table<limit_queue> queues_{context_, keys::limits(context_.partition, keys::limit_table::queues)};
@@ -273,7 +356,9 @@ private:
   stored_set parked_{context_};
   std::string parked_prefix_ = keys::limits(context_.partition, keys::limit_table::parked);
   std::string lanes_prefix_ = keys::limits(context_.partition, keys::limit_table::lanes);
-  seats last_seats_; // a command asks for those of one task several times
+  lock_watches watches_{context_};
+  std::optional<std::string> unconverted_; // the next row of `places_` to convert
+  seats last_seats_;                       // a command asks for those of one task several times
   std::string last_row_;
 
   // These are empty between log entries.

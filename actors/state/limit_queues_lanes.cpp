@@ -15,21 +15,23 @@ constexpr size_t turn_bytes = 32;
 
 uint64_t with_round(uint64_t turn, uint64_t round) { return turn - place_in_order(turn) + round; }
 
-// The order within a lane.
-limit_turn without_round(limit_turn x) {
-  x.turn = with_round(x.turn, 0);
-  return x;
-}
-
-void append_limit_turn(std::string& key, const limit_turn& x) {
-  keys::append_u64(key, x.turn);
-  keys::append_u64(key, static_cast<uint64_t>(x.since.time_since_epoch().count()));
-  keys::append_id(key, x.id);
-}
+// Set in the turn of a lane whose tenant has an offered task, so that the other lanes are in front of it.
+constexpr uint64_t has_offer_bit = uint64_t{1} << 55;
 
 } // namespace
 
 // -- keys ----------------------------------------------------------------------
+
+limit_turn limit_queues::without_round(limit_turn x) {
+  x.turn = with_round(x.turn, 0);
+  return x;
+}
+
+void limit_queues::append_turn(std::string& key, const limit_turn& x) {
+  keys::append_u64(key, x.turn);
+  keys::append_u64(key, static_cast<uint64_t>(x.since.time_since_epoch().count()));
+  keys::append_id(key, x.id);
+}
 
 limit_queues::seat::seat(std::string reason, uint64_t group, const task_spec& spec)
   : reason{std::move(reason)}, group{group}, turn{0, {}, spec.id} {
@@ -53,7 +55,7 @@ std::string limit_queues::seat::group_key(const std::string& table) const {
 
 std::string limit_queues::key_of(const seat& x, const limit_turn& turn) const {
   auto key = x.group_key(parked_prefix_);
-  append_limit_turn(key, turn);
+  append_turn(key, turn);
   return key;
 }
 
@@ -67,7 +69,7 @@ std::string limit_queues::lane_of(const seat& x) const {
 
 std::string limit_queues::lane_key_of(const seat& x) const {
   auto key = lane_of(x);
-  append_limit_turn(key, without_round(x.turn));
+  append_turn(key, without_round(x.turn));
   return key;
 }
 
@@ -84,7 +86,7 @@ limit_tenant& limit_queues::edit_tenant(const seat& x) { return tenants_.edit(x.
 // A tenant that has missed rounds goes first. It then joins the present round, and does not catch up.
 uint64_t limit_queues::next_turn(const seat& x) {
   const auto& tenant = edit_tenant(x);
-  return tenant.first ? place_in_order(tenant.first->turn) : tenant.last_turn + 1;
+  return tenant.first ? place_in_order(tenant.first->turn) & ~has_offer_bit : tenant.last_turn + 1;
 }
 
 // A task has a turn in each group that offers it. It keeps that of its line while its limits offer it.
@@ -114,8 +116,8 @@ void limit_queues::count_turns(const seats& x, const limit_place& place, bool ta
   }
 }
 
-// The first task of a line stands for the other tenants in it, so it must not wait for its own tenant's other tasks.
-// It takes the rounds of its line instead, which passes each limit once per round.
+// The first task of a full line stands for the other tenants in it, so it must not wait for its own tenant's other
+// tasks. It takes the rounds of its line instead, which passes each limit once per round.
 void limit_queues::leave_lanes(seats& x, limit_place& place) {
   const auto* line = x.line();
   if (line == nullptr || !line->has_lane || place.has_left_lanes)
@@ -123,7 +125,9 @@ void limit_queues::leave_lanes(seats& x, limit_place& place) {
   const auto& of_line = edit_group(*line);
   const auto in_line = edit_tenant(*line).tasks;
   auto has_other_tasks = [&](const seat& own) { return edit_tenant(own).tasks > in_line; };
-  if (in_line == of_line.tasks || !admits(line->reason, of_line, line->turn) ||
+  const auto is_first = of_line.offered.empty() || !(of_line.offered.front() < line->turn);
+  if (in_line == of_line.tasks || !is_first ||
+      of_line.offered.size() + 1 < room_for_tenants(line->reason, line->group) ||
       std::none_of(x.all.begin(), x.all.end(), has_other_tasks))
     return;
   place.has_left_lanes = true;
@@ -152,7 +156,7 @@ void limit_queues::set_first_of_lane(const seat& x, std::optional<limit_turn> fi
       remove_first(x, key_of(x, *before));
   }
   if (first) {
-    first->turn = with_round(first->turn, next_turn(x));
+    first->turn = with_round(first->turn, next_turn(x) | (tenant.offers > 0 ? has_offer_bit : 0));
     tenant.first = first;
     parked_.insert(key_of(x, *first));
     if (!group.first || *first < *group.first)
@@ -183,6 +187,54 @@ bool limit_queues::passes_own_lane(const seat& x) {
 
 // -- groups with several tenants -----------------------------------------------
 
+// A task that waited before or is under a lock has no round, and goes by arrival.
+bool limit_queues::is_tenants_first(const limit_turn& parked) {
+  return place_in_order(parked.turn) != 0 && (parked.turn & has_offer_bit) == 0;
+}
+
+bool limit_queues::is_tenants_first(const seat& x) {
+  const auto* tenant = x.has_lane ? tenants_.find(x.tenant_row) : nullptr;
+  return place_in_order(x.turn.turn) != 0 && (tenant == nullptr || tenant->offers == 0);
+}
+
+// The offers of an earlier format were not counted, so their tenant may get one more.
+void limit_queues::count_offer(const seat& x, bool is_offered) {
+  if (!x.has_lane || context_.format < lock_order_format)
+    return;
+  auto& tenant = edit_tenant(x);
+  const auto had_offer = tenant.offers > 0;
+  tenant.offers = is_offered ? tenant.offers + 1 : std::max<uint64_t>(tenant.offers, 1) - 1;
+  if (tenant.first && had_offer != (tenant.offers > 0))
+    set_first_of_lane(x, tenant.first);
+}
+
+// While the group offers fewer tasks than this, it offers the first one of a further tenant.
+size_t limit_queues::room_for_tenants(const std::string& reason, uint64_t group) {
+  if (context_.format < lock_order_format)
+    return 0;
+  if (is_line(reason))
+    return max_line_leaders;
+  const auto& queue = *queues_.find(reason);
+  if (const auto sharing = queue.sharing.find(group); sharing == queue.sharing.end() || !sharing->second.is_mixed)
+    return 0;
+  return standing_of(queue, group).narrow_until > context_.steady_now() ? 0 : max_offered;
+}
+
+void limit_queues::note_capacity(const std::string& reason) {
+  const auto* queue = context_.format >= lock_order_format ? table_of(reason).find(reason) : nullptr;
+  if (queue == nullptr)
+    return;
+  for (const auto& [hash, sharing] : queue->sharing) {
+    const auto& group = queue->groups.at(hash);
+    if (!sharing.is_mixed || group.is_serial())
+      continue;
+    const auto is_full = capacity_of(reason, group).free == 0;
+    if (is_full != (standing_of(*queue, hash).narrow_until == timestamp::max()))
+      queues_.edit(reason).standings[hash].narrow_until =
+        is_full ? timestamp::max() : context_.steady_now() + narrow_time;
+  }
+}
+
 // Call it before the task is counted. The group may have tasks from an earlier format.
 void limit_queues::note_tenant(const seat& x, const std::string& fairness_key) {
   const auto tenant = tenant_hash_of(fairness_key);
@@ -209,8 +261,7 @@ void limit_queues::find_contested(const std::string& reason, const hooks& to) {
   });
   for (const auto& [hash, sharing] : all) {
     const auto& group = queue->groups.at(hash);
-    const auto is_serial = shared_limit{{}, group.limit, group.per}.is_serial();
-    if (sharing.is_contested || !(is_serial ? has_several_tenants : sharing.is_mixed && group.first))
+    if (sharing.is_contested || !(group.is_serial() ? has_several_tenants : sharing.is_mixed && group.first))
       continue;
     queues_.edit(reason).sharing.at(hash).is_contested = true;
     for (const auto& turn : group.offered)
@@ -239,7 +290,7 @@ void limit_queues::spread_over_tenants(const limit_queue& queue,
     const auto& group = queue.groups.at(hash);
     const auto sharing = queue.sharing.find(hash);
     const auto tenant = sharing != queue.sharing.end() && !sharing->second.is_mixed ? sharing->second.tenant : hash;
-    if (!shared_limit{{}, group.limit, group.per}.is_serial())
+    if (!group.is_serial())
       place_of[hash] = {seen[tenant]++, stable_hash{}.add(context_.totals.applied).add(tenant).value()};
   }
   std::stable_sort(groups.begin(), groups.end(),

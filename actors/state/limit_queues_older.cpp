@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-/// Only for tasks that joined their limits before `arrival_format`, when each task got its turns on arrival.
+/// Only for earlier formats. Before `arrival_format`, each task got its turns on arrival.
 namespace overwatch {
 
 namespace {
@@ -48,6 +48,17 @@ void limit_queues::renew_turns(const seats& x, limit_place& place) {
     place.turns.resize(x.all.size(), x.line()->turn.turn);
     place.turns[i] += current + 1 - turn;
   }
+}
+
+// A group that offers a task has had its chance: that task has no worker, or the scheduler prefers it.
+bool limit_queues::passes_older_group(const seat& x, const limit_place& place) {
+  const auto& groups = queues_.find(x.reason)->groups;
+  return std::any_of(groups.begin(), groups.end(), [&](const auto& other) {
+    const auto& group = other.second;
+    return group.first && group.importance == place.importance && group.first->since < place.since &&
+           !(x.turn < *group.first) && (group.offered.empty() || !(group.offered.front() < *group.first)) &&
+           admits_first(x.reason, other.first, group);
+  });
 }
 
 bool limit_queues::keeps_position(const task_spec& spec) {

@@ -47,6 +47,9 @@ public:
   /// True if the running attempts that state this very number for the key use all of it. Never true for a rate.
   bool is_filled_by_its_own(const shared_limit& x) const;
 
+  /// True until an operator resumes the limit. A hold is no pause.
+  bool is_paused(const std::string& reason) const { return overrides_.peek(reason).value_or(limit_override{}).paused; }
+
   void change(const change_limit_request& x);
   void expire_rate(const std::string& key); ///< removes its bucket if that has expired
 

@@ -12,7 +12,11 @@ namespace overwatch {
 inline constexpr uint64_t first_arrival = uint64_t{1} << 48;
 
 /// Set in `task_state::order` while the task is offered by a limit under which other tenants wait behind it.
-inline constexpr uint64_t contested_order_bit = uint64_t{1} << 55;
+inline constexpr uint64_t contested_order_bit = uint64_t{1} << 54;
+
+/// The same before `lock_order_format`. Such a task is in a ready queue of its own limits.
+inline constexpr uint64_t older_contested_bit = uint64_t{1} << 55;
+inline constexpr uint64_t contested_order_bits = contested_order_bit | older_contested_bit;
 
 inline uint64_t arrival_in_order(uint64_t order) { return order & (contested_order_bit - 1); }
 
@@ -21,7 +25,7 @@ struct ready_queue_id {
   priority importance = priority::normal;
   uint8_t rank = 0;          ///< see `task_rank`
   bool is_contested = false; ///< see `contested_order_bit`
-  uint64_t constraints = 0;  ///< see `constraint_class_of`; if contested, also the limits
+  uint64_t constraints = 0;  ///< see `constraint_class_of`; with `older_contested_bit`, also the limits
 
   bool operator<(const ready_queue_id& y) const {
     return std::tie(importance, rank, is_contested, constraints) <

@@ -2,6 +2,7 @@
 
 #include "actors/state/partition_context.hpp"
 
+#include <algorithm>
 #include <optional>
 #include <string>
 #include <unordered_map>
@@ -50,6 +51,21 @@ public:
     if (auto i = rows_.find(name); i != rows_.end())
       return i->second.erased ? std::nullopt : std::optional{i->second.value};
     return read(name);
+  }
+
+  /// The first `limit` names from `first` on, sorted. It also walks the rows that are in memory.
+  std::vector<std::string> names_from(const std::string& first, size_t limit) const {
+    std::vector<std::string> names;
+    for (auto i = base_.scan(key_space::state, key_of(first), keys::after_prefix(prefix_));
+         i->valid() && names.size() < limit; i->next())
+      if (std::string name{i->key().substr(prefix_.size())}; rows_.count(name) == 0)
+        names.push_back(std::move(name));
+    for (const auto& [name, x] : rows_)
+      if (!x.erased && name >= first)
+        names.push_back(name);
+    std::sort(names.begin(), names.end());
+    names.resize(std::min(names.size(), limit));
+    return names;
   }
 
   /// The value to change in place until the next flush; a default one if there was none.

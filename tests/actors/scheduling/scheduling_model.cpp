@@ -109,6 +109,37 @@ std::string scheduling_model::obstacle(const task& x, milliseconds margin) const
   return {};
 }
 
+std::string scheduling_model::in_front_of(const task& x, bool in_doubt) const {
+  auto place_of = [](const task& y) {
+    return std::tuple{y.spec.further.get(task_rank).value_or(0), y.state.queued_at.value_or(timestamp::max()),
+                      y.spec.id};
+  };
+  auto can_run = [&](const task& y) {
+    auto is_closed = [&](const std::string& gate) { return closed_gates.count(gate) > 0; };
+    auto names = rate_keys(y.spec);
+    auto is_paused = [&](const std::string& name) { return changed.count(name) > 0 && changed.at(name).paused; };
+    const auto keys = modelled_keys(y.spec);
+    auto has_worker = [&](const auto& entry) {
+      auto idle = entry.second;
+      idle.running.clear();
+      idle.reserved_for.reset();
+      return fits(y, idle);
+    };
+    return std::none_of(y.spec.required_gates.begin(), y.spec.required_gates.end(), is_closed) &&
+           paused_tenants.count(y.spec.fairness_key) == 0 &&
+           std::none_of(keys.begin(), keys.end(), [&](const auto& key) { return is_paused(key.first); }) &&
+           std::none_of(names.begin(), names.end(), [&](const auto& key) { return is_paused("rate:" + key); }) &&
+           (std::any_of(workers.begin(), workers.end(), has_worker) || (in_doubt && now <= workers_awaited_until));
+  };
+  for (const auto& [name, limit] : modelled_keys(x.spec))
+    for (const auto& [id, other] : tasks)
+      if (limit == 1 && name.rfind("snapshot:", 0) != 0 && other.state.status == task_status::queued &&
+          other.spec.importance == x.spec.importance && place_of(other) < place_of(x) &&
+          modelled_keys(other.spec).count(name) > 0 && can_run(other))
+        return other.spec.name;
+  return {};
+}
+
 bool scheduling_model::fits(const task& x, const worker& on) const {
   const auto& where = x.spec.placement;
   if (x.spec.task_type != on.task_type || (!on.subsystem.empty() && on.subsystem != x.spec.subsystem) ||
@@ -130,7 +161,8 @@ std::string scheduling_model::stalled() const {
   for (const auto& [id, x] : tasks)
     if (!is_terminal(x.state.status) && x.state.status != task_status::running)
       for (const auto& [node, on] : workers)
-        if (on.running.size() < on.slots && fits(x, on) && obstacle(x, milliseconds{100}).empty())
+        if (on.running.size() < on.slots && fits(x, on) && obstacle(x, milliseconds{100}).empty() &&
+            in_front_of(x, true).empty())
           return "task " + x.spec.name + " could run on " + node + ", but is " + std::string{name_of(x.state.status)} +
                  " and waits for '" + x.state.waits_for + "'";
   return {};
@@ -157,15 +189,13 @@ bool scheduling_model::goes_before(const task& x, const task& y) const {
   const auto own_rank = x.spec.further.get(task_rank).value_or(0);
   if (const auto other_rank = y.spec.further.get(task_rank).value_or(0); own_rank != other_rank)
     return own_rank < other_rank;
-  if (!arrived_before(x, y))
-    return false;
-  if (has_same_class(x.spec, y.spec) && can_be_parked(x.spec))
-    return true;
-  // Other tenants may wait behind a task under its limit, and a small window may hide a tenant in one class.
-  return std::all_of(tasks.begin(), tasks.end(), [&](const auto& entry) {
-    const auto& other = entry.second.spec;
-    return other.fairness_key == x.spec.fairness_key ||
-           (!has_same_limit(other, y.spec) && (has_default_window || has_same_class(x.spec, y.spec)));
+  return has_same_class(x.spec, y.spec) && arrived_before(x, y) && (can_be_parked(x.spec) || !is_contested(y));
+}
+
+// Other tenants may wait behind the task under its limit, so it may go before its own tenant's older tasks.
+bool scheduling_model::is_contested(const task& x) const {
+  return std::any_of(tasks.begin(), tasks.end(), [&](const auto& entry) {
+    return entry.second.spec.fairness_key != x.spec.fairness_key && has_same_limit(entry.second.spec, x.spec);
   });
 }
 

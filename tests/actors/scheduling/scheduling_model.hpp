@@ -40,21 +40,28 @@ struct scheduling_model {
   /// an edge count against the task. A negative margin counts them for it.
   std::string obstacle(const task& x, milliseconds margin) const;
 
+  /// The name of an older task that is in front of this one at a lock; empty if there is none. With `in_doubt`, one
+  /// also counts while a new leader waits for its worker.
+  std::string in_front_of(const task& x, bool in_doubt) const;
+
   /// Whether the worker may run the task, and has room for it.
   bool fits(const task& x, const worker& on) const;
 
   /// A sentence about a task that should have started; empty if there is none.
   std::string stalled() const;
 
-  /// Whether the rule puts `x` in front of `y` when both can run on the same worker.
+  /// Whether the rule puts `x` in front of `y` when both can run on the same worker. It promises no order between a
+  /// tenant's types, sizes or placements; for locks, see `in_front_of`.
   bool goes_before(const task& x, const task& y) const;
+
+  bool is_contested(const task& x) const;
 
   /// The priority to which the task has risen; smaller is higher.
   double risen_priority(const task& x) const;
 
   timestamp now;
+  timestamp workers_awaited_until; ///< by a new leader
   milliseconds ageing_step{0};
-  bool has_default_window = false; ///< else a full window may hide a class for a moment
   std::map<task_id, task> tasks;
   std::map<std::string, worker> workers; ///< by node
   std::set<std::string> closed_gates;

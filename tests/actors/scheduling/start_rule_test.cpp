@@ -22,10 +22,15 @@ protected:
   static constexpr milliseconds longest_task{1'000};
   static constexpr milliseconds time_to_live{700};
   static constexpr milliseconds rate_delay{50}; // the manual allows 1/64 of the period
+  static constexpr uint32_t many_workers = 40;
+  static constexpr uint32_t many_types = 30;
+  static constexpr uint32_t many_keys = 1'000;
+  static constexpr uint64_t large_every = 10; // seeds
 
   struct waiting_task {
     task_id id;
     timestamp submitted;
+    concurrency_limit host{}; // one of many keys that tenants share
   };
 
   // Tasks that are alike. Their name is the position of their source.
@@ -36,14 +41,18 @@ protected:
     bool expires = false;
     bool locks_records = false;
     bool cancels_import = false;
+    uint32_t hosts = 0; // its tasks go round so many of them
+    size_t backlog = 0; // 0: a small one
+    size_t arrived = 0;
     std::deque<waiting_task> waiting{};
     size_t started = 0;
     size_t passed = 0; // the starts of other tenants that it could have had, since its tenant's last one
   };
 
   struct worker {
-    uint32_t slots = 0;       // of each type
-    uint32_t concurrency = 0; // 0: no bound
+    uint32_t slots = 0;               // of each type
+    uint32_t concurrency = 0;         // 0: no bound
+    std::vector<std::string> types{}; // empty: the usual ones
     std::map<std::string, pool_actor> pools{};
   };
 
@@ -109,16 +118,68 @@ protected:
       workers.push_back(below(2) == 0 ? worker{10, 1 + below(4)} : worker{1 + below(3), 0});
   }
 
+  // Tenants 1 and 2 also have work of this kind, which must change nobody's share of anything else.
+  source& add_bulk_source(const std::string& tenant, const std::string& task_type, size_t backlog) {
+    auto& x = sources.emplace_back();
+    x.spec.name = std::to_string(sources.size() - 1);
+    x.spec.task_type = task_type;
+    x.spec.fairness_key = tenant;
+    x.spec.importance = sources.front().spec.importance;
+    x.duration = 200ms + 1ms * below(200);
+    x.backlog = backlog;
+    return x;
+  }
+
+  void draw_many_workers() {
+    for (const auto* tenant : {"1", "2"})
+      add_bulk_source(tenant, bulk_type(0), 60);
+    workers.insert(workers.end(), many_workers, worker{1, 0, {bulk_type(0)}});
+  }
+
+  void draw_many_types() {
+    auto& on = workers.emplace_back(worker{1, below(2) == 0 ? 0U : 20U});
+    for (uint32_t n = 0; n < many_types; ++n) {
+      on.types.push_back(bulk_type(n));
+      add_bulk_source("1", bulk_type(n), 2);
+      if (n % 10 == 0)
+        add_bulk_source("2", bulk_type(n), 2);
+    }
+  }
+
+  // A third tenant has only one of the hosts.
+  void draw_many_keys() {
+    host_limit = 1 + below(2);
+    has_host_rate = below(3) == 0;
+    for (const auto* tenant : {"1", "2"})
+      add_bulk_source(tenant, types.front(), many_keys).hosts = many_keys;
+    add_bulk_source("crawler", types.front(), 10).hosts = 1;
+  }
+
+  static std::string bulk_type(uint32_t n) { return "bulk" + std::to_string(n); }
+
+  concurrency_limit host_of(const source& x, size_t n) const {
+    return x.hosts > 0
+             ? concurrency_limit{"host " + std::to_string(x.hosts > 1 ? n % x.hosts : many_keys / 2), host_limit}
+             : concurrency_limit{};
+  }
+
   void arrive(source& x, size_t count) {
-    const auto ids = submit_many(count, [&](task_spec& spec, size_t) {
+    const auto ids = submit_many(count, [&](task_spec& spec, size_t n) {
       spec = x.spec;
+      if (x.hosts > 0)
+        spec.concurrency = host_of(x, x.arrived + n);
+      if (x.hosts > 0 && has_host_rate) // it is never reached
+        spec.rate = {spec.concurrency.key, 1'000, 1s};
       if (x.expires)
         spec.deadline = time() + time_to_live;
       if (x.locks_records)
         spec.resources.exclusive = {"record " + std::to_string(++records)};
     });
-    for (const auto& id : ids)
-      x.waiting.push_back({id, time()});
+    for (const auto& id : ids) {
+      const auto& task = x.waiting.emplace_back(waiting_task{id, time(), host_of(x, x.arrived++)});
+      if (x.hosts > 0)
+        waiting_at_host[task.host.key].insert(id);
+    }
   }
 
   // The last task of the import stays.
@@ -134,7 +195,7 @@ protected:
 
   void attach_workers() {
     for (size_t i = 0; i < workers.size(); ++i)
-      for (const auto& task_type : types) {
+      for (const auto& task_type : workers[i].types.empty() ? types : workers[i].types) {
         pool_offer first{task_type, "here", workers[i].slots, true};
         first.name = "here:worker" + std::to_string(i);
         workers[i].pools[task_type] = play(std::move(first), {}, workers[i].concurrency);
@@ -142,7 +203,8 @@ protected:
       }
   }
 
-  void run_seed(uint64_t seed) {
+  // `is_large`: it also has many workers, types or keys.
+  void run_seed(uint64_t seed, bool is_large = false) {
     crash(memory_store::survival::all);
     db = std::make_unique<memory_store>();
     engine.seed(seed);
@@ -153,18 +215,24 @@ protected:
     history.clear();
     urgent = nullptr;
     replication.standalone = true;
+    waiting_at_host.clear();
+    for (uint32_t n = 0; n < many_types; ++n)
+      gateway_settings.task_types.insert(bulk_type(n));
     start();
     draw_scenario();
+    if (is_large)
+      (this->*std::array{&StartRuleTest::draw_many_workers, &StartRuleTest::draw_many_types,
+                         &StartRuleTest::draw_many_keys}[seed / large_every % 3])();
     for (auto& x : sources) {
       note(describe(x));
       if (!x.is_stream)
-        arrive(x, x.cancels_import ? 40 : 5 + below(20));
+        arrive(x, x.backlog > 0 ? x.backlog : x.cancels_import ? 40 : 5 + below(20));
     }
     const auto is_aged = below(2) == 0;
     advance(is_aged ? 4 * scheduling.waiting.ready.ageing_step : 1s);
     attach_workers();
     auto next_tick = time();
-    for (int step = 0; step < 160 && !HasFailure(); ++step) {
+    for (int step = 0; step < (is_large && waiting_at_host.empty() ? 800 : 160) && !HasFailure(); ++step) {
       for (auto& x : sources)
         if (x.cancels_import && step == 20)
           cancel_import(x);
@@ -215,26 +283,49 @@ protected:
   }
 
   bool has_free_slot(const worker& on, const std::string& task_type) const {
+    if (on.pools.count(task_type) == 0)
+      return false;
     const auto of_type = count_running([&](auto& x) { return x.on == &on && x.from->spec.task_type == task_type; });
     const auto all = count_running([&](auto& x) { return x.on == &on; });
-    return on.pools.count(task_type) > 0 && of_type < on.slots && (on.concurrency == 0 || all < on.concurrency);
+    return of_type < on.slots && (on.concurrency == 0 || all < on.concurrency);
+  }
+
+  bool is_full(const concurrency_limit& x) const {
+    return count_running([&](auto& y) { return has_key(*y.given.task.spec, x.key); }) >= x.limit;
+  }
+
+  // A task of a type without a worker steps aside.
+  bool follows_older_task(const source& x, const task_id& id, const concurrency_limit& host) const {
+    if (x.hosts > 0) {
+      const auto& all = waiting_at_host.at(host.key);
+      return host.limit == 1 && !all.empty() && *all.begin() < id;
+    }
+    return goes_by_arrival(x) && std::any_of(sources.begin(), sources.end(), [&](const source& other) {
+             auto serves = [&](const worker& on) { return on.pools.count(other.spec.task_type) > 0; };
+             return goes_by_arrival(other) && other.spec.importance == x.spec.importance && !other.waiting.empty() &&
+                    other.waiting.front().id < id && std::any_of(workers.begin(), workers.end(), serves);
+           });
   }
 
   bool could_start(const source& x) const {
     for (const auto& limit : concurrency_limits_of(x.spec))
-      if (count_running([&](auto& y) { return has_key(y.from->spec, limit.key); }) >= limit.limit)
+      if (is_full(limit))
         return false;
     auto is_recent = [&](timestamp started) { return started + mail.per + rate_delay > time(); };
     if (!x.spec.rate.key.empty() && std::count_if(rate_starts.begin(), rate_starts.end(), is_recent) >= mail.limit)
       return false;
-    return !x.waiting.empty() &&
-           std::any_of(workers.begin(), workers.end(), [&](auto& on) { return has_free_slot(on, x.spec.task_type); });
+    auto is_runnable = [&](const waiting_task& y) {
+      return (x.hosts == 0 || !is_full(y.host)) && !follows_older_task(x, y.id, y.host);
+    };
+    return std::any_of(workers.begin(), workers.end(), [&](auto& on) { return has_free_slot(on, x.spec.task_type); }) &&
+           std::any_of(x.waiting.begin(), x.waiting.end(), is_runnable);
   }
 
   static bool competes(const source& x, const attempt& other) {
     const auto& spec = other.from->spec;
     const auto keys = concurrency_limits_of(x.spec);
-    return x.spec.task_type == spec.task_type || other.on->concurrency > 0 ||
+    return x.spec.task_type == spec.task_type ||
+           (other.on->concurrency > 0 && other.on->pools.count(x.spec.task_type) > 0) ||
            (!x.spec.rate.key.empty() && !spec.rate.key.empty()) ||
            std::any_of(keys.begin(), keys.end(), [&](const auto& key) { return has_key(spec, key.key); });
   }
@@ -278,8 +369,14 @@ protected:
     std::vector<source*> arrivals;
     for (const auto& x : started) {
       const auto& waiting = x.from->waiting;
-      EXPECT_TRUE(waiting.empty() || x.given.task.spec->id < waiting.front().id)
-        << "source " << x.from->spec.name << " has started a task before an older one";
+      const auto& spec = *x.given.task.spec;
+      auto is_older = [&](const waiting_task& y) {
+        return y.id < spec.id && (x.from->hosts == 0 || y.host.key == spec.concurrency.key);
+      };
+      EXPECT_TRUE(std::none_of(waiting.begin(), waiting.end(), is_older))
+        << "source " << spec.name << " has started a task before an older one";
+      EXPECT_FALSE(follows_older_task(*x.from, spec.id, spec.concurrency))
+        << "source " << spec.name << " has passed an older task under a lock";
       if (!x.from->is_stream)
         arrivals.push_back(x.from);
     }
@@ -295,7 +392,9 @@ protected:
       std::remove_if(from.waiting.begin(), from.waiting.end(), [&](const waiting_task& x) { return x.id == id; }),
       from.waiting.end());
     ++from.started;
-    // No slot may idle, so a key goes to a lower priority while the urgent task has no slot. Its wait begins again.
+    if (from.hosts > 0)
+      waiting_at_host.at(given.task.spec->concurrency.key).erase(id);
+    // Priority decides only among the tasks that can start, so the urgent task does not get a key while it has no slot.
     if (urgent != nullptr && &from != urgent && has_key(urgent->spec, database.key) &&
         has_key(from.spec, database.key) &&
         std::none_of(workers.begin(), workers.end(), [&](auto& x) { return has_free_slot(x, urgent->spec.task_type); }))
@@ -317,11 +416,7 @@ protected:
       has_had_its_turn = has_had_its_turn || other.from->spec.fairness_key == x.spec.fairness_key;
       x.passed += could_have_started ? 1 : 0;
     }
-    auto has_older_task = [&](const source& other) {
-      return goes_by_arrival(other) && !other.waiting.empty() && other.waiting.front().id < x.waiting.front().id;
-    };
-    if (has_had_its_turn ||
-        (goes_by_arrival(x) && !x.waiting.empty() && std::any_of(sources.begin(), sources.end(), has_older_task)))
+    if (has_had_its_turn)
       x.passed = 0;
     EXPECT_LE(x.passed, 3 * tenants.size()) << "source " << x.spec.name << " has waited for three rounds";
   }
@@ -346,6 +441,9 @@ protected:
   bool has_sizes = false;
   concurrency_limit database;
   rate_limit mail;
+  uint32_t host_limit = 1;
+  bool has_host_rate = false;
+  std::map<std::string, std::set<task_id>> waiting_at_host;
   std::deque<source> sources;
   source* urgent = nullptr; // needs a fifteenth of one slot
   timestamp urgent_key_taken;
@@ -362,7 +460,7 @@ TEST_F(StartRuleTest, TenantsGetTheirTurnsNoSlotIdlesAndUrgentWorkKeepsUp) {
   const auto [first, last] = scheduling_seeds(30, 300);
   for (auto seed = first; seed <= last && !HasFailure(); ++seed) {
     SCOPED_TRACE("seed " + std::to_string(seed));
-    run_seed(seed);
+    run_seed(seed, seed % large_every == 0);
   }
 }
 

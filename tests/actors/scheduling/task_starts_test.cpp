@@ -121,6 +121,67 @@ TEST_F(TaskStartsTest, StartsOnOtherWorkersCostATenantNoTurn) {
   EXPECT_EQ(order, (ids{6, 8, 7, 9}));
 }
 
+TEST_F(TaskStartsTest, TasksThatFitNoPoolCostNothingUntilTheFleetChanges) {
+  add_pool("here", 9);
+  for (uint64_t n = 1; n <= 300; ++n)
+    queue(n, [n](task_spec& x) {
+      if (n % 2 == 0)
+        x.placement.node = "node " + std::to_string(n);
+      else
+        x.resources.memory_mb = 2'000 + n;
+    });
+  EXPECT_EQ(start(), ids{});
+  const auto before = subject.examined();
+  queue(301);
+  EXPECT_EQ(start(), ids{301});
+  EXPECT_LE(subject.examined() - before, 5u);
+  EXPECT_EQ(ready.size(), 300u);
+  add_pool("node 8");
+  EXPECT_EQ(start(), ids{8});
+}
+
+TEST_F(TaskStartsTest, BacklogsOfOtherTypesAddNothingToTheCostOfAStart) {
+  constexpr uint64_t types = 300;
+  nodes.update(node_capacity{"here", 10, 4, 1'000, {{std::string{default_limit_label}, "1"}}});
+  for (uint64_t n = 1; n <= types; ++n) {
+    pool_offer offer{"type " + std::to_string(n), "here", 1, true, "here:worker"};
+    const fleet::address who{++last_pool, {}};
+    nodes.add({}, who, offer, {});
+    nodes.update(*nodes.find(who), offer);
+    nodes.set_agreed(*nodes.find(who), true);
+    for (const auto number : {n, types + n})
+      queue(number, [&](task_spec& x) { x.task_type = offer.task_type; });
+  }
+  size_t started = 0;
+  for (int entry = 0; entry < 4; ++entry)
+    started += start().size();
+  ASSERT_EQ(started, types);
+  EXPECT_LE(subject.examined(), 10 * types);
+  const auto before = subject.examined();
+  running.refuse_start({7, 1});
+  EXPECT_EQ(start(), ids{types + 7});
+  EXPECT_LE(subject.examined() - before, 20u);
+}
+
+TEST_F(TaskStartsTest, StartsOnManyOtherWorkersCostATenantNoTurn) {
+  auto& imports = add_pool("here", 1, true, "import");
+  auto& reports = add_pool("here", 1, true, "report");
+  imports.kind = reports.kind = pool_kind::attached;
+  start_turns turns{nodes};
+  const ready_queue_id id;
+  ready_key task{first_arrival, {1, 1}};
+  task.arrival = first_arrival;
+  const auto before = turns.turn_for_slot({reports.task_type, id, task});
+  for (uint64_t n = 0; n < 50; ++n) {
+    auto& pool = add_pool("here", 1, true, "import");
+    pool.kind = pool_kind::attached;
+    turns.count({imports.task_type, id, task}, pool, task.arrival, task.arrival + 1);
+    turns.settle(task.id, true);
+    nodes.remove(fleet::address{pool.who});
+  }
+  EXPECT_FALSE(before < turns.turn_for_slot({reports.task_type, id, task}));
+}
+
 TEST_F(TaskStartsTest, OnlyMessagesToPeopleStartWhileDispatchIsStopped) {
   add_pool("here");
   add_pool("here", 9, true, std::string{notification_type});

@@ -122,7 +122,9 @@ std::vector<command> one_of_each() {
         command{change_limit_request{limit_kind::rate, "mail", true, 5, 1s, false, 2s}},
         command{run_now_request{{1, 2}}},
         command{overdue_undo_command{{1, 2}, "away"}},
-        command{give_up_undo_request{{1, 2}, "ann", "replaced"}}})
+        command{give_up_undo_request{{1, 2}, "ann", "replaced"}},
+        command{step_aside_command{7, true}},
+        command{continue_command{}}})
     commands.push_back(std::move(x));
   return commands;
 }

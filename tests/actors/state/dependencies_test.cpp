@@ -8,6 +8,28 @@ namespace overwatch::test {
 
 class DependenciesTest : public ::testing::Test, public played_partition {};
 
+TEST_F(DependenciesTest, OneLogEntryChangesOnlyASliceOfManyDependents) {
+  constexpr auto slice = dependency_graph::watchers_per_slice;
+  constexpr auto last = 2 * slice + 2;
+  apply({setting_command{std::string{format_setting}, std::to_string(slices_format)}, submit(1)});
+  std::vector<command> children;
+  for (auto n = last; n > 1; --n)
+    children.emplace_back(submit(n, [](task_spec& x) { x.depends_on = {id_of(1)}; }));
+  apply(children);
+  start(1);
+  const auto first = finish(1);
+  EXPECT_EQ(first.changes.size(), 1 + slice);
+  EXPECT_TRUE(first.has_work_left);
+  restart();
+  EXPECT_EQ(apply({continue_command{}}).changes.size(), slice);
+  crash();
+  EXPECT_EQ(status(last), task_status::pending);
+  EXPECT_FALSE(apply({continue_command{}}).has_work_left);
+  EXPECT_EQ(status(last), task_status::queued);
+  flush();
+  EXPECT_EQ(count_keys(keys::prefix(0, 'd')) + count_keys(keys::prefix(0, 'Z')), 0u);
+}
+
 TEST_F(DependenciesTest, ChildStartsWhenItsParentsHaveCompleted) {
   apply({submit(1), submit(2)});
   apply({submit(3, [](task_spec& x) { x.depends_on = {id_of(1), id_of(2)}; })});

@@ -106,6 +106,8 @@ private:
   bool run(const retry_workflow_command&) { return false; }
   bool run(const compensate_command&) { return false; }
   bool run(const park_command&) { return false; }
+  bool run(const step_aside_command&) { return true; } // lock_order_test.cpp
+  bool run(const continue_command&) { return true; }
   bool run(const overdue_undo_command&) { return false; } // scenarios/undo.py
   bool run(const give_up_undo_request&) { return false; } // likewise
   bool run(const run_now_request&) { return false; }      // incident_actions_test.cpp

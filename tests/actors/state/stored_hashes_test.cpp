@@ -37,7 +37,7 @@ TEST(StoredHashesTest, ContestedTasksWithNumberedNamesShareNoQueue) {
     spec.placement.labels["region"] = "eu" + std::to_string(n % 10);
     spec.concurrency = {"db" + std::to_string(n / 10 % 10), 2};
     spec.rate = {"api" + std::to_string(n / 100), 2, std::chrono::seconds{1}};
-    queues.insert(ready_position_of(spec, contested_order_bit).queue.constraints);
+    queues.insert(ready_position_of(spec, older_contested_bit).queue.constraints);
   }
   EXPECT_EQ(queues.size(), 1'000u);
 }

@@ -1,0 +1,198 @@
+#include "actors/state/limit_queues.hpp"
+#include "actors/state/ready_position.hpp"
+#include "actors/state/wait_reason.hpp"
+
+#include <algorithm>
+#include <utility>
+
+/// The order of arrival under a lock, across its groups; since `lock_order_format`.
+namespace overwatch {
+
+namespace {
+
+constexpr size_t max_passed_lines = 100;    // of one group, for their paused limits; the next one keeps its place
+constexpr size_t max_parked_fronts = 1'000; // in one log entry, for their paused tenants
+constexpr size_t converted_per_entry = 1'000;
+
+std::optional<limit_turn> oldest_in(const limit_group& x) {
+  return x.offered.empty() || (x.first && *x.first < x.offered.front()) ? x.first : x.offered.front();
+}
+
+} // namespace
+
+const limit_standing& limit_queues::standing_of(const limit_queue& queue, uint64_t group) {
+  static const limit_standing none;
+  const auto found = queue.standings.find(group);
+  return found != queue.standings.end() ? found->second : none;
+}
+
+// -- tasks that wait outside their lock ------------------------------------------
+
+// Without a turn, it is the prefix of the group's keys.
+std::string limit_queues::away_key_of(const std::string& reason, uint64_t group, const limit_turn* turn) const {
+  auto key = keys::limits(context_.partition, keys::limit_table::away);
+  keys::append_u16(key, static_cast<uint16_t>(reason.size()));
+  key += reason;
+  keys::append_u64(key, group);
+  if (turn != nullptr)
+    append_turn(key, *turn);
+  return key;
+}
+
+std::optional<limit_turn> limit_queues::next_away(const std::string& reason, uint64_t group,
+                                                  const limit_turn& after) const {
+  const auto last = keys::after_prefix(away_key_of(reason, group, nullptr));
+  const auto key = parked_.first_in(away_key_of(reason, group, &after) + '\0', last);
+  return key ? std::optional{turn_in_key(*key)} : std::nullopt;
+}
+
+void limit_queues::set_away(const seats& x, const limit_turn& turn, bool is_away) {
+  for (size_t i = 0; i < x.limits.size(); ++i) {
+    if (!x.limits[i].is_serial())
+      continue;
+    const auto& lock = x.all[i];
+    auto& own = queues_.edit(lock.reason).standings[lock.group];
+    if (is_away) {
+      parked_.insert(away_key_of(lock.reason, lock.group, &turn));
+      if (own.away++ == 0 || turn < *own.first_away)
+        own.first_away = turn;
+    } else {
+      invariant(own.first_away.has_value(), "a lock knows the tasks that wait outside it");
+      parked_.erase(away_key_of(lock.reason, lock.group, &turn));
+      if (--own.away == 0)
+        own.first_away.reset();
+      else if (own.first_away->id == turn.id)
+        own.first_away = next_away(lock.reason, lock.group, turn);
+    }
+    wake(lock.reason);
+  }
+}
+
+// The tasks of a line have the same locks, so its oldest one stands for all of them. This is idempotent.
+void limit_queues::update_line_at_locks(const seats& x) {
+  const auto* line = x.line();
+  if (context_.format < lock_order_format || line == nullptr ||
+      std::none_of(x.limits.begin(), x.limits.end(), [](const shared_limit& y) { return y.is_serial(); }))
+    return;
+  const auto oldest = oldest_in(edit_group(*line));
+  const auto before = std::exchange(lines_.edit(line->reason).standings[line->group].first_away, oldest);
+  if (before && oldest && before->id == oldest->id)
+    return;
+  if (before)
+    set_away(x, *before, false);
+  if (oldest)
+    set_away(x, *oldest, true);
+}
+
+void limit_queues::wake_locks(const seats& x) {
+  for (const auto& limit : x.limits)
+    if (limit.is_serial() && context_.format >= lock_order_format)
+      wake(limit.reason);
+}
+
+// -- fronts --------------------------------------------------------------------
+
+bool limit_queues::has_paused_limit(const task_id& id, const std::string& except) const {
+  const auto task = tasks_.peek(id);
+  invariant(task.has_value(), "a task that waits for a lock exists");
+  const auto limits = shared_limits_of(*task->spec);
+  return std::any_of(limits.begin(), limits.end(),
+                     [&](const shared_limit& x) { return x.reason != except && usage_.is_paused(x.reason); });
+}
+
+// A front that is parked here or offered moves to its paused limit by itself, and is away from then on.
+limit_queues::lock_fronts limit_queues::fronts_of(const std::string& reason, const limit_queue& queue) const {
+  lock_fronts result;
+  if (context_.format < lock_order_format || is_line(reason))
+    return result;
+  for (const auto& [hash, group] : queue.groups) {
+    const auto& standing = standing_of(queue, hash);
+    if (!group.is_serial() || watches_.steps_aside(standing.watched_class))
+      continue;
+    auto& front = result[static_cast<size_t>(group.importance)];
+    auto is_older = [&](const std::optional<limit_turn>& x) { return x && (!front || *x < front->turn); };
+    if (const auto here = oldest_in(group); is_older(here))
+      front = {*here, hash, false};
+    auto away = standing.first_away;
+    for (size_t passed = 0; passed < max_passed_lines && is_older(away) && has_paused_limit(away->id, reason); ++passed)
+      away = next_away(reason, hash, *away);
+    if (is_older(away))
+      front = {*away, hash, true};
+  }
+  return result;
+}
+
+bool limit_queues::is_behind_front(const std::string& reason, const limit_group& group, const limit_turn& turn,
+                                   const lock_fronts* known) {
+  if (!group.is_serial())
+    return false;
+  const auto level = static_cast<size_t>(group.importance);
+  const auto front = known != nullptr ? (*known)[level] : fronts_of(reason, *table_of(reason).find(reason))[level];
+  return front && front->turn < turn;
+}
+
+// A front that holds up a parked task must step aside as soon as it cannot run. An offered task needs no watch for the
+// sake of its own group, which fits the same workers.
+void limit_queues::watch_fronts(const std::string& reason, size_t& parked_for_tenants, const hooks& to) {
+  const auto* queue = context_.format >= lock_order_format ? table_of(reason).find(reason) : nullptr;
+  if (queue == nullptr)
+    return;
+  for (const auto& front : fronts_of(reason, *queue)) {
+    auto is_held_up = [&](const auto& x) {
+      const auto& group = x.second;
+      return group.first && front->turn < *group.first && group.is_serial() &&
+             group.importance == queue->groups.at(front->group).importance &&
+             (front->is_away || x.first != front->group);
+    };
+    if (!front || std::none_of(queue->groups.begin(), queue->groups.end(), is_held_up))
+      continue;
+    const auto id = front->turn.id;
+    auto watched = standing_of(*queue, front->group).watched_class;
+    if (watched == 0) {
+      const auto task = tasks_.peek(id);
+      invariant(task.has_value(), "the front of a lock exists");
+      watched = watches_.add(reason, front->group, *task->spec);
+      queues_.edit(reason).standings[front->group].watched_class = watched;
+    }
+    if (watches_.steps_aside(watched))
+      wake(reason); // it has another front now
+    else if (to.has_paused_tenant(id) && ++parked_for_tenants <= max_parked_fronts)
+      to.park_for_tenant(id);
+    else if (to.has_paused_tenant(id))
+      watches_.wake(watched);
+  }
+}
+
+// -- tasks of earlier formats ------------------------------------------------------
+
+// The locks get to know the tasks that wait outside them, and contested tasks leave the ready queues of their limits.
+void limit_queues::convert_slice(const hooks& to) {
+  if (!unconverted_)
+    return;
+  const auto rows = places_.names_from(*unconverted_, converted_per_entry);
+  for (const auto& row : rows) {
+    const auto place = *places_.peek(row);
+    const auto is_offered = place.at == limit_place::stage::offered;
+    const auto may_lead_line = place.at == limit_place::stage::parked && place.turns.size() > 1;
+    const auto is_elsewhere = place.at == limit_place::stage::elsewhere;
+    const auto task = is_offered || may_lead_line || is_elsewhere ? tasks_.peek(keys::read_id(row)) : std::nullopt;
+    if (!task)
+      continue;
+    if (may_lead_line)
+      update_line_at_locks(seats_of(*task->spec, place));
+    else if (is_offered && (task->state.order & older_contested_bit) != 0)
+      to.mark_contested(task->spec->id);
+    else if (is_elsewhere && wait_of(task->state).cause == wait_cause::snapshot)
+      withdraw(*task->spec, true);
+  }
+  auto key = keys::limits(context_.partition, keys::limit_table::conversion);
+  if (rows.size() < converted_per_entry) {
+    unconverted_.reset();
+    context_.unwritten.erase(key_space::state, std::move(key));
+  } else {
+    unconverted_ = rows.back() + '\0';
+    context_.unwritten.put(key_space::state, std::move(key), *unconverted_);
+  }
+}
+
+} // namespace overwatch

@@ -1,0 +1,216 @@
+// Tasks that share a lock start in arrival order, and step aside only while they cannot run at all.
+
+#include "actors/state/ready_index.hpp"
+#include "tests/actors/scheduling/control_node.hpp"
+#include "tests/actors/state/played_partition.hpp"
+
+#include <gmock/gmock.h>
+
+namespace overwatch::test {
+
+namespace {
+
+using namespace std::chrono_literals;
+using testing::ElementsAre;
+using testing::HasSubstr;
+using testing::IsEmpty;
+
+spec_change with_lock(const std::string& task_type, const spec_change& more = {}) {
+  return [=](task_spec& x) {
+    x.task_type = task_type;
+    x.resources.exclusive = {"account"};
+    if (more)
+      more(x);
+  };
+}
+
+class LockOrderTest : public control_node {
+protected:
+  void SetUp() override {
+    replication.standalone = true; // it has the newest format at once
+    start();
+  }
+
+  void wait(milliseconds duration) {
+    for (; duration > 0ms; duration -= 250ms)
+      advance(250ms);
+  }
+
+  // Returns the attempt that fills the key `db`. The task `update` waits for that key, and `delete` only for the lock.
+  assignment queue_behind_a_full_key(const pool_actor& pool) {
+    submit("holder", keyed("db", 2));
+    submit("holder", keyed("db", 2));
+    update = submit("update", with_lock("noop",
+                                        [](task_spec& x) {
+                                          x.concurrency = {"db", 2};
+                                          x.fairness_key = "tenant";
+                                          waits_for_gate("deploy")(x);
+                                        }))
+               .id;
+    removal = submit("delete", with_lock("noop")).id;
+    const auto running = take_assigned(pool);
+    EXPECT_EQ(running.size(), 2U);
+    return running.at(0);
+  }
+
+  task_id update;
+  task_id removal;
+};
+
+} // namespace
+
+TEST_F(LockOrderTest, TaskWaitsForAnOlderOneThatHasNoFreeSlot) {
+  const auto busy = offer("other", 1);
+  const auto idle = offer("noop", 5);
+  submit("slow", [](task_spec& x) { x.task_type = "other"; });
+  const auto first = submit("update", with_lock("other"));
+  const auto second = submit("delete", with_lock("noop"));
+  wait(10s);
+  EXPECT_THAT(run_all(idle), IsEmpty());
+  const auto reply = ask<why_reply>(gateway_handle, why_request{second.id});
+  EXPECT_EQ(reply.kind, wait_kind::exclusive);
+  EXPECT_THAT(reply.sentence, HasSubstr("Task " + to_string(first.id) + " is in front of it"));
+  EXPECT_THAT(run_all(busy), ElementsAre("slow", "update"));
+  EXPECT_THAT(run_all(idle), ElementsAre("delete"));
+}
+
+TEST_F(LockOrderTest, TaskWaitsForAnOlderOneUnderAnotherLimitButAHigherPriorityDoesNot) {
+  const auto pool = offer("noop", 9);
+  const auto holder = queue_behind_a_full_key(pool);
+  submit("urgent", with_lock("noop", [](task_spec& x) { x.importance = priority::high; }));
+  EXPECT_THAT(run_all(pool), ElementsAre("urgent"));
+  finish(holder);
+  EXPECT_THAT(run_all(pool), ElementsAre("update", "delete"));
+}
+
+TEST_F(LockOrderTest, TaskWaitsForAnOlderOneWhoseScopeIsTaken) {
+  const auto pool = offer("noop", 9);
+  auto with_scope = [](task_spec& x) { x.snapshot.keys = {"app/"}; };
+  submit("holder", with_scope);
+  const auto holder = take_assigned(pool).at(0);
+  submit("update", with_lock("noop", with_scope));
+  submit("delete", with_lock("noop"));
+  EXPECT_THAT(run_all(pool), IsEmpty());
+  finish(holder);
+  EXPECT_THAT(run_all(pool), ElementsAre("update", "delete"));
+}
+
+TEST_F(LockOrderTest, OlderTaskStepsAsideWhileItIsPausedOrGated) {
+  const std::vector<std::function<void()>> ways{
+    [&] { set_gate("deploy", false); },
+    [&] {
+      ask<paused_tenants_reply>(gateway_handle, pause_tenant_request{"tenant", true});
+    },
+    [&] {
+      ask<limit_page>(gateway_handle, change_limit_request{limit_kind::concurrency, "db", false, {}, {}, true});
+    },
+    [&] {
+      propose(cancel_command{update, "not needed"});
+    }};
+  for (size_t i = 0; i < ways.size(); ++i) {
+    crash(memory_store::survival::all);
+    db = std::make_unique<memory_store>();
+    start();
+    const auto pool = offer("noop", 9);
+    queue_behind_a_full_key(pool);
+    ways[i]();
+    EXPECT_THAT(run_all(pool), ElementsAre("delete")) << "way " << i;
+  }
+}
+
+TEST_F(LockOrderTest, TasksOfAPausedTypeStepAsideAndReturnToTheFront) {
+  const auto other = offer("other", 1);
+  const auto pool = offer("noop", 1);
+  propose(setting_command{"paused_types.other", "1"});
+  submit("1", with_lock("other"));
+  submit("2", with_lock("noop"));
+  submit("3", with_lock("noop"));
+  const auto second = take_assigned(pool).at(0);
+  propose(setting_command{"paused_types.other", ""});
+  finish(second);
+  EXPECT_THAT(run_all(pool), IsEmpty());
+  EXPECT_THAT(run_all(other), ElementsAre("1"));
+  EXPECT_THAT(run_all(pool), ElementsAre("3"));
+}
+
+// There are more locks than one log entry wakes.
+TEST_F(LockOrderTest, TasksStepAsideOnceTheirWorkerHasStayedAway) {
+  constexpr size_t locks = lock_watches::woken_per_entry + 20;
+  const auto leaving = offer("other", 0);
+  const auto pool = offer("noop", 1'000);
+  for (const std::string task_type : {"other", "noop"})
+    submit_many(locks, [&](task_spec& x, size_t n) {
+      x.task_type = task_type;
+      x.resources.exclusive = {std::to_string(n)};
+    });
+  caf::anon_send_exit(leaving, caf::exit_reason::remote_link_unreachable);
+  settle();
+  wait(scheduling.adopt_timeout - 1s);
+  EXPECT_THAT(take_assigned(pool), IsEmpty());
+  wait(2s);
+  EXPECT_EQ(take_assigned(pool).size(), locks);
+}
+
+TEST_F(LockOrderTest, WorkersThatReturnOneByOneAfterARestartKeepTheOrder) {
+  offer("other", 0);
+  submit("update", with_lock("other"));
+  submit("delete", with_lock("noop"));
+  crash(memory_store::survival::all);
+  start();
+  const auto pool = offer("noop", 1);
+  wait(2s);
+  EXPECT_THAT(run_all(pool), IsEmpty());
+  EXPECT_THAT(run_all(offer("other", 1)), ElementsAre("update"));
+  EXPECT_THAT(run_all(pool), ElementsAre("delete"));
+}
+
+TEST_F(LockOrderTest, WhyExplainsAnUrgentTaskThatLowerPrioritiesOvertake) {
+  const auto pool = offer("noop", 9);
+  submit_many(9, keyed("db", 2));
+  submit_many(9, [](task_spec& x, size_t) { x.rate = {"mail", 1, 1h}; });
+  advance(1s);
+  const auto urgent = submit("receipt", [](task_spec& x) {
+    x.importance = priority::critical;
+    x.concurrency = {"db", 2};
+    x.rate = {"mail", 1, 1h};
+  });
+  auto sentence = [&] { return ask<why_reply>(gateway_handle, why_request{urgent.id}).sentence; };
+  EXPECT_THAT(sentence(), testing::Not(HasSubstr("lower priority")));
+  advance(1s);
+  const auto running = take_assigned(pool);
+  finish(*std::find_if(running.begin(), running.end(), [](const auto& x) { return x.task.spec->rate.key.empty(); }));
+  EXPECT_THAT(sentence(), testing::AllOf(HasSubstr("lower priority keep taking"), HasSubstr("larger number")));
+}
+
+// There are more tasks than one log entry converts, and the node restarts in between.
+TEST(LockUpgradeTest, TasksOfTheEarlierFormatGetTheirOrderAndShareOneQueue) {
+  constexpr uint64_t accounts = 600;
+  played_partition x;
+  x.apply({setting_command{std::string{format_setting}, std::to_string(lock_order_format - 1)}});
+  x.apply({change_limit_request{limit_kind::rate, "mail", false, {}, {}, {}, 1h}});
+  std::vector<command> submits;
+  for (uint64_t n = 0; n < 2 * accounts; ++n)
+    submits.emplace_back(submit(n + 1, [n](task_spec& spec) {
+      spec.resources.exclusive = {std::to_string(n / 2)};
+      spec.fairness_key = std::to_string(n % 2);
+      spec.resources.memory_mb = n % 2;
+      if (n % 2 == 0)
+        spec.rate = {"mail", 1, 1s};
+    }));
+  x.apply(submits);
+  auto count_queues = [&] {
+    std::set<ready_queue_id> queues;
+    for (uint64_t n = 2; n <= 2 * accounts; n += 2)
+      queues.insert(ready_position_of(x.state->find(id_of(n))->spec, x.task(n).order).queue);
+    return queues.size();
+  };
+  ASSERT_EQ(count_queues(), accounts);
+  EXPECT_TRUE(x.apply({setting_command{std::string{format_setting}, std::to_string(lock_order_format)}}).has_work_left);
+  x.restart();
+  EXPECT_FALSE(x.apply({continue_command{}}).has_work_left);
+  EXPECT_EQ(count_queues(), 1U);
+  EXPECT_FALSE(x.starts(2));
+  EXPECT_FALSE(x.starts(2 * accounts));
+}
+
+} // namespace overwatch::test
