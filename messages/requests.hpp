@@ -456,6 +456,9 @@ typename Inspector::result_type inspect(Inspector& f, dispatch_reply& x) {
 /// a worker sets it).
 struct settings_request {
   std::map<std::string, std::string> set; ///< empty: only read
+  /// For a `set` that only declares task types: the reply needs only those and their pauses. Known only inside one
+  /// node, and never sent, so the reply may still have all settings.
+  bool is_brief = false;
 };
 
 template <class Inspector>

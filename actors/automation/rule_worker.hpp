@@ -42,6 +42,7 @@ struct check_rule_reply {
 /// The task types that are known from now on.
 struct known_types {
   std::set<std::string> types;
+  bool are_additions = false; ///< those that were known before stay
 };
 
 struct rule_worker_options {
@@ -72,7 +73,11 @@ public:
   void set_up(rule_worker_options options) { options_ = std::move(options); }
   judge_reply judge(judge_request& x);
   check_rule_reply check(const check_rule_request& x);
-  void set_types(const known_types& x) { options_.task_types = x.types; }
+  void set_types(const known_types& x) {
+    if (!x.are_additions)
+      options_.task_types.clear();
+    options_.task_types.insert(x.types.begin(), x.types.end());
+  }
 
 private:
   void judge_chunks(const judge_request& x, judge_reply& reply);

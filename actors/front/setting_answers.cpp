@@ -151,8 +151,17 @@ void setting_answers::change(const settings_request& x, caf::typed_response_prom
     }
     commands.emplace_back(setting_command{key, value});
   }
-  auto answer = [this, promise](const scheduler_status& now) mutable {
-    gateway_.learn_types(now.settings);
+  scheduler_status_request wanted;
+  for (const auto& [key, value] : x.is_brief ? x.set : decltype(x.set){}) {
+    wanted.only_settings.push_back(key);
+    if (const auto type = declared_type(key))
+      wanted.only_settings.push_back(std::string{paused_types_setting} + *type);
+  }
+  auto answer = [this, promise, is_whole = wanted.only_settings.empty()](const scheduler_status& now) mutable {
+    if (is_whole)
+      gateway_.learn_types(now.settings);
+    else
+      gateway_.types.merge(declared_types(now.settings));
     promise.deliver(in_force(now));
   };
   if (std::any_of(x.set.begin(), x.set.end(), [](const auto& one) { return is_live_configuration(one.first); }))
@@ -169,12 +178,10 @@ void setting_answers::change(const settings_request& x, caf::typed_response_prom
   else
     gateway_.propose(
       std::move(commands),
-      [this, promise, answer](const propose_reply&) mutable {
-        gateway_.when_mirrored(
-          [this, promise, answer]() mutable {
-            gateway_.ask(gateway_.links.scheduler, scheduler_status_request{}, answer, promise);
-          },
-          promise);
+      [this, promise, answer, wanted](const propose_reply&) mutable {
+        gateway_.when_mirrored([this, promise, answer,
+                                wanted]() mutable { gateway_.ask(gateway_.links.scheduler, wanted, answer, promise); },
+                               promise);
       },
       promise);
 }

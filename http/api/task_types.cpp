@@ -48,7 +48,7 @@ response change_task_type(service& s, const request& x, const std::string& setti
   const auto& task_type = x.values.front();
   if (auto refused = refuse_type(x.who, task_type))
     return error_response(*refused);
-  auto settings = s.ask<settings_reply>(settings_request{{{setting, value}}});
+  auto settings = s.ask<settings_reply>(settings_request{{{setting, value}}, setting != pause_setting(task_type)});
   if (!settings)
     return error_response(settings.error());
   response out;

@@ -279,6 +279,18 @@ TEST_F(FlowControlTest, MetricsCountOnlyTheRunnableTasksOfTypesThatAreNotPaused)
   EXPECT_EQ(gauges(), std::pair(0.0, 0.0));
 }
 
+TEST_F(FlowControlTest, DeclaringATaskTypeCopiesNoOtherOne) {
+  auto declare = [&](const std::string& task_type) {
+    return ask<settings_reply>(gateway_handle, settings_request{{{"task_types." + task_type, "1"}}, true}).values;
+  };
+  const auto settings = declare("first").size();
+  for (int n = 0; n < 20; ++n)
+    EXPECT_EQ(declare("type" + std::to_string(n)).size(), settings);
+  propose(setting_command{"paused_types.first", "1"});
+  EXPECT_EQ(declare("first").count("paused_types.first"), 1u);
+  EXPECT_EQ(submit("task", [](task_spec& x) { x.task_type = "type7"; }).status, task_status::queued);
+}
+
 TEST_F(FlowControlTest, ListHasTheKeysInUseInPages) {
   offer("noop", 10);
   submit_many(5, keyed("a", 2));
