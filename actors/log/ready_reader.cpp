@@ -60,15 +60,19 @@ runnable_page read_runnable(const store_reader& db, partition_id partition) {
   for (const auto& [task_type, count] : read_ready_counts(db, partition)) {
     const auto prefix = ready_index_prefix(partition, task_type);
     std::optional<ready_position> oldest;
+    ready_queue_id last_queue;
+    uint64_t queues = 0;
     visit_ready_groups(*db.scan(key_space::state, prefix, keys::after_prefix(prefix)), prefix.size() + ready_lane_bytes,
                        max_lanes, [&](const ready_position& x, bool) {
+                         queues += !oldest || last_queue < x.queue ? 1 : 0;
+                         last_queue = x.queue;
                          if (!oldest || arrival_in_order(x.order) < arrival_in_order(oldest->order))
                            oldest = x;
                        });
     task_spec spec;
     task_state state;
     if (oldest && read_task(db, partition, oldest->id, spec, state, nullptr))
-      page.types.push_back({task_type, count, state.queued_at.value_or(spec.created_at)});
+      page.types.push_back({task_type, count, state.queued_at.value_or(spec.created_at), 0, queues});
   }
   return page;
 }

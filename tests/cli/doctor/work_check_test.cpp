@@ -31,6 +31,18 @@ TEST(DoctorWorkTest, SaysWhatIsOnFire) {
       StartsWith("warning: no handler or worker for type resize, which has 3 unfinished tasks: attach a worker")));
 }
 
+TEST(DoctorWorkTest, WarnsBeyondTheSchedulersLimitsOfScale) {
+  auto found_with = [](int queues, int types) {
+    std::string names = R"("t")";
+    for (int i = 1; i < types; ++i)
+      names += R"(,"t)" + std::to_string(i) + '"';
+    return found_by(check_work, answering({{"/metrics", R"({"ready_queues":)" + std::to_string(queues) + '}'},
+                                           {"/pools", R"({"types_without_handler":[)" + names + "]}"}}));
+  };
+  EXPECT_THAT(found_with(200, 1'000), testing::IsEmpty());
+  EXPECT_THAT(found_with(201, 1'001), ElementsAre(HasSubstr("201 combinations"), HasSubstr("task types are declared")));
+}
+
 TEST(DoctorWorkTest, ALongWaitIsTold) {
   const auto x = answering({{"/monitors", R"({"monitors":[{"name":"task_queue","status":"healthy",
     "resources":[{"readings":[{"name":"oldest_waiting_s","value":7200}]}]}]})"}});

@@ -8,6 +8,7 @@
 #include <array>
 #include <chrono>
 #include <cmath>
+#include <cstdlib>
 
 namespace overwatch::cli::doctor {
 
@@ -56,6 +57,18 @@ void ask(const rest_client& client, const std::string& path, node_answers& answe
   answers.by_path[path] = std::move(*content);
 }
 
+// Only this gauge is kept, as `{"ready_queues": N}`. The check is optional, so a slow response is no finding.
+void ask_ready_queues(const rest_client& client, node_answers& answers) {
+  constexpr std::string_view sample = "\noverwatch_ready_queues ";
+  try {
+    const auto reply = get(client, "/metrics");
+    if (const auto at = reply.body.find(sample); reply.good() && at != std::string::npos)
+      answers.by_path["/metrics"] = {{"ready_queues", std::strtoull(&reply.body[at + sample.size()], nullptr, 10)}};
+  } catch (const command_failure&) {
+    answers.by_path.erase("/metrics");
+  }
+}
+
 } // namespace
 
 const boost::json::value& node_answers::at(const std::string& path) const {
@@ -86,6 +99,8 @@ node_answers ask_node(const global_options& options, const std::string& url) {
       }
     }
     result.missing.clear();
+    if (count_of(result.at("/stats"), "queue_size") > many_ready_queues && steady::now() < end)
+      ask_ready_queues(client, result);
   } catch (const command_failure& failure) {
     result.code = failure.code;
     result.problem = failure.what();

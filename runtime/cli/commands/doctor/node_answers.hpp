@@ -10,6 +10,9 @@
 
 namespace overwatch::cli::doctor {
 
+/// Beyond so many ready queues, a start can be expensive; see "Limits of scale" in docs/flow-control.md.
+inline constexpr uint64_t many_ready_queues = 200;
+
 /// What a node says of itself.
 struct node_answers {
   std::string url;

@@ -9,6 +9,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 
 /// What is on fire in the node: alerts, monitors, rules, and tasks that nobody runs.
 namespace overwatch::cli::doctor {
@@ -150,6 +151,21 @@ void judge_pools(const json::value& pools, report& out) {
                 " did not stop on request: restart that node");
 }
 
+void check_scheduler_scale(const json::value& metrics, const json::value& pools, report& out) {
+  constexpr size_t many_types = 1'000;
+  if (const auto queues = count_of(metrics, "ready_queues"); queues > many_ready_queues)
+    out.warn("the runnable tasks have " + format_count(queues) +
+             " combinations of type, priority, size and placement; beyond " + format_count(many_ready_queues) +
+             " that compete for the same workers, each start costs more CPU time: round "
+             "the sizes to a few values, or use fewer types");
+  std::set<std::string> types;
+  for (const auto& pool : list_of(pools, "pools"))
+    types.insert(text_of(pool, "task_type"));
+  if (const auto count = types.size() + list_of(pools, "types_without_handler").size(); count > many_types)
+    out.warn(format_count(count) + " task types are declared; beyond " + format_count(many_types) +
+             ", the node uses more CPU time: clear the setting task_types.TYPE of unused ones");
+}
+
 double oldest_waiting(const json::value& monitors) {
   double result = 0;
   for (const auto& monitor : list_of(monitors, "monitors"))
@@ -178,6 +194,7 @@ void check_work(const subject& x, report& out) {
     check_monitor_placements(monitors, out);
   }
   judge_pools(x.answers.at("/pools"), out);
+  check_scheduler_scale(x.answers.at("/metrics"), x.answers.at("/pools"), out);
   const auto has_edges = !list_of(x.answers.at("/edges"), "edges").empty(); // `/pools` omits their handlers
   const auto is_explained = !has_edges && judge_types(x.answers.at("/pools"), stats, out);
   if (const auto waits = oldest_waiting(monitors); waits > long_wait_s && !is_explained)
