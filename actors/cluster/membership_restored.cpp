@@ -43,7 +43,7 @@ std::string membership_state::why_restored_node_waits() const {
   if (!foreign.empty())
     return strings::join(foreign, ", ") +
            " to leave another cluster: this node was restored from a backup, and clients must not reach both "
-           "clusters. Stop each of those nodes and start it with an empty data directory, or take it out of "
+           "clusters. Stop all of those nodes and then start them with empty data directories, or take them out of "
            "cluster.nodes";
   if (!unchecked.empty())
     return strings::join(unchecked, ", ") + ": a restored node first checks cluster.nodes for another cluster";

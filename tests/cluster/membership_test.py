@@ -157,7 +157,7 @@ class MembershipTest(TestCase):
             return "b, c to leave another cluster" in result.stdout + result.stderr
 
         eventually(names_the_old_nodes)
-        self.assertIn("start it with an empty data directory", " ".join(run("--url", url, "doctor").stdout.split()))
+        self.assertIn("with empty data directories", " ".join(run("--url", url, "doctor").stdout.split()))
         for name, node in ("b", b), ("c", c):
             node.stop()
             shutil.rmtree(self.data / name)
