@@ -131,6 +131,16 @@ test("a silence is created with a local end time, and editing detects a concurre
   await error("someone else changed");
 });
 
+test("a silence can be planned for later, and reports that it matches nothing", async () => {
+  await visit("#/health/silences");
+  await press("New silence");
+  for (const [name, value] of Object.entries({ schedule: "ofsite", starts_at: "2030-06-01 22:00", ends_at: "1h30m", reason: "move" })) await field(name).fill(value);
+  await press("Create silence");
+  await page.getByRole("row").filter({ hasText: "Schedule: ofsite" }).getByText("matches nothing").waitFor();
+  const silence = (await site.call("GET", "silences")).silences.find((x) => x.reason === "move");
+  match(`${silence.resource_type} ${silence.starts_at} ${silence.ends_at}`, /^schedule 2030-06-02T02:00:00\S+ 2030-06-02T03:30:00/);
+});
+
 test("a refresh behind the editor of a KV key does not hide a concurrent change", async () => {
   await site.call("PUT", "keys/prices", { value: "a\r\nb" });
   const tab = await ann.newPage();

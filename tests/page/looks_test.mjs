@@ -7,6 +7,7 @@ import { test } from "node:test";
 
 import { until } from "./shop.mjs";
 import { axe, look, open, person, Site } from "./site.mjs";
+import { viewsOf } from "./views.mjs";
 
 const everything = Boolean(process.env.OVERWATCH_PAGE_ALL);
 const pictures = everything && process.argv[4];
@@ -14,51 +15,8 @@ if (pictures) mkdirSync(pictures, { recursive: true });
 
 const site = await Site.start();
 const here = await site.fill();
-const views = {
-  overview: "#/",
-  failures: "#/failures",
-  tasks: "#/tasks",
-  "task-failed": `#/tasks/${here.failed[0].id}`,
-  "task-waiting": `#/tasks/${here.waiting.id}`,
-  "task-new": "#/tasks/new",
-  workflows: "#/workflows",
-  workflow: `#/workflows/${here.flow.id}`,
-  schedules: "#/plans/schedules",
-  schedule: "#/plans/schedules/nightly",
-  "schedule-edit": "#/plans/schedules/nightly?edit=1",
-  rules: "#/plans/rules",
-  rule: "#/plans/rules/load",
-  gates: "#/plans/gates",
-  gate: "#/plans/gates/release",
-  limits: "#/plans/limits",
-  health: "#/health",
-  monitors: "#/health/monitors",
-  vehicles: "#/vehicles",
-  nodes: "#/nodes",
-  admin: "#/admin",
-  ...(everything && {
-    "health-tasks": "#/health/tasks",
-    metrics: "#/health/metrics",
-    logs: "#/health/logs",
-    alerts: "#/health/alerts",
-    monitor: "#/health/monitors/system",
-    "monitor-new": "#/health/new-monitor",
-    silences: "#/health/silences",
-    "monitor-edit": "#/health/new-monitor?like=system",
-    "rule-new": "#/plans/rules?new=1",
-    rollouts: "#/nodes/rollouts",
-    partitions: "#/nodes/partitions",
-    pools: "#/nodes/pools",
-    workers: "#/nodes/workers",
-    "access-log": "#/admin/log",
-    settings: "#/admin/settings",
-    backups: "#/admin/backups",
-    security: "#/admin/security",
-    receivers: "#/admin/receivers",
-    "new-receiver": "#/admin/new-receiver",
-    space: "#/admin/space",
-  }),
-};
+const { usual, others } = viewsOf(here);
+const views = { ...usual, ...(everything && others) };
 const screens = [
   ["desk", { viewport: { width: 1440, height: 900 } }],
   ["phone", { viewport: { width: 390, height: 844 }, hasTouch: true, isMobile: true }],

@@ -31,11 +31,12 @@ const config = `commands {
 `;
 
 export class Site {
-  // `options`: of `overwatch start`.
+  // `options`: of `overwatch start`. A last one may be `{ config }`, with more text for the configuration file.
   static async start(...options) {
+    const more = typeof options.at(-1) === "object" ? options.pop().config : "";
     const site = new Site();
     site.directory = mkdtempSync(join(tmpdir(), "overwatch-page-"));
-    writeFileSync(join(site.directory, "overwatch.conf"), config);
+    writeFileSync(join(site.directory, "overwatch.conf"), config + more);
     process.on("exit", () => site.child?.kill("SIGKILL")); // also when a check throws
     await site.run(...options);
     const files = process.env.OVERWATCH_PAGE_FILES;

@@ -33,7 +33,8 @@ const badge = (word) => page.locator(".page-header .status").getByText(word, { e
 async function mocked(responses) {
   const tab = await ann.newPage();
   const pathOf = (url) => url.pathname.replace("/api/overwatch/", "");
-  await tab.route((url) => pathOf(url) in responses, (route) => route.fulfill({ json: responses[pathOf(new URL(route.request().url()))] }));
+  const responseTo = (url) => (typeof responses[pathOf(url)] === "function" ? responses[pathOf(url)](url.searchParams) : responses[pathOf(url)]);
+  await tab.route((url) => pathOf(url) in responses, (route) => route.fulfill({ json: responseTo(new URL(route.request().url())) }));
   return tab;
 }
 
@@ -99,17 +100,29 @@ test("a heartbeat shows its exact interval and a ping URL that works", async () 
   await badge("paused");
 });
 
-test("a monitor has a heartbeat bar in which gaps are not green, its uptime and a sparkline", async () => {
+test("a monitor has a heartbeat bar in which gaps and critical values are not green, its uptime and a sparkline", async () => {
   const now = Math.floor(Date.now() / 60_000) * 60_000;
-  const points = [[5, 100], [4, 0], [1, 80], [0, 100]].map(([ago, mean]) => ({ time: new Date(now - ago * 60_000).toISOString(), mean, count: 6 }));
+  const pointsOf = (all) => all.map(([ago, mean]) => ({ time: new Date(now - ago * 60_000).toISOString(), mean, max: mean, count: 6 }));
+  const series = (query) => ({ to: new Date(now + 1000).toISOString(),
+    points: pointsOf(query.get("name") === "severity" ? [[7, 3], [6, 1]] : [[7, 100], [6, 100], [5, 100], [4, 0], [1, 80], [0, 100]]) });
   const web = { name: "web", kind: "service", target: "", interval: 60, status: "healthy", uptime: { day: 99.999 }, resources: [resource("service", "web", "a", [reading("latency_ms", 3)])] };
-  const tab = await mocked({ monitors: { monitors: [web] }, "metrics/series": { to: new Date(now + 1000).toISOString(), points } });
+  const tab = await mocked({ monitors: { monitors: [web] }, "metrics/series": series });
   await look(tab, site, "#/health/monitors");
-  const bar = tab.getByRole("img", { name: "4 periods of 1 min with data, 2 with downtime" });
+  const bar = tab.getByRole("img", { name: "6 periods of 1 min with data, 2 with downtime, 2 up but not healthy" });
   await bar.waitFor();
-  deepStrictEqual(await bar.locator("rect:not(.none)").evaluateAll((all) => all.map((x) => x.classList[0])), ["good", "bad", "quiet", "quiet", "warn", "good"]);
+  deepStrictEqual(await bar.locator("rect:not(.none)").evaluateAll((all) => all.map((x) => x.classList[0])), ["bad", "warn", "good", "bad", "quiet", "quiet", "warn", "good"]);
   await tab.getByText("99.99%").waitFor();
   await tab.getByRole("img", { name: "Trend of Latency on web" }).locator(".line[d*=L]").waitFor({ state: "attached" });
+  await tab.close();
+});
+
+test("the list of alerts shows each outage with its duration", async () => {
+  const ago = (minutes) => new Date(Date.now() - minutes * 60_000).toISOString();
+  const alert = { id: "a", message: "service shop: HTTP 503", severity: "unhealthy", state: "open", started_at: ago(120), resolved_at: null,
+    earlier_outages: [{ started_at: ago(130), resolved_at: ago(123) }] };
+  const tab = await mocked({ alerts: { alerts: [alert], open: 1 } });
+  await look(tab, site, "#/health/alerts");
+  for (const text of ["open for 2 h", "lasted 7 min"]) await tab.getByText(text, { exact: true }).waitFor();
   await tab.close();
 });
 

@@ -446,10 +446,10 @@ TEST_F(AlertTrustTest, UptimeIsSampledForMonitorsWithACurrentState) {
   monitor("paused", [](monitor_definition& x) { x.paused = true; });
   std::map<std::string, std::optional<double>> samples;
   for (const auto& x : book->take_uptime(now))
-    samples[x.resource_id] = x.value;
-  EXPECT_EQ(samples, (std::map<std::string, std::optional<double>>{{"down", 0}, {"slow", 100}}));
+    samples[x.resource_id + (x.metric == "uptime" ? "" : " " + x.metric)] = x.value;
+  EXPECT_EQ(samples, (std::map<std::string, std::optional<double>>{{"down", 0}, {"slow", 100}, {"slow severity", 1}}));
   EXPECT_TRUE(book->take_uptime(now + 9s).empty());
-  EXPECT_EQ(book->take_uptime(now + 10s).size(), 2U);
+  EXPECT_EQ(book->take_uptime(now + 10s).size(), 3U);
 }
 
 } // namespace overwatch::test

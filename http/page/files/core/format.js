@@ -16,6 +16,12 @@ const short = new Intl.NumberFormat('en', {notation: 'compact', maximumFractionD
 export const compact = (n) => short.format(n);
 
 /**
+ * A group of one has nothing to generalize, so it shows its message.
+ * @type {(group: {count: number, pattern: string, kind: string, example: {message: string}}) => string}
+ */
+export const failureTitle = (group) => (group.count === 1 && group.example.message) || group.pattern || group.kind;
+
+/**
  * An alert's message names the resource, such as a URL. This puts the monitor's name in front, unless the message has it.
  * @type {(alert: {message: string, monitor: string | null, resource_type: string, resource_id: string}) => string}
  */

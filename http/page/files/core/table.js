@@ -1,6 +1,6 @@
 // @ts-check
-// The table of all views: sortable by its headers, and a list of cards on a phone.
-import {html, useState} from '../lib/preact.js';
+// The table of all views: sortable by its headers, and a list of cards where its columns do not fit.
+import {html, useLayoutEffect, useRef, useState} from '../lib/preact.js';
 import {count} from './format.js';
 import {Icon} from './icons.js';
 import {Empty} from './layout.js';
@@ -14,7 +14,7 @@ import {Empty} from './layout.js';
  * @property {string} name
  * @property {(row: Row) => Child} of the cell
  * @property {(row: Row) => SortKey} [sort] makes the column sortable
- * @property {string} [class] `number`, `tight`, `actions`; for phones `wide`, `bare`, `optional`
+ * @property {string} [class] `number`, `tight`, `actions`; where space is short `wide`, `bare`, `optional`
  */
 
 const collator = new Intl.Collator('en', {numeric: true});
@@ -33,6 +33,49 @@ function sorted(rows, keyOf, descending) {
   }).map(({row}) => row);
 }
 
+const fits = ['full', 'dense', 'essential', 'cards']; // values of `data-fit`, each narrower than the one before
+const phone = matchMedia('(max-width: 700px)');
+
+/**
+ * Picks the widest layout, from `first` on, in which nothing is cut off.
+ * @param {HTMLElement} region
+ * @param {string} [first]
+ */
+function fit(region, first = 'full') {
+  for (const name of fits.slice(fits.indexOf(phone.matches ? 'cards' : first))) {
+    if (region.dataset.fit !== name) region.dataset.fit = name;
+    if (name === 'cards' || region.scrollWidth <= region.clientWidth) return;
+  }
+}
+
+/**
+ * New rows can only make the layout narrower, so that it does not jump back and forth. A new width starts over.
+ * @param {boolean} isShown
+ */
+function useFittedRegion(isShown) {
+  const ref = useRef(/** @type {HTMLElement | null} */ (null));
+  useLayoutEffect(() => {
+    const region = ref.current;
+    if (!region) return undefined;
+    fit(region);
+    let width = region.offsetWidth;
+    let frame = 0;
+    const observer = new ResizeObserver(() => {
+      cancelAnimationFrame(frame);
+      frame = requestAnimationFrame(() => { // an observer must not resize what it observes
+        fit(region, width === region.offsetWidth ? region.dataset.fit : 'full');
+        width = region.offsetWidth;
+      });
+    });
+    for (const element of [region, ...region.children]) observer.observe(element);
+    return () => {
+      observer.disconnect();
+      cancelAnimationFrame(frame);
+    };
+  }, [isShown]);
+  return ref;
+}
+
 /**
  * `open(row)` turns the first cell into a link. `none` is shown without rows. `sort` is the initial order. With `limit`, that many
  * rows are shown after sorting, and a button adds more.
@@ -42,6 +85,7 @@ function sorted(rows, keyOf, descending) {
 export function Table({label, columns, rows, open, none = 'Nothing to show.', sort, limit = Infinity}) {
   const [order, setOrder] = useState(sort);
   const [added, setAdded] = useState(0);
+  const region = useFittedRegion(rows.length > 0);
   if (rows.length === 0) return typeof none === 'string' ? html`<${Empty} title=${none} />` : none;
   const keyOf = columns.find((column) => column.name === order?.by)?.sort;
   /** @param {Column<Row>} column */
@@ -53,7 +97,7 @@ export function Table({label, columns, rows, open, none = 'Nothing to show.', so
       ? html`<button type="button" onClick=${click}>${column.name}<${Icon} name=${current ? (order?.descending ? 'down' : 'up') : 'sort'} /></button>`
       : html`<span class=${column.class?.includes('actions') ? 'unseen' : undefined}>${column.name}</span>`}</th>`;
   };
-  return html`<div class="scroll" tabindex="0" role="region" aria-label=${label}><table>
+  return html`<div class="scroll" ref=${region} tabindex="0" role="region" aria-label=${label}><table>
     <thead><tr>${columns.map(header)}</tr></thead>
     <tbody>${(keyOf ? sorted(rows, keyOf, order?.descending) : rows).slice(0, limit + added).map((row) => html`<tr key=${row.id}>${columns.map((column, i) => html`
       <td class=${column.class} data-name=${column.name}>${open && i === 0 ? html`<a href=${open(row)}>${column.of(row)}</a>` : column.of(row)}</td>`)}</tr>`)}

@@ -9,7 +9,7 @@ import {Action, html, Loaded, Status, Table, useData} from '../core/ui.js';
 
 /** @type {{name: string, class?: string, of: (x: Actor) => unknown}[]} */
 const columns = [
-  {name: 'Actor', of: (x) => `${'\u2003'.repeat(x.depth)}${x.kind}`},
+  {name: 'Actor', of: (x) => html`<span class="tight">${Array.from({length: x.depth}, () => html`<span class="branch" />`)}${x.kind}</span>`},
   {name: 'Count', class: 'number', of: (x) => count(x.count)},
   {name: 'Restarts', class: 'number', of: (x) => count(x.restarts)},
   {name: 'Mailbox wait', class: 'number', of: (x) => `${(x.wait * 1000).toFixed(1)} ms`},

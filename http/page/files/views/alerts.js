@@ -4,7 +4,7 @@ import {alertTitle} from '../core/format.js';
 import {Notice, PageHeader, Panel} from '../core/layout.js';
 import {useMay} from '../core/me.js';
 import {link} from '../core/route.js';
-import {useZone} from '../core/time.js';
+import {length, useZone} from '../core/time.js';
 import {Action, html, Loaded, say, Status, Table, Time, useData} from '../core/ui.js';
 import {wallTime} from './inputs.js';
 import {Choices, linkWith, Show} from './parts.js';
@@ -33,6 +33,18 @@ function Buttons({alert, reload, primary}) {
 
 const suppression = (x) => html`Notifications suppressed by ${x.held_by.startsWith('silence ') ? html`<a href=${link(['health', 'silences'])}>a silence</a>` : x.held_by}`;
 
+/** The periods in which an alert was open, the newest first. The current one has no `resolved_at`. */
+const outagesOf = (x) => [...x.earlier_outages ?? [], x].reverse();
+const secondsOf = (outage) => Math.max(1, ((outage.resolved_at ? Date.parse(outage.resolved_at) : Date.now()) - Date.parse(outage.started_at)) / 1000);
+const shownOutages = 5;
+
+function Outages({alert}) {
+  const all = outagesOf(alert);
+  return html`${all.slice(0, shownOutages).map((x) => html`<div class="outage"><${Time} value=${x.started_at} />${' '}<span class="quiet">${
+    x.resolved_at ? `lasted ${length(secondsOf(x))}` : `open for ${length(secondsOf(x))}`}</span></div>`)}${all.length > shownOutages && html`
+    <a class="small" href=${link(['health', 'alerts', alert.id])}>${all.length - shownOutages} earlier</a>`}`;
+}
+
 export function AlertList({alerts, reload}) {
   const {rows, hold} = useStill(alerts, (x) => ({...x, state: 'resolved'}));
   const may = useMay('operator');
@@ -42,7 +54,7 @@ export function AlertList({alerts, reload}) {
     {name: 'Severity', class: 'bare', sort: rank, of: (x) => html`<${Status} value=${x.severity} />`},
     {name: 'State', class: 'bare tight', sort: (x) => x.state, of: (x) => html`<${Status} plain value=${x.state} />${x.acknowledged_by && ` by ${x.acknowledged_by}`}${
       x.flapping && html` <span class="tag">flapping</span>`}`},
-    {name: 'Started', class: 'tight', sort: (x) => x.started_at, of: (x) => html`<${Time} value=${x.started_at} />`},
+    {name: 'Started', class: 'bare', sort: (x) => x.started_at, of: (x) => html`<${Outages} alert=${x} />`},
     ...(may ? [{name: 'Actions', class: 'actions', of: (x) => html`<${Buttons} alert=${x} reload=${reload} />`}] : []),
   ]} /></div>`;
 }
@@ -106,6 +118,7 @@ export function Alert({name: id, path, query}) {
     })}</ol></${Panel}>
     <${Panel} title="Details"><dl class="facts"><dt>Started</dt><dd><${Time} value=${x.started_at} /></dd>
       ${x.resolved_at && html`<dt>Resolved</dt><dd><${Time} value=${x.resolved_at} /></dd>`}
+      <dt>Duration</dt><dd>${length(secondsOf(x))}${!x.resolved_at && ' so far'}</dd>
       ${x.reopens_at && html`<dt>Raised again</dt><dd><${Time} value=${x.reopens_at} /> if it still fails, or as soon as it gets worse</dd>`}
       ${x.monitor && html`<dt>Monitor</dt><dd><a href=${link(['health', 'monitors', x.monitor])}>${x.monitor}</a></dd>`}
       <dt>Resource</dt><dd><a href=${x.resource_type === 'receiver' ? link(['admin', 'receivers']) : link(['health', 'metrics'], {of: resource, name: x.metric})}>${x.resource_type} ${x.resource_id}</a></dd>

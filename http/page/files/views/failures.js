@@ -2,7 +2,7 @@
 // Failed tasks that have not recovered, grouped by the node by task type and normalized error.
 import {get} from '../core/api.js';
 import {Sparkline, TimeChart} from '../core/charts.js';
-import {count, plural} from '../core/format.js';
+import {count, failureTitle, plural} from '../core/format.js';
 import {Empty, Notice, PageHeader, Panel, Stat} from '../core/layout.js';
 import {go, link} from '../core/route.js';
 import {SearchBox} from '../core/search.js';
@@ -58,7 +58,7 @@ function Groups({query}) {
   const page = found.data;
   /** @type {Column<FailureGroup>[]} */
   const columns = [
-    {name: 'Error', sort: (group) => group.pattern, of: (group) => html`<a class="pattern" href=${link(['failures', group.id], filter)}>${group.pattern || group.kind}</a>
+    {name: 'Error', sort: (group) => group.pattern, of: (group) => html`<a class="pattern" href=${link(['failures', group.id], filter)}>${failureTitle(group)}</a>
       <small class="quiet clip">Latest: <a href=${link(['tasks', group.example.id])}>${group.example.name}</a> · ${group.kind.replace('_', ' ')}</small>`},
     {name: 'Type', class: 'tight bare', sort: (group) => group.task_type, of: (group) => html`<span class="tag">${group.task_type}</span>`},
     {name: 'Tasks', class: 'number', sort: (group) => group.count, of: (group) => html`<b>${count(group.count)}</b>${
@@ -111,7 +111,7 @@ function Group({id, query}) {
   if (!group) return html`<${PageHeader} title="Failure group" parent=${parent} /><${Loaded} of=${found}>${page?.complete
     ? html`<${Empty} title="No failed tasks are left in this group."><p>They have recovered or were deleted.</p></${Empty}>` : incomplete}</${Loaded}>`;
   const hours = group.trend.map((_, i) => Date.parse(page.time) - (group.trend.length - 1 - i) * 3_600_000);
-  return html`<${PageHeader} title=${group.pattern || group.kind} parent=${parent} meta="${group.task_type} · ${group.kind.replace('_', ' ')}">
+  return html`<${PageHeader} title=${failureTitle(group)} parent=${parent} meta="${group.task_type} · ${group.kind.replace('_', ' ')}">
       <${RetryGroup} class="main" group=${group} filter=${filterOf(query)} done=${found.reload} /></${PageHeader}>
     <${Loaded} of=${found}>${incomplete}
       <div class="stats"><${Stat} label="Failed tasks" value=${count(group.count)} tone="bad" hint=${group.retrying > 0 && `${count(group.retrying)} retrying`} />

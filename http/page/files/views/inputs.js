@@ -28,6 +28,18 @@ export const exactDuration = (seconds) => durationParts(seconds).map((x) => `${x
 export const durationText = (seconds) => durationParts(seconds ?? 0).map((x) => `${x.count}${x.short}`).join('');
 
 /**
+ * The milliseconds of a duration such as `1h30m`, `90 min` or `+2d`; null for other text.
+ * @param {string} text
+ */
+export function readDuration(text) {
+  const sizes = new Map([['w', 7 * 86400000], ...units.flatMap(([short, long, size]) => /** @type {[string, number][]} */ ([[short, size], [long, size]]))]);
+  const part = /(\d+(?:\.\d+)?)\s*(ms|min|[wdhms])\s*/g;
+  const parts = [...text.matchAll(part)];
+  if (parts.length === 0 || !/^\s*\+?$/.test(text.replace(part, ''))) return null;
+  return Math.round(parts.reduce((sum, [, count, unit]) => sum + Number(count) * (sizes.get(unit) ?? 0), 0));
+}
+
+/**
  * An error that a form shows at one of its fields.
  * @param {string} field
  * @param {string} message

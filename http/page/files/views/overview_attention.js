@@ -1,7 +1,7 @@
 // @ts-check
 // The overview's list of problems, each with a link to its cause and, where there is one, the action that fixes it.
 import {get, post} from '../core/api.js';
-import {alertTitle, count, plural} from '../core/format.js';
+import {alertTitle, count, failureTitle, plural} from '../core/format.js';
 import {Loading, Panel} from '../core/layout.js';
 import {useMay} from '../core/me.js';
 import {link} from '../core/route.js';
@@ -73,7 +73,7 @@ async function failures(signal) {
     id: group.id, status: group.retrying === group.count ? 'retrying' : 'failed',
     kind: Object.entries({failed: group.count - group.held, held: group.held}).filter(([, n]) => n > 0)
       .map(([word, n]) => `${count(n)}${page.complete ? '' : '+'} ${word}`).join(', '),
-    title: group.pattern || group.kind, href: link(['failures', group.id]), time: group.last_seen,
+    title: failureTitle(group), href: link(['failures', group.id]), time: group.last_seen,
     detail: `${group.task_type}${group.retrying ? `, ${count(group.retrying)} retrying` : ''}`,
     action: (done) => html`<${RetryGroup} class="small" group=${group} done=${done} />`})), link(['failures']), 'failure group', page.total_groups);
 }

@@ -8,18 +8,41 @@ import {currentZone, useZone} from '../core/time.js';
 import {Action, Field, html, Loaded, say, Status, Table, useData, useState} from '../core/ui.js';
 import {apiPath, Editor} from './editor.js';
 import {useForm} from './form.js';
-import {readTime, wallTime} from './inputs.js';
+import {fieldError, readDuration, readTime, wallTime} from './inputs.js';
 import {Show, Submit, windowsText, ZoneField} from './parts.js';
 
 /**
  * @typedef {{days: string[], from: string, to: string}} Hours
  * @typedef {Partial<Record<typeof matchers[number][0], string | null>>} Matchers
  * @typedef {Matchers & {name: string, active: boolean, reason: string, by: string | null, starts_at: string, ends_at: string | null,
- *   hours: Hours[], time_zone: string}} Silence
+ *   hours: Hours[], time_zone: string, matches?: {count: number}}} Silence
  */
 
 const kind = {noun: 'silence', title: 'Silences', list: ['health', 'silences'], listOnly: true};
 const matchers = /** @type {const} */ ([['monitor', 'Monitor'], ['resource_type', 'Resource type'], ['resource_id', 'Resource'], ['metric', 'Metric'], ['node', 'Node']]);
+
+/** The pattern for schedules that the silence has in `resource_id`; empty if it has none. @param {Matchers} x */
+const scheduleOf = (x) => (x.resource_type === 'schedule' && x.resource_id) || '';
+
+/** @param {Matchers} x */
+const scopeText = (x) => [scheduleOf(x) && `Schedule: ${scheduleOf(x)}`,
+  ...matchers.map(([name, title]) => x[name] && !(scheduleOf(x) && name.startsWith('resource_')) && `${title}: ${x[name]}`)].filter(Boolean).join(', ');
+
+/**
+ * A duration as the start counts from now, and as the end from the start, if that is still to come.
+ * @param {{start: string, end: string}} text as it was typed
+ * @param {{start: string, end: string}} shown the times of `old`
+ * @param {Partial<Silence>} old
+ * @param {string} zone
+ */
+function readPeriod(text, shown, old, zone) {
+  const [delay, lasting] = [readDuration(text.start), readDuration(text.end)];
+  const start = text.start === shown.start ? old.starts_at : delay === null ? readTime(text.start, 'starts_at', zone) || undefined : `+${delay}ms`;
+  if (text.end === shown.end || lasting === null)
+    return {starts_at: start, ends_at: text.end === shown.end ? old.ends_at : readTime(text.end, 'ends_at', zone) || null};
+  const later = delay === null && start && Date.parse(start) > Date.now();
+  return {starts_at: start, ends_at: later ? new Date(Date.parse(start) + lasting).toISOString() : `+${(delay ?? 0) + lasting}ms`};
+}
 
 /**
  * `fields(wrong)` renders a silence, and `read(sent)` returns it. Further time windows of `old` are kept.
@@ -29,18 +52,22 @@ function useSilence(old) {
   const [recurring, setRecurring] = useState(Boolean(old.hours?.length));
   const [zone] = useState(currentZone);
   const [window, ...others] = old.hours ?? [];
-  const end = old.ends_at ? wallTime(old.ends_at, zone) : '';
+  const shown = {start: old.starts_at ? wallTime(old.starts_at, zone) : '', end: old.ends_at ? wallTime(old.ends_at, zone) : ''};
+  const patterns = scheduleOf(old) ? {...old, resource_type: '', resource_id: ''} : old;
   const read = (/** @type {Record<string, string>} */ sent) => {
-    const until = sent.ends_at.trim();
+    if (sent.schedule && (sent.monitor || sent.resource_type || sent.resource_id || sent.metric))
+      throw fieldError('schedule', 'A schedule has no monitor, resource or metric. Clear those fields, or create a second silence for them.');
     return {
-      ...Object.fromEntries(matchers.map(([name]) => [name, sent[name] || null])), reason: sent.reason, starts_at: old.starts_at,
-      ends_at: until === end ? old.ends_at : readTime(/^\d[\d.]*[a-z]/.test(until) ? `+${until}` : until, 'ends_at', zone) || null,
+      ...Object.fromEntries(matchers.map(([name]) => [name, sent[name] || null])), reason: sent.reason,
+      ...(sent.schedule && {resource_type: 'schedule', resource_id: sent.schedule}),
+      ...readPeriod({start: sent.starts_at.trim(), end: sent.ends_at.trim()}, shown, old, zone),
       ...(recurring && {time_zone: sent.time_zone, hours: [{days: sent.days.replaceAll(' ', '') || undefined, from: sent.from, to: sent.to}, ...others]}),
     };
   };
   const fields = (/** @type {(name: string) => string} */ wrong) => html`
     <p class="quiet">Matching alerts still appear, but send no notifications. An empty field matches everything, and * is a wildcard.</p>
-    <div class="pair">${matchers.map(([name, title]) => html`<${Field} name=${title} error=${wrong(name)}><input name=${name} defaultValue=${old[name]} /></${Field}>`)}</div>
+    <div class="pair">${[matchers[0], /** @type {const} */ (['schedule', 'Schedule']), ...matchers.slice(1)].map(([name, title]) => html`
+      <${Field} name=${title} error=${wrong(name)}><input name=${name} defaultValue=${name === 'schedule' ? scheduleOf(old) : patterns[name]} /></${Field}>`)}</div>
     <div class="chips" role="group" aria-label="Timing">${[false, true].map((x) => html`
       <button type="button" class="chip" aria-pressed=${x === recurring} onClick=${() => setRecurring(x)}>${x ? 'Recurring' : 'One time'}</button>`)}</div>
     ${recurring && html`<div class="pair"><${Field} name="Days" hint="Such as mon-fri, sun. Empty: every day" error=${wrong('hours')}>
@@ -48,8 +75,10 @@ function useSilence(old) {
       <${ZoneField} value=${window ? old.time_zone : zone} error=${wrong('time_zone')} />
       <${Field} name="From"><input name="from" type="time" required defaultValue=${window?.from ?? '02:00'} /></${Field}>
       <${Field} name="To"><input name="to" type="time" required defaultValue=${window?.to ?? '04:00'} /></${Field}></div>`}
-    <div class="pair"><${Field} key=${recurring} name="Ends" hint=${`After a duration such as 2h, or at 2030-06-01 12:00 (${zone})`} error=${wrong('ends_at')}>
-      <input name="ends_at" required=${!recurring} placeholder=${recurring ? 'Never' : ''} defaultValue=${end || (recurring ? '' : '2h')} /></${Field}>
+    <div class="pair"><${Field} name="Starts" hint=${`After a delay such as 3h, or at 2030-06-01 10:00 (${zone})`} error=${wrong('starts_at')}>
+      <input name="starts_at" placeholder="Now" autocomplete="off" defaultValue=${shown.start} /></${Field}>
+    <${Field} key=${recurring} name="Ends" hint="After a duration such as 2h, or at 2030-06-01 12:00" error=${wrong('ends_at')}>
+      <input name="ends_at" required=${!recurring} placeholder=${recurring ? 'Never' : ''} defaultValue=${shown.end || (recurring ? '' : '2h')} /></${Field}>
     <${Field} name="Reason" error=${wrong('reason')}><input name="reason" required autocomplete="off" defaultValue=${old.reason} /></${Field}></div>`;
   return {read, fields};
 }
@@ -61,8 +90,10 @@ function useSilence(old) {
 export function NewSilence({first = {}, done}) {
   const silence = useSilence(first);
   const form = useForm(async (/** @type {Record<string, string>} */ sent) => {
-    await post('silences', silence.read(sent));
-    say('Silence created');
+    /** @type {Silence & {warnings?: string[]}} */
+    const {warnings, matches} = await post('silences', silence.read(sent));
+    if (!warnings) say('Silence created');
+    else say(`Silence created, but ${matches?.count ? 'it leaves out a schedule or resource with a matching name' : 'it matches nothing now'}.`, true);
     done();
   });
   return html`<form class="editor" onSubmit=${form.submit}>${silence.fields(form.wrong)}${form.problem}
@@ -87,7 +118,7 @@ const hasExpired = (x) => !x.active && x.ends_at !== null && Date.parse(x.ends_a
 const stateOf = (x) => (x.active ? ['paused', 'active'] : hasExpired(x) ? ['skipped', 'expired'] : ['queued', 'scheduled']);
 
 export function Silences() {
-  const found = useData((signal) => get('silences', {}, signal), [], {every: 30000});
+  const found = useData((signal) => get('silences', {matches: true}, signal), [], {every: 30000});
   const may = useMay('operator');
   const zone = useZone();
   const end = (/** @type {Silence} */ x) => async () => {
@@ -97,14 +128,15 @@ export function Silences() {
   };
   /** @type {import('../core/table.js').Column<Silence>[]} */
   const columns = [
-    {name: 'Matches', of: (x) => matchers.filter(([name]) => x[name]).map(([name, title]) => `${title}: ${x[name]}`).join(', ') || 'All alerts'},
+    {name: 'Matches', of: (x) => html`${scopeText(x) || 'All alerts'} ${x.matches?.count === 0 && !hasExpired(x) && html`<${Status} value="warning" word="matches nothing" />`}`},
     {name: 'State', class: 'bare', sort: (x) => stateOf(x)[1], of: (x) => html`<${Status} value=${stateOf(x)[0]} word=${stateOf(x)[1]} />`},
     {name: 'Repeats', of: (x) => (x.hours.length ? windowsText(x.hours, x.time_zone) : '')},
+    {name: 'Starts', class: 'tight', sort: (x) => x.starts_at, of: (x) => wallTime(x.starts_at, zone).slice(0, 16)},
     {name: 'Ends', class: 'tight', sort: (x) => x.ends_at, of: (x) => (x.ends_at ? wallTime(x.ends_at, zone).slice(0, 16) : 'Never')},
     {name: 'Reason', class: 'wide', of: (x) => `${x.reason}${x.by ? ` (${x.by})` : ''}`},
   ];
   if (may) columns.push({name: 'Actions', class: 'actions', of: (x) => html`<span class="row"><a class="button" href=${link([...kind.list, x.name])}>Edit</a>
-    <${Action} class="danger" act=${end(x)} ask=${{text: 'Delete this silence?', detail: 'Alerts that are still open send their notifications.', yes: 'Delete'}}>Delete</${Action}></span>`});
+    <${Action} class="danger" act=${end(x)} ask=${{text: 'Delete this silence?', detail: 'Open alerts that were not delivered yet send their notifications.', yes: 'Delete'}}>Delete</${Action}></span>`});
   const form = (/** @type {() => void} */ close) => html`<${NewSilence} done=${() => {
     close();
     found.reload();

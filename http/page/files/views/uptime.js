@@ -13,7 +13,7 @@ import {amount, word, worstFirst} from './values.js';
  *   clear: number | null, for: number, bad_when: string}} Reading
  * @typedef {{resource_type: string, resource_id: string, status: string, readings: Reading[]}} Resource
  * @typedef {{name: string, interval: number, status: string, resources: Resource[]}} Monitor
- * @typedef {{time: string, count: number, mean: number}} Point
+ * @typedef {{time: string, count: number, mean: number, max: number}} Point
  */
 
 /** The periods of a bar: [value in the URL, title, seconds]. Without seconds, each bar is one check interval. */
@@ -29,7 +29,7 @@ const mainMetrics = ['latency_ms', 'duration_s', 'cpu_percent', 'used_percent', 
 export const uptimeText = (value) => (typeof value === 'number' ? `${Math.floor(value * 100 + 1e-6) / 100}%` : '–');
 
 /**
- * The mean of a metric in each of `slots` equal steps that end now; null where there is no sample.
+ * The mean and the maximum of a metric in each of `slots` equal steps that end now; null where there is no sample.
  * @param {{resource: string, name: string, monitor: Monitor, period: string, slots: number}} series
  */
 function useBuckets({resource, name, monitor, period, slots}) {
@@ -44,11 +44,27 @@ function useBuckets({resource, name, monitor, period, slots}) {
     const buckets = Array.from({length: slots}, (_, i) => {
       const inside = points.filter((x) => stepOf(x.time) === last - slots + 1 + i);
       const samples = inside.reduce((sum, x) => sum + x.count, 0);
-      return {time: (last - slots + 1 + i) * step * 1000, mean: samples ? inside.reduce((sum, x) => sum + x.mean * x.count, 0) / samples : null};
+      return {time: (last - slots + 1 + i) * step * 1000, mean: samples ? inside.reduce((sum, x) => sum + x.mean * x.count, 0) / samples : null,
+        max: Math.max(...inside.map((x) => x.max))};
     });
     return {buckets, partial};
   }, [resource, name, step, slots, monitor.status], {every: 30000});
   return {...found, step};
+}
+
+// By the values of the series `severity`, which has samples only while a monitor is up but not healthy.
+const severities = ['healthy', 'degraded', 'no_data', 'critical'];
+
+/**
+ * The status that a bar shows, and its description.
+ * @param {number | null} uptime in percent
+ * @param {string} worst the worst status of the period, apart from outages
+ */
+function barOf(uptime, worst) {
+  if (uptime === null) return {status: 'no_data', text: 'no data'};
+  const note = worst === 'healthy' ? '' : `, ${worst.replace('_', ' ')}`;
+  if (uptime >= 100) return {status: worst, text: `up${note}`};
+  return {status: uptime > 50 && worst !== 'critical' ? 'degraded' : 'down', text: uptime > 0 ? `up ${percent(uptime)}${note}` : 'down'};
 }
 
 /**
@@ -57,16 +73,24 @@ function useBuckets({resource, name, monitor, period, slots}) {
  */
 export function HeartbeatBar({monitor, period, slots = 24, ends}) {
   const zone = useZone();
-  const {data, error, step} = useBuckets({resource: `monitor/${monitor.name}`, name: 'uptime', monitor, period, slots});
+  const series = {resource: `monitor/${monitor.name}`, monitor, period, slots};
+  const {data: uptimes, error: uptimeError, step} = useBuckets({...series, name: 'uptime'});
+  const worst = useBuckets({...series, name: 'severity'});
+  const error = uptimeError ?? worst.error;
   if (error) return html`<span class="quiet small" title=${error.message}>History unavailable</span>`;
+  const data = worst.data && uptimes; // uptime alone could be green for a critical period
   const buckets = data?.buckets ?? [];
-  const items = buckets.slice(Math.max(0, buckets.findIndex((x) => x.mean !== null))).map(({time, mean}) => ({
-    status: mean === null ? 'no_data' : mean >= 100 ? 'up' : mean > 50 ? 'degraded' : 'down',
-    title: `${wallTime(time, zone)}: ${mean === null ? 'no data' : mean >= 100 ? 'up' : mean > 0 ? `up ${percent(mean)}` : 'down'}`,
-  }));
-  const known = items.filter((x) => x.status !== 'no_data');
-  const label = `${plural(known.length, 'period')} of ${exactDuration(step)} with data, ${known.filter((x) => x.status !== 'up').length} with downtime`;
-  return html`<${Strip} items=${known.length ? items : []} slots=${slots} label=${label} />${data?.partial && html` <span class="tag">partial</span>`}
+  const current = severities.indexOf(monitor.status === 'unhealthy' ? 'critical' : monitor.status); // it may not have been sampled yet
+  const items = buckets.slice(Math.max(0, buckets.findIndex((x) => x.mean !== null))).map(({time, mean}) => {
+    const sampled = worst.data?.buckets.find((x) => x.time === time)?.max ?? 0;
+    const {status, text} = barOf(mean, severities[Math.max(0, sampled, time === buckets.at(-1)?.time ? current : 0)] ?? 'critical');
+    return {status, uptime: mean, title: `${wallTime(time, zone)}: ${text}`};
+  });
+  const known = items.filter((x) => x.uptime !== null);
+  const down = known.filter((x) => Number(x.uptime) < 100).length;
+  const others = known.filter((x) => x.status !== 'healthy').length - down;
+  const label = `${plural(known.length, 'period')} of ${exactDuration(step)} with data, ${down} with downtime${others ? `, ${others} up but not healthy` : ''}`;
+  return html`<${Strip} items=${known.length ? items : []} slots=${slots} label=${label} />${(data?.partial || worst.data?.partial) && html` <span class="tag">partial</span>`}
     ${ends && data && html`<div class="strip-ends"><${Time} value=${new Date(buckets[0].time).toISOString()} /><span>Each bar: ${exactDuration(step)}</span><span>now</span></div>`}`;
 }
 

@@ -14,6 +14,8 @@ export function amount(value, unit = '') {
   if (typeof value === 'boolean' || unit === 'bool') return value ? 'yes' : 'no';
   if (typeof value !== 'number') return value.rawJSON ?? String(value);
   if (unit === 's') return value ? length(value) : '0 s';
+  if (unit === 'ms' && value >= 10000) return length(value / 1000);
+  if (unit === 'B' && value >= 1024) return value >= 1048576 ? amount(value / 1048576, 'MB') : amount(value / 1024, 'kB');
   if (unit === 'MB' && value >= 1024) return amount(value / 1024, 'GB');
   const size = Math.abs(value);
   const text = value.toLocaleString('en', {maximumFractionDigits: size >= 100 ? 0 : size >= 10 ? 1 : 2});
