@@ -89,7 +89,7 @@ function useFleet() {
     edges.reload();
     work.reload();
   };
-  const notices = html`${cluster.data?.waiting_for && html`<${Notice} role="status"><p>This node has not joined a cluster yet: ${cluster.data.waiting_for}</p></${Notice}>`}
+  const notices = html`${cluster.data?.waiting_for && html`<${Notice} role="status"><p>This node is not ready and is waiting for ${cluster.data.waiting_for}</p></${Notice}>`}
     ${edges.error && html`<${Notice} role="status"><p>Edge nodes may be missing or out of date: ${edges.error.message}</p></${Notice}>`}
     ${work.error && html`<${Notice} role="status"><p>Usage and health may be missing or out of date: ${work.error.message}</p></${Notice}>`}`;
   return {cluster: edges.loading ? {...cluster, data: undefined} : cluster, nodes, reload, notices};
