@@ -80,6 +80,7 @@ schedule_links generator_state::make_schedule_links() {
             });
   };
   x.read_run = [this](const task_id& id, const auto& done) { read_run(id, done); };
+  x.read_retry = [this](const task_id& id, const auto& done) { read_retry(id, done); };
   x.wake = [this](std::optional<std::chrono::microseconds> delay) {
     slot_timer_ = ++last_timer_;
     if (delay)
@@ -112,6 +113,27 @@ void generator_state::read_run(const task_id& id,
         else
           done(std::move(error));
       });
+}
+
+void generator_state::read_retry(const task_id& id,
+                                 const std::function<void(caf::expected<std::optional<schedule_retry>>)>& done) {
+  const auto& replica = replicas_[control_partition];
+  const auto failed = [done](caf::error& error) {
+    if (describe(error).code == ec::not_found)
+      done(std::optional<schedule_retry>{});
+    else
+      done(std::move(error));
+  };
+  self_->request(replica, load_timeout, get_request{id})
+    .then(
+      [this, replica, done, failed](const task_record& run) {
+        if (const auto retry = completed_retry_of(run); retry.is_nil())
+          done(std::optional<schedule_retry>{});
+        else
+          self_->request(replica, load_timeout, get_request{retry})
+            .then([run, done](const task_record& x) { done(std::optional{schedule_retry_of(run, x)}); }, failed);
+      },
+      failed);
 }
 
 void generator_state::ask_servers(const std::function<void(caf::expected<std::vector<std::string>>)>& done) {
@@ -279,20 +301,27 @@ void generator_state::applied(const applied_entry& entry) {
       schedules_->run_ended(spec.origin.id, spec.id);
       schedules_are_due = true;
     }
+    if (change.kind == change_kind::ended && change.state.status == task_status::completed &&
+        entry.partition == control_partition)
+      if (const auto earlier = spec.further.get(retry_ancestors); earlier && !earlier->empty()) {
+        schedules_->task_retried(earlier->back());
+        schedules_are_due = true;
+      }
   }
   if (entry.partition == control_partition) { // the others have copies of its settings
-    auto declared = declared_types_;
     for (const auto& [key, value] : entry.settings) {
       if (key == interval_setting && value.empty())
         set_interval(options_.interval);
-      if (auto type = declared_type(key)) {
-        if (value.empty())
-          declared.erase(*type);
-        else
-          declared.insert(*type);
+      const auto type = declared_type(key);
+      if (type && value.empty()) {
+        auto rest = declared_types_;
+        rest.erase(*type);
+        declare_types(rest);
+      } else if (type && declared_types_.insert(*type).second) {
+        types_.insert(*type);
+        self_->send(worker_, known_types{{*type}, true});
       }
     }
-    declare_types(declared);
     for (const auto& x : entry.documents)
       schedules_->applied(x);
   }

@@ -37,6 +37,7 @@ private:
   keeper_links make_links();
   schedule_links make_schedule_links();
   void read_run(const task_id& id, const std::function<void(caf::expected<std::optional<ended_run>>)>& done);
+  void read_retry(const task_id& id, const std::function<void(caf::expected<std::optional<schedule_retry>>)>& done);
   void ask_servers(const std::function<void(caf::expected<std::vector<std::string>>)>& done);
   void ask_nodes(const census_taker& done);
   rule_links make_rule_links();

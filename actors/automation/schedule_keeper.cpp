@@ -80,11 +80,18 @@ void schedule_keeper::read_on() {
 
 void schedule_keeper::load(schedule_record x, bool last_task_unfinished) {
   auto name = x.name;
-  for (const auto& id : unrecorded_runs(x)) // they may have ended while no generator ran
-    run_ended(name, id);
+  catch_up_with(name, x);
   if (auto fault = book_.load(std::move(x), last_task_unfinished))
     log_line(severity::error, "generator", "stored schedule is no longer valid",
              {{"schedule", name}, {"reason", fault.message}});
+}
+
+// Runs and their retries may have ended while no generator ran.
+void schedule_keeper::catch_up_with(const std::string& name, const schedule_record& history) {
+  for (const auto& id : unrecorded_runs(history))
+    run_ended(name, id);
+  for (const auto& id : retryable_runs(history))
+    task_retried(id);
 }
 
 // A change that nobody waited for any more.
@@ -117,6 +124,7 @@ void schedule_keeper::look() {
     return;
   look_at_clock();
   read_runs();
+  read_retries();
   store_node_histories();
   if (changes_.under_way() < max_changes_under_way)
     for (auto& change : book_.take_due(links_.clock(), max_changes_under_way - changes_.under_way())) {
@@ -142,14 +150,39 @@ void schedule_keeper::read_runs() {
         sleep();
         return;
       }
-      if (auto& ended = *x; ended && belongs_to_history(run.first, *ended)) {
-        if (has_node_history({run.first, ended->node}))
-          nodes_.record(*book_.find(run.first), *ended);
-        book_.run_ended(run.first, std::move(*ended));
-      }
+      if (auto& ended = *x; ended && belongs_to_history(run.first, *ended))
+        record(run.first, std::move(*ended));
       look();
     });
   }
+}
+
+// They leave half of the reads to the runs, because a bulk retry of other tasks may queue many.
+void schedule_keeper::read_retries() {
+  while (!retried_.empty() && runs_being_read_ < max_changes_under_way / 2) {
+    const auto id = retried_.front();
+    retried_.pop_front();
+    ++runs_being_read_;
+    links_.read_retry(id, [this, id](caf::expected<std::optional<schedule_retry>> x) {
+      --runs_being_read_;
+      if (!x) {
+        retried_.push_back(id);
+        sleep();
+        return;
+      }
+      if (auto& retry = *x)
+        record(retry->schedule, std::move(retry->run));
+      look();
+    });
+  }
+}
+
+void schedule_keeper::record(const std::string& name, ended_run run) {
+  if (run.is_retried)
+    task_retried(run.id);
+  if (has_node_history({name, run.node}))
+    nodes_.record(*book_.find(name), run);
+  book_.run_ended(name, std::move(run));
 }
 
 // An edge node can name any schedule as the origin of its run.
@@ -168,7 +201,8 @@ void schedule_keeper::look_at_clock() {
 // ends.
 void schedule_keeper::sleep() {
   auto due = book_.next_due();
-  if ((!unread_.empty() && !reading_) || (!unread_runs_.empty() && runs_being_read_ == 0) || nodes_.has_batch()) {
+  if ((!unread_.empty() && !reading_) || (!(unread_runs_.empty() && retried_.empty()) && runs_being_read_ == 0) ||
+      nodes_.has_batch()) {
     links_.wake(read_again);
   } else if (!due || changes_.under_way() >= max_changes_under_way) {
     links_.wake(std::nullopt);

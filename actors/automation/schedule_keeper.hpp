@@ -21,6 +21,9 @@ struct schedule_links : keeper_links {
   std::function<void(std::optional<std::chrono::microseconds>)> wake;
   /// For schedules that run on each node. An error: the nodes are not known now.
   std::function<void(std::function<void(caf::expected<node_census>)>)> ask_nodes;
+  /// Reads the retry that has completed in place of this task; nothing if there is none, or the task is no run.
+  std::function<void(const task_id&, std::function<void(caf::expected<std::optional<schedule_retry>>)>)> read_retry =
+    [](const task_id&, const auto& done) { done(std::optional<schedule_retry>{}); };
 };
 
 /// Keeps the schedules: their slots make tasks, clients change them. The tasks of slots go into the log in one entry
@@ -49,6 +52,8 @@ public:
   bool task_ended(const task_id& id) { return book_.task_ended(id); }
   /// A task of this schedule ended. The next `look` reads its outcome, which then goes into the schedule's history.
   void run_ended(const std::string& name, const task_id& id) { unread_runs_.emplace_back(name, id); }
+  /// A retry of this task may have completed. If the task is a run, the next `look` records that retry.
+  void task_retried(const task_id& id) { retried_.push_back(id); }
 
   caf::expected<schedules_reply> list() const;
   caf::expected<schedule_record> find(const std::string& name) const;
@@ -72,6 +77,9 @@ private:
   void take(const std::string& name, const std::string* value);
   void load(schedule_record x, bool last_task_unfinished);
   void read_runs();
+  void read_retries();
+  void record(const std::string& name, ended_run run);
+  void catch_up_with(const std::string& name, const schedule_record& history);
   void look_at_clock();
   void sleep();
   void propose(schedule_change change, std::function<void(const failure&)> done);
@@ -101,6 +109,7 @@ private:
   clock_watch watch_clock_;
   std::deque<schedule_record> unread_;                      // whose last task was not asked for yet
   std::deque<std::pair<std::string, task_id>> unread_runs_; // schedule and task
+  std::deque<task_id> retried_;                             // whose retry was not read yet
   size_t runs_being_read_ = 0;
   bool reading_ = false;
   bool all_loaded_ = false; // or in `unread_`

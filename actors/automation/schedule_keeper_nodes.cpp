@@ -19,8 +19,7 @@ void schedule_keeper::adopt_node_histories() {
     for (auto& one : nodes_.list(name)) {
       schedule_record runs;
       runs.history = std::move(one.history);
-      for (const auto& id : unrecorded_runs(runs))
-        run_ended(name, id);
+      catch_up_with(name, runs);
     }
   }
   for (const auto& record : book_.list())

@@ -6,6 +6,7 @@
 #include "actors/state/edge_run.hpp"
 #include "config/text/run_note.hpp"
 #include "messages/front_bytes.hpp"
+#include "messages/retry.hpp"
 #include "messages/task_output.hpp"
 
 #include <algorithm>
@@ -81,6 +82,25 @@ void record_node_success(std::vector<schedule_slot>& history, std::vector<schedu
   });
 }
 
+void record_retry(schedule_record& record, const ended_run& retry) {
+  const auto runs = retryable_runs(record);
+  if (std::find(runs.begin(), runs.end(), retry.retry_of) == runs.end() || slot_of(record, retry.id) != nullptr)
+    return;
+  auto slot = *slot_of(record, retry.retry_of);
+  slot.time += std::chrono::microseconds{1}; // the history of an edge node is sorted by time
+  slot.task = retry.id;
+  slot.note = retry.note;
+  note_slot(record, std::move(slot));
+  auto& history = record.history;
+  if (runs_on_each_node(record.definition)) {
+    history.front().note.clear();
+    record_node_success(history, history.begin(), retry);
+    return;
+  }
+  std::rotate(history.begin(), std::next(history.begin()),
+              std::find_if(history.begin(), history.end(), [&](const auto& x) { return x.task == retry.retry_of; }));
+}
+
 } // namespace
 
 ended_run ended_run_of(const task_record& task, const std::vector<log_entry>& output) {
@@ -95,7 +115,27 @@ ended_run ended_run_of(const task_record& task, const std::vector<log_entry>& ou
   }
   auto by_hand = spec.unique_key.find(":hand-") != std::string::npos;
   auto slot = spec.scheduled_at.value_or(spec.created_at);
-  return {spec.id, write_run_note(note), by_hand, slot, spec.created_at, spec.placement.node, is_edge_run(spec, state)};
+  return {spec.id,
+          write_run_note(note),
+          by_hand,
+          slot,
+          spec.created_at,
+          spec.placement.node,
+          is_edge_run(spec, state),
+          !completed_retry_of(task).is_nil()};
+}
+
+task_id completed_retry_of(const task_record& run) {
+  const auto link = run.spec.further.get(retried_by).value_or(retry_link{});
+  const auto counts = run.spec.origin.kind == origin_kind::schedule && run.state.status != task_status::completed;
+  return counts && link.status == task_status::completed ? link.id : task_id{};
+}
+
+schedule_retry schedule_retry_of(const task_record& run, const task_record& retry) {
+  schedule_retry result{run.spec.origin.id, ended_run_of(retry, {})};
+  result.run.node = run.spec.placement.node;
+  result.run.retry_of = run.spec.id;
+  return result;
 }
 
 ended_run deleted_run(const task_id& id) { return {id, write_run_note({"unknown"})}; }
@@ -108,7 +148,27 @@ std::vector<task_id> unrecorded_runs(const schedule_record& record) {
   return result;
 }
 
+std::vector<task_id> retryable_runs(const schedule_record& record) {
+  std::vector<task_id> result;
+  if (runs_on_each_node(record.definition)) {
+    for (const auto& x : standing_failures(record))
+      result.push_back(x.id);
+    return result;
+  }
+  for (const auto& x : record.history) {
+    if (!has_run_outcome(x))
+      continue;
+    if (!hides_failures(x.note))
+      result.push_back(x.task);
+    if (hides_failures(x.note) || is_failed_run(x.note)) // a cancelled run leaves the failure before it in force
+      break;
+  }
+  return result;
+}
+
 void record_run(schedule_record& record, const ended_run& run) {
+  if (!run.retry_of.is_nil())
+    return record_retry(record, run);
   auto& history = record.history;
   auto slot = std::find_if(history.begin(), history.end(), [&](const auto& x) { return x.task == run.id; });
   if (slot == history.end()) {

@@ -344,4 +344,43 @@ TEST_F(ScheduleAlertsTest, RemovingTheScheduleResolvesItsAlertEvenWithoutALeader
   EXPECT_THAT(alerts(), IsEmpty());
 }
 
+TEST_F(ScheduleAlertsTest, OnlyACompletedRetryOfTheNewestRunResolvesTheAlert) {
+  task_id_generator ids{78};
+  const auto retry = [&](const assignment& x) {
+    const retry_command command{x.task.spec->id, ids.next(time(), control_partition)};
+    ask<propose_reply>(links.scheduler, propose_request{{command}});
+    pass(1s);
+    return next_run();
+  };
+  const auto older = next_run();
+  fail(older);
+  const auto newest = next_run();
+  fail(newest);
+  succeed(retry(older));
+  EXPECT_EQ(alerts().size(), 1U);
+  const auto first_retry = retry(newest);
+  fail(first_retry);
+  EXPECT_EQ(alerts().size(), 1U);
+  const auto second_retry = retry(first_retry);
+  succeed(second_retry);
+  EXPECT_THAT(alerts(), IsEmpty());
+  reboot();
+  EXPECT_THAT(alerts(), IsEmpty());
+  ASSERT_EQ(history().size(), 3U);
+  EXPECT_EQ(history().at(0).task, second_retry.task.spec->id);
+  EXPECT_EQ(history().at(1).task, newest.task.spec->id);
+}
+
+TEST_F(ScheduleAlertsTest, ARetryThatCompletesWithoutAGeneratorIsFoundByTheNextOne) {
+  const auto run = next_run();
+  fail(run);
+  stop(links.generator);
+  const retry_command command{run.task.spec->id, task_id_generator{78}.next(time(), control_partition)};
+  ask<propose_reply>(links.scheduler, propose_request{{command}});
+  succeed(next_run());
+  EXPECT_EQ(alerts().size(), 1U);
+  reboot();
+  EXPECT_THAT(alerts(), IsEmpty());
+}
+
 } // namespace overwatch::test
