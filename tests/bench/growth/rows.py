@@ -6,9 +6,10 @@ import time
 import uuid
 from abc import ABC, abstractmethod
 from concurrent.futures import Future, ThreadPoolExecutor
+from contextlib import suppress
 from itertools import pairwise
 
-from node import Fields, MeasuredNode, NotFound, Unavailable
+from node import BATCH, Fields, MeasuredNode, NotFound, Unavailable
 
 UNSERVED = "report"  # a task type without a worker
 
@@ -118,8 +119,10 @@ class StoredTasks(Tasks):
         return {}
 
     def add(self, numbers: range) -> None:
-        super().add(numbers)
-        self.node.await_completion(self.ids[numbers[-1]])
+        for first in range(0, len(numbers), BATCH):
+            batch = numbers[first : first + BATCH]
+            super().add(batch)
+            self.node.await_completion(self.ids[batch[-1]])
 
     def remove(self, numbers: range) -> None:
         for number in numbers:
@@ -291,7 +294,7 @@ class HealthyMonitors(Definitions):
         super().__init__(node)
         self.service = socket.create_server(("127.0.0.1", 0), backlog=4096)
         self.checks: list[float] = []
-        threading.Thread(target=self.respond, daemon=True).start()
+        threading.Thread(target=self.accept, daemon=True).start()
         watched = self.monitor(self.service, "watched") | {"interval": "2s", "timeout": "1s"}
         node.send("PUT", "monitors/watched", watched)
 
@@ -299,15 +302,16 @@ class HealthyMonitors(Definitions):
     def monitor(service: socket.socket, path: object) -> Fields:
         return {"kind": "service", "target": f"http://127.0.0.1:{service.getsockname()[1]}/{path}"}
 
-    def respond(self) -> None:
+    def accept(self) -> None:
+        """Gives each check a thread, so that a check that is slow to send its request delays no other."""
         while True:
-            with self.service.accept()[0] as connection:
-                try:
-                    if b" /watched " in connection.recv(4096):
-                        self.checks.append(time.monotonic())
-                    connection.sendall(b"HTTP/1.1 200 OK\r\nContent-Length: 0\r\nConnection: close\r\n\r\n")
-                except ConnectionError:
-                    continue  # the node restarts
+            threading.Thread(target=self.respond, args=[self.service.accept()[0]], daemon=True).start()
+
+    def respond(self, connection: socket.socket) -> None:
+        with connection, suppress(ConnectionError):  # the node may restart
+            if b" /watched " in connection.recv(4096):
+                self.checks.append(time.monotonic())
+            connection.sendall(b"HTTP/1.1 200 OK\r\nContent-Length: 0\r\nConnection: close\r\n\r\n")
 
     def definition(self, number: int) -> Fields:
         return self.monitor(self.service, number)
