@@ -102,23 +102,23 @@ TEST(UnitVerdictTest, ATimersTriggerIsReadInEveryUnitOfTime) {
             31'557'600s + 2 * 2'629'800s + 25 * 24h + 5h + 6min + 7s + 8us);
 }
 
-TEST(UnitVerdictTest, ATimerIsBadIfItsLastTriggerDidNotStartItsJob) {
+TEST(UnitVerdictTest, ATimerIsBadIfItsLastTriggerDidNotStartItsUnit) {
   const auto timer = parse_units("Id=a.timer\nActiveState=active\nLastTriggerUSecMonotonic=9s").at(0);
-  const auto verdict_with = [&](std::string job, std::chrono::microseconds now = 1h) {
-    std::replace(job.begin(), job.end(), ' ', '\n');
+  const auto verdict_with = [&](std::string unit, std::chrono::microseconds now = 1h) {
+    std::replace(unit.begin(), unit.end(), ' ', '\n');
     const auto x = evaluate_timer(timer,
                                   parse_units("Id=a.service\nLoadState=loaded\nActiveState=inactive\n"
                                               "InactiveExitTimestampMonotonic=1000000\n" +
-                                              job)
+                                              unit)
                                     .at(0),
                                   now);
     return x.health == unit_health::good ? "good" : x.health == unit_health::undecided ? "undecided" : x.reason;
   };
-  for (const auto* job : {"InactiveExitTimestampMonotonic=9000000", "InactiveEnterTimestampMonotonic=9500000",
-                          "ActiveState=activating", "ConditionResult=no ConditionTimestampMonotonic=9000001"})
-    EXPECT_EQ(verdict_with(job), "good") << job;
-  for (const auto* job : {"", "ConditionResult=no ConditionTimestampMonotonic=8000000"})
-    EXPECT_THAT(verdict_with(job), testing::HasSubstr("a unit that it requires failed")) << job;
+  for (const auto* unit : {"InactiveExitTimestampMonotonic=9000000", "InactiveEnterTimestampMonotonic=9500000",
+                           "ActiveState=activating", "ConditionResult=no ConditionTimestampMonotonic=9000001"})
+    EXPECT_EQ(verdict_with(unit), "good") << unit;
+  for (const auto* unit : {"", "ConditionResult=no ConditionTimestampMonotonic=8000000"})
+    EXPECT_THAT(verdict_with(unit), testing::HasSubstr("a unit that it requires failed")) << unit;
   EXPECT_THAT(
     verdict_with(
       "ConditionResult=yes ConditionTimestampMonotonic=9000001 AssertResult=no AssertTimestampMonotonic=9000002"),
