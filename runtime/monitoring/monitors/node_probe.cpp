@@ -18,6 +18,12 @@ constexpr auto time_to_start = std::chrono::minutes{1};
 
 double seconds_of(std::chrono::microseconds x) { return std::chrono::duration<double>(x).count(); }
 
+// A measurement can be wrong by half of its round trip, which takes seconds on a link that a Raft snapshot fills.
+double certain_offset_ms(const node_summary& x) {
+  const auto error = x.round_trip / 2;
+  return std::chrono::duration<double, std::milli>(x.clock_offset - std::clamp(x.clock_offset, -error, error)).count();
+}
+
 // Of this node's clock against those of most others, itself included. With two nodes nobody can say whose is wrong.
 double clock_offset_ms(const cluster_status& cluster) {
   std::vector<double> offsets;
@@ -25,7 +31,7 @@ double clock_offset_ms(const cluster_status& cluster) {
     if (x.node == cluster.node)
       offsets.push_back(0);
     else if (x.up)
-      offsets.push_back(std::chrono::duration<double, std::milli>(x.clock_offset).count());
+      offsets.push_back(certain_offset_ms(x));
   if (offsets.empty())
     return 0;
   std::sort(offsets.begin(), offsets.end());

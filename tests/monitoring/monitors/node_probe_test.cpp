@@ -124,6 +124,8 @@ TEST(NodeProbeTest, WrongIsTheClockThatDiffersFromMost) {
   EXPECT_EQ(number(only(probe->look(usual_limit)), "clock_offset_ms"), 0) << "that of n2";
   node.cluster.nodes[2].clock_offset = std::chrono::seconds{-3};
   EXPECT_EQ(number(only(probe->look(usual_limit)), "clock_offset_ms"), 3000) << "the one here";
+  node.cluster.nodes[1].round_trip = node.cluster.nodes[2].round_trip = std::chrono::seconds{6};
+  EXPECT_EQ(number(only(probe->look(usual_limit)), "clock_offset_ms"), 0) << "a delay in one direction explains it";
 }
 
 TEST(NodeProbeTest, RestartsAreThoseSinceTheLastLook) {
