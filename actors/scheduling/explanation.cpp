@@ -447,8 +447,12 @@ void explain_starvation(const task_record& record, const scheduler_view& by, why
     reply.sentence += " Tasks of lower priority can take its limits";
   else
     return;
-  reply.sentence += ", because it needs all of them at once and none is kept free for it. Give it a larger number for "
-                    "the key than they have, or workers of its own.";
+  reply.sentence += ", because it needs all of them at once and none is kept free for it.";
+  auto has_number = [](const shared_limit& x) { return record_of_limit(x.reason).kind != limit_kind::exclusive; };
+  if (const auto own = std::find_if(limits.begin(), limits.end(), has_number); own != limits.end())
+    reply.sentence += " Submit such tasks with a larger number as the limit of " + own->reason + '.';
+  if (reply.kind == wait_kind::slot || std::none_of(limits.begin(), limits.end(), has_number))
+    reply.sentence += " Workers of its own would help.";
 }
 
 why_reply explain_limit(const task_record& record, const scheduler_view& by) {

@@ -54,13 +54,15 @@ void limit_races::put_in_order(const std::vector<entrant>& all, command_batch& e
     shares_.clear();
 }
 
-// A tenant's second task comes in the second round. The turn is that of its oldest one.
+// A tenant's second task comes in the second round. Its oldest one has its turn, or every second time a contested one.
 void limit_races::sort_by_turn(entrants& all, const ready_limit& limit) {
   std::sort(all.begin(), all.end(), [](const entrant* x, const entrant* y) {
     return std::tie(x->queue.rank, x->task.arrival, x->task.id) < std::tie(y->queue.rank, y->task.arrival, y->task.id);
   });
   if (limit.is_serial)
     return;
+  std::stable_partition(all.begin(), all.end(),
+                        [&](const entrant* x) { return turns_.goes_early_under(x->candidate(), limit.name); });
   using round_and_turn = std::pair<size_t, turn_time>;
   std::map<std::pair<priority, uint64_t>, round_and_turn> next; // by tenant
   std::map<const entrant*, round_and_turn> place;
@@ -69,11 +71,12 @@ void limit_races::sort_by_turn(entrants& all, const ready_limit& limit) {
     auto& own = next.try_emplace({x->queue.importance, x->task.tenant}, first).first->second;
     place[x] = own;
     ++own.first;
-    turns_.count_for_limit(x->candidate(), limit.name);
   }
   std::stable_sort(all.begin(), all.end(), [&](const entrant* x, const entrant* y) {
     return std::tie(x->queue.rank, place[x]) < std::tie(y->queue.rank, place[y]);
   });
+  for (const auto* x : all)
+    turns_.count_for_limit(x->candidate(), limit.name);
 }
 
 // A rate has no holders: its starts are divided, however long its tasks run.

@@ -74,6 +74,11 @@ turn_time start_turns::turn_for_limit(const start_candidate& x, uint64_t limit) 
   return std::max(since, last != nullptr ? last->applied.time : turn_time{});
 }
 
+bool start_turns::goes_early_under(const start_candidate& x, uint64_t limit) const {
+  const auto* last = find(turn_key_of(x, turn_scope::limit, limit));
+  return x.queue.is_contested && (last == nullptr || !last->applied.was_contested);
+}
+
 turn_time start_turns::turn_of_type(const start_candidate& x) const {
   const auto* last = find(turn_key_of(x, turn_scope::type, type_hash_of(x)));
   return std::max(turn_time{x.task.arrival}, last != nullptr ? last->proposed.time : turn_time{});
@@ -95,8 +100,15 @@ turn_time start_turns::count(const start_candidate& x, const fleet::pool& on, ui
 }
 
 void start_turns::count_for_limit(const start_candidate& x, uint64_t limit) {
-  if (const auto start = proposed_.find(x.task.id); start != proposed_.end())
-    start->second.keys.push_back(turn_key_of(x, turn_scope::limit, limit));
+  const auto found = proposed_.find(x.task.id);
+  if (found == proposed_.end())
+    return;
+  auto& start = found->second;
+  last_.start += 2;
+  start.what.time = last_;
+  for (size_t i = 0; i < start.capacities; ++i)
+    edit(start.keys[i]).proposed = start.what;
+  start.keys.push_back(turn_key_of(x, turn_scope::limit, limit));
 }
 
 void start_turns::settle(const task_id& id, bool started) {

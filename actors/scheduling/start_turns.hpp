@@ -33,6 +33,9 @@ public:
   /// Its turn for the capacity of a limit.
   turn_time turn_for_limit(const start_candidate& x, uint64_t limit);
 
+  /// True if it is contested, and its tenant's last start under the limit was not.
+  bool goes_early_under(const start_candidate& x, uint64_t limit) const;
+
   /// Its turn among its tenant's types, on workers with a `concurrency`.
   turn_time turn_of_type(const start_candidate& x) const;
 
@@ -40,7 +43,8 @@ public:
   /// that have arrived since `oldest_arrival`.
   turn_time count(const start_candidate& x, const fleet::pool& on, uint64_t oldest_arrival, uint64_t newest_arrival);
 
-  /// The start also counts under a limit for which other queues compete. Call it after `count`.
+  /// The start also counts under a limit for which other queues compete. Call it after `count`, in the order of
+  /// the race, which becomes that of the turns.
   void count_for_limit(const start_candidate& x, uint64_t limit);
   void settle(const task_id& id, bool started);
 

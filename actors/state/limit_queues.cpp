@@ -24,6 +24,7 @@ bool has_numbers_of(const limit_group& x, const limit_group& y) { return x.limit
 
 } // namespace
 
+const size_t limit_queues::max_offered_while_narrow = 8;
 const size_t limit_queues::max_line_leaders = 32;
 
 limit_queues::limit_queues(partition_context& context, const task_table& tasks, limit_usage& usage,
@@ -174,6 +175,8 @@ void limit_queues::offer(const seat& x) {
   auto& group = edit_group(x);
   group.offered.insert(group.offered.begin() + static_cast<ptrdiff_t>(offered_before(group, x.turn)), x.turn);
   count_offer(x, true);
+  if (context_.format >= lock_order_format && group.is_serial() && table_of(x.reason).find(x.reason)->groups.size() > 1)
+    wake(x.reason); // for `watch_fronts`
   // The scheduler goes by tenants' turns, so it must not have a younger task of a serial limit as well.
   if (!is_line(x.reason) && group.is_serial())
     for (size_t i = capacity_of(x.reason, group).free; i < group.offered.size(); ++i)

@@ -145,7 +145,7 @@ typename Inspector::result_type inspect(Inspector& f, limit_place& x) {
 ///
 /// An offered task may wait long for a slot, behind its tenant's other tasks. So that it hides no other tenant, a group
 /// with capacity also offers the first task of each tenant that has no offer. The surplus is refused when the limit
-/// fills, so a group is *narrow*, and offers no such tasks, until its limit has had capacity for `narrow_time`.
+/// fills, so a group is *narrow*, and offers few such tasks, until its limit has had capacity for `narrow_time`.
 ///
 /// Tasks with the same several limits form a line. Only each tenant's first task is parked under the limit that blocks
 /// it, so when another limit becomes the blocker, a few tasks move instead of the backlog.

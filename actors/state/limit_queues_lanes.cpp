@@ -217,7 +217,7 @@ size_t limit_queues::room_for_tenants(const std::string& reason, uint64_t group)
   const auto& queue = *queues_.find(reason);
   if (const auto sharing = queue.sharing.find(group); sharing == queue.sharing.end() || !sharing->second.is_mixed)
     return 0;
-  return standing_of(queue, group).narrow_until > context_.steady_now() ? 0 : max_offered;
+  return standing_of(queue, group).narrow_until > context_.steady_now() ? max_offered_while_narrow : max_offered;
 }
 
 void limit_queues::note_capacity(const std::string& reason) {

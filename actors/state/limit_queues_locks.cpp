@@ -131,7 +131,7 @@ bool limit_queues::is_behind_front(const std::string& reason, const limit_group&
   return front && front->turn < turn;
 }
 
-// A front that holds up a parked task must step aside as soon as it cannot run. An offered task needs no watch for the
+// A front that holds up another task must step aside as soon as it cannot run. An offered task needs no watch for the
 // sake of its own group, which fits the same workers.
 void limit_queues::watch_fronts(const std::string& reason, size_t& parked_for_tenants, const hooks& to) {
   const auto* queue = context_.format >= lock_order_format ? table_of(reason).find(reason) : nullptr;
@@ -140,7 +140,8 @@ void limit_queues::watch_fronts(const std::string& reason, size_t& parked_for_te
   for (const auto& front : fronts_of(reason, *queue)) {
     auto is_held_up = [&](const auto& x) {
       const auto& group = x.second;
-      return group.first && front->turn < *group.first && group.is_serial() &&
+      const auto waiting = group.first ? group.first : oldest_in(group);
+      return waiting && front->turn < *waiting && group.is_serial() &&
              group.importance == queue->groups.at(front->group).importance &&
              (front->is_away || x.first != front->group);
     };

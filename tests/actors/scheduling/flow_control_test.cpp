@@ -144,6 +144,17 @@ TEST_F(FlowControlTest, TenantsTakeTurnsUnderARateAlsoAcrossTypesAndAfterOtherTr
   EXPECT_THAT(run_for(5, pools), testing::IsSupersetOf({"small", "tiny"}));
 }
 
+TEST_F(FlowControlTest, MoreTypesEarnATenantNoOddStartsOfARate) {
+  const std::vector pools{offer("noop", 9), offer("other", 9), offer("nobody", 9)};
+  submit_many(120, [](task_spec& x, size_t n) {
+    of_tenant(n % 2 == 0 ? "many" : "one", n % 2 == 1 ? "nobody" : n % 4 == 0 ? "noop" : "other")(x);
+    x.rate.limit = 3;
+  });
+  const auto names = run_for(14, pools);
+  EXPECT_NEAR(2.0 * static_cast<double>(std::count(names.begin(), names.end(), "many")),
+              static_cast<double>(names.size()), 3);
+}
+
 TEST_F(FlowControlTest, ExclusiveNameGoesByArrivalAcrossTenantsAndSizes) {
   std::vector<std::string> names;
   for (uint32_t n = 0; n < 12; ++n)
