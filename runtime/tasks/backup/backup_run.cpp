@@ -38,7 +38,10 @@ owned_fd open_to_read(int directory, const std::string& name) {
 }
 
 std::string fix_for_unreadable(const std::string& path, int error) {
-  const auto exclusion = "--exclude " + strings::shell_quoted(path_to_text(path));
+  std::string pattern;
+  for (const auto c : path_to_text(path))
+    pattern += std::string_view{"*?[{"}.find(c) != std::string_view::npos ? std::string{'\\', c} : std::string{c};
+  const auto exclusion = "--exclude " + strings::shell_quoted(pattern);
   if (error != EACCES && error != EPERM)
     return "Repair it, or add " + exclusion;
   return "Add " + exclusion + ", or let the node read it: " + how_to_grant_reading;

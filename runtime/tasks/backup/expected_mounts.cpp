@@ -79,8 +79,11 @@ expected_mounts::expected_mounts(std::string file, std::string destination, cons
                                  const std::function<mount_table()>& read_mounts)
   : file_{std::move(file)}, destination_{std::move(destination)} {
   can_enter(destination_);
+  const auto is_on_same_mount = [&, is_new = is_gone(destination_)](const stored_expectation& x) {
+    return is_new && x.source.empty() && !x.points.empty() && is_within(destination_, x.points.front());
+  };
   for (const auto& x : read_expectations(file_).all)
-    if (x.destination == destination_) {
+    if (x.destination == destination_ || is_on_same_mount(x)) {
       auto& expected = expected_[x.source];
       expected.insert(x.points.begin(), x.points.end());
       for (const auto& point : accepted)
@@ -134,7 +137,9 @@ std::vector<std::string> expected_mounts::check_source(const std::string& name, 
   }
   std::vector<std::string> lost;
   for (const auto& point : expected_[name])
-    if (!is_mounted(point) && !is_gone(point) && !is_skipped(point))
+    if (is_skipped(point) && !is_gone(point)) // a later run without the exclusion needs it again
+      seen.insert(point);
+    else if (!is_mounted(point) && !is_gone(point))
       lost.push_back(point);
   return lost;
 }

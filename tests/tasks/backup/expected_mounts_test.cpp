@@ -80,6 +80,16 @@ TEST_F(ExpectedMountsTest, AMountThatIsExcludedOrRemovedWithItsDirectoryIsNotMis
   test::remove_all(tree("/stick"));
   options.excludes = {"nas/"};
   EXPECT_EQ(back_up(), "");
+  options.excludes.clear();
+  EXPECT_EQ(back_up(), "unreadable " + tree("/nas") + ": no longer mounted\n");
+}
+
+TEST_F(ExpectedMountsTest, ANewDestinationOnALostMountIsRefused) {
+  mount(at.path());
+  EXPECT_EQ(back_up(), "");
+  table.pop_back();
+  const expected_mounts mounts{at.path() + "/mounts", at.path() + "/second", {}, [this] { return table; }};
+  EXPECT_THROW(mounts.check_destination(), backup_failed);
 }
 
 TEST_F(ExpectedMountsTest, NeitherASandboxNorAnIdleAutomounterCountsAsTheMount) {
