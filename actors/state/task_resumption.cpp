@@ -70,6 +70,9 @@ std::string task_resumption::why_not_resumable(const task_id& id, bool force) {
   if (steps_.is_partly_undone(id)) {
     const auto& all = *steps_.summary(id);
     const auto& child = all.settlement.awaited_child;
+    if (child.is_nil() && all.rollback_task.is_nil() && context_.format >= step_keys_format)
+      return "a cleanup or an undo of task " + to_string(id) + " has run, but " + steps_.owed_names(id) +
+             " was not undone: retry with `fresh` to start over";
     return "the rollback of task " + to_string(id) + " has not undone " + steps_.owed_names(id) + ": retry " +
            (child.is_nil() ? "task " + to_string(all.rollback_task) : "the rollback of task " + to_string(child)) +
            " first, or retry with `fresh` to start over";
