@@ -1,5 +1,6 @@
 """An app whose process hooks append to the file `hooks` in the current folder."""
 
+import contextlib
 import os
 import time
 
@@ -19,6 +20,9 @@ def connect():
     if os.path.exists("broken"):
         raise OSError("no database")
     while os.path.exists("slow"):
+        with contextlib.suppress(FileNotFoundError):
+            os.unlink("ticket")  # it lets one child pass
+            break
         time.sleep(0.02)
     record("start")
 
@@ -38,6 +42,12 @@ def pid(ctx, waits=False):
     record("task")
     ctx.stopping.wait(None if waits else 0)
     return os.getpid()
+
+
+@app.task
+def waiter(ctx):
+    record("task")
+    ctx.stopping.wait()
 
 
 @app.task(strict=True)

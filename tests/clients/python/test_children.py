@@ -16,7 +16,7 @@ def kill_child_for_long(directory):
 
 
 class ProcessHooksTest(NodeTestCase):
-    node_arguments = ("--tasks-task-types=pid,loop",)
+    node_arguments = ("--tasks-task-types=pid,loop,waiter",)
 
     def events(self, tasks, *arguments):
         """Returns the worker's process id, and the events of each process that ran a hook."""
@@ -99,6 +99,43 @@ class ProcessHooksTest(NodeTestCase):
         daily.result(WAIT)
         worker.terminate()
         self.assertEqual(worker.wait(WAIT), 0)
+
+    def test_tasks_that_start_together_keep_their_rate_while_only_one_child_is_ready(self):
+        for flags in ([], ["--concurrency=3"]):
+            with self.subTest(flags=flags):
+                self.check_rates_with_one_child(flags)
+
+    def check_rates_with_one_child(self, flags):
+        directory, proxy = self.directory(), self.enter(Proxy(self.node.url))
+        for name in ("slow", "ticket", "hooks"):
+            (directory / name).touch()
+        tasks = [("pid", {"waits": True}), ("waiter", {}), ("waiter", {})]
+        rates = ({"key": f"{directory.name}-{x}", "limit": 1, "per": "1d"} for x in range(len(tasks)))
+        handles = [self.client.submit(*task, rate=next(rates)) for task in tasks]
+        worker = self.spawn_worker(proxy.url, "--process", "--drain-timeout=0", *flags, app="hooks_app", cwd=directory)
+
+        def states():
+            return {(x["status"], x["attempt"]) for x in (handle.info() for handle in handles)}
+
+        # There is one heartbeat per second, and a node keeps an unclaimed attempt for 1 s.
+        eventually(lambda: sum(b'"heartbeat":[{' in x for x in proxy.bodies) > 2 or ("queued", 1) in states(), 0.2)
+        (directory / "slow").unlink()
+        eventually(lambda: (directory / "hooks").read_text().count("task") == 3 or ("queued", 1) in states(), 0.2)
+        found = states()
+        for handle in handles:
+            handle.cancel()
+        worker.terminate()
+        self.assertEqual((worker.wait(WAIT), found), (0, {("running", 1)}))
+
+    def test_a_worker_renews_its_registration_while_it_has_no_child(self):
+        directory, proxy = self.directory(), self.enter(Proxy(self.node.url))
+        (directory / "slow").touch()
+        worker = self.spawn_worker(proxy.url, "--process", "--lease=4", app="hooks_app", cwd=directory)
+        eventually(lambda: proxy.requests.count(("POST", "/workers/sync")) > 11)  # ten per lease
+        (directory / "slow").unlink()
+        self.client.submit("pid").result(WAIT)
+        worker.terminate()
+        self.assertEqual((worker.wait(WAIT), proxy.requests.count(("POST", "/workers"))), (0, 1))
 
     def test_a_waiting_handler_keeps_its_child_unless_another_task_needs_it(self):
         def runs_from_the_top(concurrency):

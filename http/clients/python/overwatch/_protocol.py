@@ -109,6 +109,8 @@ class Session:
             attempts = list(self.attempts.values())
             for first in range(0, len(attempts), _HEARTBEAT_ATTEMPTS):
                 self._start(self._heartbeat(attempts[first : first + _HEARTBEAT_ATTEMPTS]))
+            if self._registered and not (attempts or self._claims or self._leaving):  # it waits for a child process
+                self._start(self._heartbeat([]))
 
     def stop_claiming(self, unregisters: bool = True) -> None:
         if not self._leaving:
@@ -308,7 +310,9 @@ class Session:
             if size > _REQUEST_BYTES:
                 self._flush_soon()
         if may_claim:
-            for other in self._standing.renew(ahead) if is_standing else [self._slots.claim_idle(ahead)]:
+            slots = self._slots
+            others = self._standing.renew(ahead) if is_standing else [slots.claim_idle(ahead), slots.claim_unfetched()]
+            for other in others:
                 if other.counts:
                     self._start_exchange({}, other)
         if len(self._claims) >= _MOST_CLAIMS:
@@ -377,7 +381,8 @@ class Session:
             await asyncio.sleep(_RETRY_SECONDS)
 
     async def _finish_and_claim(self, finished: Sequence[tuple[Attempt, bytes]], claim: Claim) -> None:
-        wait = min(_CLAIM_WAIT_SECONDS, self.lease / 3) if claim.counts and claim.kind != "turn" else 0
+        may_wait = claim.counts and claim.kind != "turn" and not claim.is_fetch
+        wait = min(_CLAIM_WAIT_SECONDS, self.lease / 3) if may_wait else 0
         outcomes = b',"finish":[%s]' % b",".join([report for _, report in finished]) if finished else b""
         claims = b',"claim":%s,"wait":%.3f' % (encode(claim.counts), wait) if claim.counts else b""
         # The node would refill the slot of an outcome at once, although the slot's child is being replaced.
@@ -403,6 +408,8 @@ class Session:
             self._listener.on_poisoned(task)
         self._accept(reply["attempts"], claim, sent_at)
         self._apply_stops(reply["stop"])
+        if claim.kind == "standing" and claim.is_fetch and not (claim.brought or self._slots.idle_children):
+            self._withdraw_claims()  # no claim follows, so the node must stop starting attempts
 
     def _apply_receipt(self, attempt: Attempt, error: Mapping[str, str] | None) -> None:
         if error is None or error["code"] in ("conflict", "forbidden", "not_found"):

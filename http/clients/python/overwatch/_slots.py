@@ -5,7 +5,9 @@ claimed in separate requests, so the work for an attempt does not grow with the 
 
 These claims suit a worker whose types do not compete for a concurrency. Otherwise see `_standing_claims` and `_turns`.
 
-A type whose handlers run in child processes is asked for no more attempts than there are idle children.
+A type whose handlers run in child processes is asked for no more attempts than there are idle children. The node
+starts attempts for every type of a claim, but may respond with the first ones only. It queues the others again after a
+second, with their rate spent, so a *fetch* asks for them even if no child is idle any more.
 """
 
 from __future__ import annotations
@@ -33,6 +35,7 @@ class _Lane:
     claims: int = 0
     running: int = 0
     misses: int = 0  # claims since its last attempt
+    unfetched: int = 0  # attempts that the node may have started for a claim without sending them
 
 
 @dataclass
@@ -40,6 +43,7 @@ class Claim:
     counts: dict[str, int] = field(default_factory=dict)  # by task type
     kind: Literal["plain", "standing", "turn"] = "plain"  # a turn holds slots of the concurrency, so it must not wait
     brought: int | None = None  # the number of attempts, once a node has responded
+    is_fetch: bool = False  # it is for attempts that have started already, so it must not wait
 
 
 class Slots:
@@ -54,6 +58,7 @@ class Slots:
         self._busy: dict[str, None] = {}  # ordered, for `_turns`
         self._unclaimed_idle = dict.fromkeys(types)
         self._waiting: dict[str, dict[Attempt, float]] = {}  # by type, oldest first, and when each is released
+        self._to_fetch: set[str] = set()
         self._running = 0
         self._running_in_children = 0
         self._most_children = min(sum(types[x] for x in process_types), self._limit)
@@ -83,12 +88,25 @@ class Slots:
         self._unclaimed_idle = {x: None for x in self._unclaimed_idle if x in waits_for_child}
         return claim
 
+    def claim_unfetched(self) -> Claim:
+        claim = Claim(is_fetch=True)
+        if not self.idle_children and self.unfinished < self._limit:
+            for task_type in self._to_fetch:
+                if not (lane := self._lanes[task_type]).claims:
+                    self._reserve(claim, task_type, max(min(lane.unfetched, lane.free), 0))
+        self._to_fetch.clear()
+        return claim
+
     def end_claim(self, claim: Claim) -> None:
         for task_type, count in claim.counts.items():
             lane = self._lanes[task_type]
             lane.free += count
             lane.claims -= 1
             lane.misses += 1
+            if not claim.brought:
+                lane.unfetched = 0
+            elif task_type in self._process_types:
+                self._to_fetch.add(task_type)
             if claim.brought == 0 or lane.misses > _MISSES_UNTIL_IDLE or task_type not in self._busy:
                 self._set_idle(task_type)
 
@@ -104,8 +122,10 @@ class Slots:
     def _reserve(self, claim: Claim, task_type: str, count: int) -> None:
         if count:
             claim.counts[task_type] = count
-            self._lanes[task_type].free -= count
-            self._lanes[task_type].claims += 1
+            lane = self._lanes[task_type]
+            lane.free -= count
+            lane.claims += 1
+            lane.unfetched = max(lane.unfetched, count)
 
     def _set_idle(self, task_type: str) -> None:
         self._busy.pop(task_type, None)
@@ -122,6 +142,7 @@ class Slots:
         task_type = attempt.fields["task_type"]
         self._waiting.setdefault(task_type, {})[attempt] = now + _WAIT_SECONDS * self._may_wait(attempt, claim)
         self._lanes[task_type].free -= 1
+        self._lanes[task_type].unfetched -= 1
         self.unfinished += 1
         self._set_busy(task_type)
 

@@ -5,7 +5,8 @@ next task in the start order, whatever its type. The types are claimed in fixed 
 request of its whole group.
 
 The node does not know how many child processes are ready. While any is missing, the claims are therefore limited to the
-idle children.
+idle children. After a response, the node expects the next claim and goes on starting attempts for it. Without an idle
+child, the group therefore fetches attempts until it gets none.
 """
 
 from __future__ import annotations
@@ -23,6 +24,7 @@ class _Group:
     slots: Mapping[str, int]  # by task type
     needs_children: bool
     claim: Claim | None = None  # in flight
+    was_served: bool = False  # its last claim has brought attempts
     relies_on_all_children: bool = False  # that claim is not limited to the idle ones
 
 
@@ -48,13 +50,14 @@ class StandingClaims:
         for group in self._groups:
             lacks_children = group.needs_children and not self._slots.has_all_children
             most = min(self._slots.idle_children, CLAIM_LIMIT) if lacks_children else CLAIM_LIMIT
-            if most and not group.claim:
-                group.claim = Claim({x: min(slots + ahead, most) for x, slots in group.slots.items()}, "standing")
-                group.relies_on_all_children = group.needs_children and not lacks_children
+            if (most or group.was_served) and not group.claim:
+                counts = {x: min(slots + ahead, most or 1) for x, slots in group.slots.items()}
+                group.claim = Claim(counts, "standing", is_fetch=not most)
+                group.relies_on_all_children = group.needs_children and not (lacks_children and most)
                 claims.append(group.claim)
         return claims
 
     def end(self, claim: Claim) -> None:
         for group in self._groups:
             if group.claim is claim:
-                group.claim = None
+                group.claim, group.was_served = None, bool(claim.brought)
