@@ -526,6 +526,27 @@ describe('worker', { concurrency: 6 }, () => {
     assert.deepEqual(warnings.map((message) => message.replace(/ has no option '(\w+)'; its options are .*/, ': $1')), expected);
   });
 
+  test('an unknown option of a call gets one warning', async () => {
+    const warnings = [];
+    const app = createApp({ name: 'calls', onWarning: (message) => warnings.push(message) });
+    const task = app.task('unserved', () => {});
+    app.schedule('nightly', task.spec(), { cron: '0 3 * * *', tz: 'Europe/Berlin' });
+    const handle = await task.submit();
+    await handle.signal('go', 1, { id: 'a', messageId: 'a' });
+    await handle.cancel();
+    for (let i = 0; i < 2; i++) await assert.rejects(handle.result({ timeot: '1s', follow: true }), /cancelled/);
+    await assert.rejects(handle.published('value', { follow: true, timeout: '90s' }), /cancelled/);
+    await handle.waitForRollback({ timeot: '1s' });
+    await (await handle.retry({ frsh: true })).cancel();
+    await assert.rejects(app.client.retryWorkflow(handle.id, { frsh: true }));
+    await assert.rejects(app.client.retryFailures('', { sprad: '1m' }));
+    await (await app.client.events({ task: handle.id })).return();
+    const expected = ["schedule('nightly'): tz", 'signal: id', 'result: timeot', 'published or follow: follow', 'waitForRollback: timeot'];
+    expected.push('retry: frsh', 'retryWorkflow: frsh', 'retryFailures: sprad', 'events or subscribe: task');
+    assert.deepEqual(warnings.map((message) => message.replace(/ has no option '(\w+)'; its options are .*/, ': $1')), expected);
+    await assert.rejects(task.submit({}, { jobId: 'page' }), { code: 'invalid', message: /'jobId'; use uniqueKey/ });
+  });
+
   test('a task type or schedule that comes too late for a worker gets a warning', async (t) => {
     const warnings = [];
     const app = createApp({ name: 'late', onWarning: (message) => warnings.push(message) });

@@ -67,9 +67,11 @@ export interface TaskSchemas<Input extends Schema | undefined, Output extends Sc
 
 const APP_OPTIONS: OptionNames<AppOptions> = { name: 1, strict: 1, ...CLIENT_OPTIONS };
 
+const TIMING_OPTIONS: OptionNames<Timing> = { cron: 1, interval: 1, timeZone: 1, missed: 1, overlap: 1 };
+
 const DEFINITION_OPTIONS: OptionNames<TaskDefinition & TaskSchemas<undefined, undefined>> = {
   ...{ slots: 1, process: 1, rollback: 1, strict: 1, keepAlive: 1, input: 1, output: 1 },
-  ...{ cron: 1, interval: 1, timeZone: 1, missed: 1, overlap: 1 },
+  ...TIMING_OPTIONS,
   ...{ name: 1, description: 1, priority: 1, subsystem: 1, tags: 1, assignedTo: 1, context: 1, scheduledAt: 1, deadline: 1 },
   ...{ timeout: 1, maxAttempts: 1, retry: 1, onExhausted: 1, uniqueKey: 1, uniqueFor: 1, onConflict: 1, maxDelay: 1, cache: 1 },
   ...{ prefixKeys: 1, requiredGates: 1, onClosedGate: 1, cancelOnGateClose: 1, dependsOn: 1, onDependencyFailure: 1 },
@@ -209,6 +211,7 @@ export class App {
     if (!task?.taskType) throw new TypeError(`the task of schedule '${name}' is ${inspect(task)}; use task.spec(payload)`);
     const fullName = `${this.name}.${name}`;
     if (fullName in this.schedules) throw new TypeError(`the schedule '${name}' is already declared; rename one`);
+    warnOfUnknownOptions(`schedule('${name}')`, timing ?? {}, TIMING_OPTIONS, this.#client.connection.onWarning);
     this.schedules[fullName] = scheduleBody(this.name, task, timing ?? {});
     for (const notify of this.onDefinition) notify('schedule', fullName);
   }

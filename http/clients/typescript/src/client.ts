@@ -3,7 +3,7 @@ import { openEvents } from './events';
 import { checkDuration, type Fields, fromApi, pathOf, taskFields, toApi } from './fields';
 import { cancel, TaskHandle } from './handle';
 import { newId } from './ids';
-import { CLIENT_OPTIONS, warnOfUnknownOptions } from './known-options';
+import { BULK_RETRY_OPTIONS, CLIENT_OPTIONS, EVENT_OPTIONS, RETRY_OPTIONS, warnOfUnknownOptions } from './known-options';
 import { idOfOwnSubmit, noteReading } from './own-submits';
 import { outputOf } from './schemas';
 import type * as api from './types';
@@ -147,7 +147,9 @@ export class Client {
   }
 
   /** Reruns what failed, was cancelled or was undone, and what follows it. Rerun tasks get new ids. */
-  async retryWorkflow(id: string, { fresh, force }: api.RetryOptions = {}): Promise<api.WorkflowInfo> {
+  async retryWorkflow(id: string, options: api.RetryOptions = {}): Promise<api.WorkflowInfo> {
+    warnOfUnknownOptions('retryWorkflow', options, RETRY_OPTIONS, this.connection.onWarning);
+    const { fresh, force } = options;
     const call = { body: { fresh, force }, idempotent: false };
     return fromApi(await this.connection.sendNew('POST', `${pathOf('workflows', id)}/retry`, call));
   }
@@ -159,7 +161,9 @@ export class Client {
   }
 
   /** Retries the tasks of a failure group. It skips those whose retry is under way or has succeeded. */
-  async retryFailures(groupId: string, { fresh, force, spread }: api.BulkRetryOptions = {}): Promise<api.RetryReport> {
+  async retryFailures(groupId: string, options: api.BulkRetryOptions = {}): Promise<api.RetryReport> {
+    warnOfUnknownOptions('retryFailures', options, BULK_RETRY_OPTIONS, this.connection.onWarning);
+    const { fresh, force, spread } = options;
     const path = `${pathOf('failures', groupId)}/retry`;
     const report: api.RetryReport = { matched: 0, done: 0, skipped: 0, failed: 0, failures: [] };
     let cursor: string | undefined;
@@ -232,6 +236,7 @@ export class Client {
    * It reconnects and resumes by itself. Leave the loop or abort `signal` to close it.
    */
   events(options: api.EventOptions = {}): Promise<AsyncIterableIterator<api.OverwatchEvent>> {
+    warnOfUnknownOptions('events or subscribe', options, EVENT_OPTIONS, this.connection.onWarning);
     return openEvents(this.connection.transport, options, this.connection.onError);
   }
 

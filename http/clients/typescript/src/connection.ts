@@ -1,6 +1,6 @@
 // The state that a client and its task handles share.
 
-import { ApiError, NotFoundError } from './errors';
+import { ApiError, InvalidRequestError, NotFoundError } from './errors';
 import { type Fields, fromApi, pathOf, taskFields, toApi, withQuery } from './fields';
 import { encode } from './json';
 import { currentContext } from './context';
@@ -70,6 +70,9 @@ export class Connection {
     const own = submitHooks.length ? { ...spec, context: { ...spec.context } } : spec;
     for (const hook of submitHooks) hook(own);
     const fields = taskFields(own);
+    if (fields.job_id !== undefined) {
+      throw new InvalidRequestError("unknown task option 'jobId'; use uniqueKey, because a submit that reuses an id runs nothing", 'invalid');
+    }
     const parent = currentContext();
     if (!parent) return fields;
     fields.origin = { kind: 'task', id: parent.id };

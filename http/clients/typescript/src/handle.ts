@@ -3,6 +3,7 @@ import type { Connection } from './connection';
 import { scopes } from './current';
 import { ConflictError, NotFoundError, TaskCancelledError, TaskFailedError, TaskHeldError } from './errors';
 import { type Fields, fromApi, milliseconds, pathOf, toApi } from './fields';
+import { type OptionNames, RETRY_OPTIONS, warnOfUnknownOptions } from './known-options';
 import { newMessageId } from './message-ids';
 import { noteReading } from './own-submits';
 import { awaitValue, type PublishedValues, readValueNow, readValues, type ValueCursor } from './published-values';
@@ -35,6 +36,11 @@ interface PublishedOptions<Value> extends WaitOptions {
 
 type SendOptions = { messageId?: string };
 
+const WAIT_OPTIONS: OptionNames<WaitOptions> = { timeout: 1, signal: 1 };
+const RESULT_OPTIONS: OptionNames<ResultOptions> = { ...WAIT_OPTIONS, follow: 1 };
+const PUBLISHED_OPTIONS: OptionNames<PublishedOptions<unknown>> = { ...WAIT_OPTIONS, schema: 1 };
+const SEND_OPTIONS: OptionNames<SendOptions> = { messageId: 1 };
+
 /** It is also `void`, so that callers which expect `Promise<void>` compile. */
 // biome-ignore lint/suspicious/noConfusingVoidType: `undefined` would make the type `never`
 type SignalReceipt = { existing: boolean } & void;
@@ -66,6 +72,7 @@ export class TaskHandle<Result = unknown> {
    * `timeout` it throws an error named `TimeoutError`, and after an abort the signal's reason. Neither cancels the task.
    */
   async result(options: ResultOptions = {}): Promise<Result> {
+    warnOfUnknownOptions('result', options, RESULT_OPTIONS, this.#connection.onWarning);
     const replacementOf = (x: TaskInfo) => (options.follow && x.status === 'cancelled' && x.replacedBy) || undefined;
     const task = await this.#waitUntil(`task ${this.id}`, options, (x) => !replacementOf(x), replacementOf);
     if (task.status !== 'completed') throw errorOf(task, options.follow ? task.id : this.id);
@@ -85,6 +92,7 @@ export class TaskHandle<Result = unknown> {
    * versions, but gets the last one. `timeout` applies to each wait. It throws like `published`.
    */
   async *follow<Value = unknown>(name: string, { schema, ...options }: PublishedOptions<Value> = {}): AsyncGenerator<Value, void> {
+    warnOfUnknownOptions('published or follow', options, PUBLISHED_OPTIONS, this.#connection.onWarning);
     checkSchema('schema', schema);
     for (let cursor = { id: this.id, name, after: 0 }; ; ) {
       const { id, values } = await this.#awaitChange(cursor, options);
@@ -127,6 +135,7 @@ export class TaskHandle<Result = unknown> {
 
   /** Waits until the task, its undos and its defers have ended. `none` means that nothing was to undo. Options as for `result`. */
   async waitForRollback(options: WaitOptions = {}): Promise<Exclude<RollbackStatus, 'running'>> {
+    warnOfUnknownOptions('waitForRollback', options, WAIT_OPTIONS, this.#connection.onWarning);
     const isAtRest = (x: TaskInfo) => !x.held && !x.settling && x.rollback !== 'running';
     const task = await this.#waitUntil(`task ${this.id} or its rollback`, options, isAtRest);
     return task.rollback as Exclude<RollbackStatus, 'running'>;
@@ -154,9 +163,10 @@ export class TaskHandle<Result = unknown> {
   // erased, so it may return nothing.
   // biome-ignore lint/suspicious/noExplicitAny: mocks derive their result from this type, with or without `existing`
   signal<_Receipt extends SignalReceipt = SignalReceipt>(name: string, data?: unknown, options?: SendOptions): Promise<any>;
-  async signal(name: string, data: unknown = null, { messageId }: SendOptions = {}): Promise<SignalReceipt> {
+  async signal(name: string, data: unknown = null, options: SendOptions = {}): Promise<SignalReceipt> {
+    warnOfUnknownOptions('signal', options, SEND_OPTIONS, this.#connection.onWarning);
     const body = toJson(data, 'data');
-    const id = messageId ?? (this.#connection.givesMessageIds ? newMessageId(this.id, name, body) : undefined);
+    const id = options.messageId ?? (this.#connection.givesMessageIds ? newMessageId(this.id, name, body) : undefined);
     const path = this.#path + pathOf('signals', name);
     const { existing = false } = await this.#connection.sendNew<{ existing?: boolean }>('POST', path, { body, query: { message_id: id } });
     if (existing && id === undefined && !hasWarnedOfRepeat) {
@@ -181,7 +191,9 @@ export class TaskHandle<Result = unknown> {
    * Runs a finished task again as a new one. If a retry is under way or has succeeded, it returns that one. A held task
    * resumes, and keeps its id.
    */
-  async retry({ fresh, force }: RetryOptions = {}): Promise<TaskHandle<Result>> {
+  async retry(options: RetryOptions = {}): Promise<TaskHandle<Result>> {
+    warnOfUnknownOptions('retry', options, RETRY_OPTIONS, this.#connection.onWarning);
+    const { fresh, force } = options;
     const call = { body: { fresh, force }, idempotent: false };
     const { id } = await this.#connection.call<TaskInfo>('POST', `${this.#path}/retry`, call);
     return new TaskHandle(this.#connection, id, this.#output);
