@@ -93,6 +93,7 @@ class FormsTest(TestCase):
             ({"eta": 60}, "eta must be a datetime"),
             ({"countdown": 1, "eta": noon}, "give only one"),
             ({"queue": "mail"}, "unknown task option 'queue'; use `subsystem`"),
+            ({"task_id": "page"}, "use `unique_key`.*reuses an `id` runs nothing"),
             ({"retry": False}, "retry is False, but it sets the task's backoff.*remove it"),
             ({"link": add}, "unknown task option 'link'; use `ctx.call`"),
             ({"colour": 1}, "unknown task option 'colour'; the options are"),

@@ -6,7 +6,7 @@ from collections.abc import Mapping
 
 _ABOUT_RETRIES = "remove it, because a submit is always repeated for the client's `timeout`"
 _FIXES = {
-    "task_id": "use `id`",
+    "task_id": "use `unique_key`, or `id` for a UUID; a submit that reuses an `id` runs nothing",
     "shadow": "use `name`",
     "headers": "use `context`",
     "expires": "use `deadline`, a datetime or a timedelta",
