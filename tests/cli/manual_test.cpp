@@ -220,7 +220,7 @@ TEST_F(ManualTest, TheConfigurationsOfTheManualAreGood) {
         ADD_FAILURE() << problem.to_string() << '\n' << text;
     ++count;
   }
-  EXPECT_EQ(count, 21u);
+  EXPECT_EQ(count, 22u);
 }
 
 } // namespace overwatch::cli
