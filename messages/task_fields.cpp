@@ -325,7 +325,7 @@ option_access access_to_extension() {
 
 // Empty for a field that is no plain option.
 option_access plain_access_to(std::string_view name) {
-  const std::map<std::string_view, option_access> all{
+  static const std::map<std::string_view, option_access> all{
     {"timeout", access_to_member<&task_spec::timeout>()},
     {"on_exhausted", access_to_extension<on_exhausted, set_exhaustion_policy>()},
     {"on_closed_gate", access_to_member<&task_spec::on_closed_gate>()},

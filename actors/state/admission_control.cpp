@@ -15,8 +15,6 @@ namespace overwatch {
 
 namespace {
 
-bool has_scope(const task_spec& spec) { return !spec.snapshot.keys.empty() || !spec.snapshot.files.empty(); }
-
 uint64_t arrival_at(timestamp time) {
   return static_cast<uint64_t>(std::max(time.time_since_epoch().count(), static_cast<int64_t>(first_arrival)));
 }
@@ -292,7 +290,7 @@ wait_reason admission_control::blocked_outside_limits(const task_entry& x) {
       return {wait_cause::gate, *gate};
   if (auto reason = blocked_by_tenant(x))
     return reason;
-  if (has_scope(spec) && !scopes_.empty())
+  if (has_snapshot_scope(spec) && !scopes_.empty())
     if (const auto* other = held_scope_among(scopes_for(spec, spec.placement.node)))
       return {wait_cause::snapshot, *other};
   return {};
@@ -310,7 +308,7 @@ wait_reason admission_control::blocked_by(const task_entry& x) {
 wait_reason admission_control::blocked_from_start(const task_entry& x, const std::string& node) {
   if (auto reason = blocked_by(x))
     return reason;
-  if (const auto* other = has_scope(*x.spec) ? held_scope_among(scopes_for(*x.spec, node)) : nullptr)
+  if (const auto* other = has_snapshot_scope(*x.spec) ? held_scope_among(scopes_for(*x.spec, node)) : nullptr)
     return {wait_cause::snapshot, *other};
   const auto is_direct = context_.format >= direct_start_format && x.created_in == context_.totals.applied;
   return is_direct && queues_.has(*x.spec) ? wait_reason::from_text(queues_.contested_limit(*x.spec)) : wait_reason{};
@@ -322,7 +320,7 @@ void admission_control::start(const task_entry& x) {
     queues_.reserve_for_overtaken(spec);
   older_positions_.start(x);
   usage_.start(spec);
-  if (has_scope(spec))
+  if (has_snapshot_scope(spec))
     scopes_.hold(scopes_for(spec, x.state.node));
   if (queues_.has(spec))
     queues_.leave(spec, true);
@@ -337,7 +335,7 @@ void admission_control::release(const task_entry& x, applied_entry& out) {
   const auto& spec = *x.spec;
   usage_.release(spec);
   limits().release(spec, out);
-  if (!has_scope(spec))
+  if (!has_snapshot_scope(spec))
     return;
   release_scopes(scopes_for(spec, x.state.node), out);
   if (awaits_restore(spec))
@@ -385,7 +383,7 @@ const std::string* admission_control::held_scope_among(const std::vector<std::st
 void admission_control::load_scopes() {
   scopes_ = {};
   for (const auto* spec : tasks_.running())
-    if (has_scope(*spec))
+    if (has_snapshot_scope(*spec))
       scopes_.hold(scopes_for(*spec, tasks_.peek(spec->id).value_or(task_entry{}).state.node));
   for (const auto& id : rolling_back_)
     if (const auto task = tasks_.peek(id))

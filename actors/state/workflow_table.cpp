@@ -89,7 +89,7 @@ const task_entry* workflow_table::follow_replacement(const task_entry& ended) {
   auto& next = *tasks_.lookup(found->spec->id);
   auto& spec = tasks_.edit_spec(next);
   spec.workflow = old.workflow;
-  if (!spec.snapshot.keys.empty() || !spec.snapshot.files.empty())
+  if (has_snapshot_scope(spec))
     spec.keep_snapshot = std::max(spec.keep_snapshot, old.keep_snapshot);
   if (const auto undo = old.further.get(compensating_task))
     spec.further.set(compensating_task, *undo);
