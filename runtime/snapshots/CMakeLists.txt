@@ -4,6 +4,7 @@ overwatch_library(snapshots LOOPS
     change_records.cpp
     changed_paths.cpp
     content.cpp
+    linked_changes.cpp
     manifest.cpp
     mapped_writes.cpp
     metadata.cpp

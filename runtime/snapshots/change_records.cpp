@@ -32,6 +32,11 @@ bool follows(const change_records::paths_since& later, const change_records::pat
   return later.started > earlier.started && have_common_files(later.paths, earlier.paths);
 }
 
+void mark_closed(change_records::paths_since& x) {
+  x.is_open = false;
+  x.closed = now();
+}
+
 } // namespace
 
 change_records::change_records(const std::string& store) : directory_{store + "/changes.d"} {
@@ -48,11 +53,11 @@ change_records::change_records(const std::string& store) : directory_{store + "/
 }
 
 void change_records::add_snapshot(const std::string& name, timestamp started, std::vector<std::string> scopes,
-                                  bool is_open) {
+                                  std::vector<std::string> linked, bool is_open) {
   if (snapshots_.count(name) > 0)
     return;
   latest_ = std::max(started, latest_ + std::chrono::microseconds{1});
-  snapshots_.emplace(name, paths_since{latest_, std::move(scopes), is_open});
+  snapshots_.emplace(name, paths_since{latest_, std::move(scopes), is_open, std::move(linked)});
 }
 
 // Pruning compares each record with the snapshots, so it waits for as many drops as there are records.
@@ -87,10 +92,32 @@ bool change_records::needs_record(const std::string& name) const {
   });
 }
 
+std::map<std::string, timestamp> change_records::linked_places(const std::string& name) const {
+  if (!is_open(name) || snapshots_.at(name).linked.empty())
+    return {};
+  const auto& own = snapshots_.at(name);
+  std::map<std::string, timestamp> scopes;
+  for (const auto& [other, x] : snapshots_)
+    if (other != name)
+      for (const auto& scope : x.paths)
+        scopes[scope] = std::max({scopes[scope], own.started, x.is_open ? now() : x.closed});
+  std::map<std::string, timestamp> result;
+  for (const auto& [scope, since] : scopes)
+    for (const auto& target : own.linked)
+      if (is_either_within(scope, target)) {
+        auto& time = result[is_within(target, scope) ? target : scope];
+        time = std::max(time, since);
+      }
+  return result;
+}
+
+// No lock orders a change through a link, so it also concerns the snapshots that were captured during the attempt.
 void change_records::close(const std::string& name, const std::vector<std::string>& paths) {
   if (const auto own = snapshots_.find(name); own != snapshots_.end()) {
-    own->second.is_open = false;
-    write_record(name, own->second.started, paths);
+    const auto time = own->second.linked.empty() ? own->second.started : latest_ += std::chrono::microseconds{1};
+    mark_closed(own->second);
+    write_record(name, time, paths);
+    own->second.linked = {};
   }
 }
 
@@ -102,7 +129,7 @@ bool change_records::has_later_snapshot(const std::string& name) const {
 
 void change_records::add_restore(const std::string& name, const std::vector<std::string>& paths) {
   if (const auto own = snapshots_.find(name); own != snapshots_.end())
-    own->second.is_open = false;
+    mark_closed(own->second);
   write_record(name, latest_ += std::chrono::microseconds{1}, paths);
 }
 
@@ -110,7 +137,7 @@ void change_records::add_restore(const std::string& name, const std::vector<std:
 void change_records::write_record(const std::string& name, timestamp time, const std::vector<std::string>& paths) {
   std::set<std::string> scopes;
   for (const auto& [other, x] : snapshots_)
-    if (!paths.empty() && other != name && x.started < time && overlaps(name, x.paths))
+    if (!paths.empty() && other != name && x.started < time && (overlaps(name, x.paths) || links_to(name, x.paths)))
       scopes.insert(x.paths.begin(), x.paths.end());
   paths_since record{time, {}};
   for (const auto& scope : scopes) {
@@ -138,7 +165,7 @@ std::vector<std::string> change_records::open_after(const std::string& name) con
   std::vector<std::string> result;
   if (const auto own = snapshots_.find(name); own != snapshots_.end())
     for (const auto& [other, x] : snapshots_)
-      if (x.is_open && follows(x, own->second))
+      if (x.is_open && (follows(x, own->second) || (other != name && links_to(other, own->second.paths))))
         result.push_back(other);
   return result;
 }
@@ -150,6 +177,11 @@ std::vector<std::string> change_records::recorded_after(const std::string& name)
       if (other != name && follows(x, own->second))
         result.push_back(other);
   return result;
+}
+
+bool change_records::links_to(const std::string& name, const std::vector<std::string>& paths) const {
+  const auto own = snapshots_.find(name);
+  return own != snapshots_.end() && have_common_files(own->second.linked, paths);
 }
 
 bool change_records::overlaps(const std::string& name, const std::vector<std::string>& paths) const {

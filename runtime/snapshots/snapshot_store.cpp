@@ -2,10 +2,12 @@
 
 #include "config/fs/directories.hpp"
 #include "config/fs/durable_files.hpp"
+#include "config/fs/paths.hpp"
 #include "config/text/affixes.hpp"
 #include "messages/codec.hpp"
 #include "runtime/snapshots/capture.hpp"
 #include "runtime/snapshots/changed_paths.hpp"
+#include "runtime/snapshots/linked_changes.hpp"
 #include "runtime/snapshots/metadata.hpp"
 #include "runtime/snapshots/restore.hpp"
 #include "runtime/snapshots/tree_removal.hpp"
@@ -163,15 +165,20 @@ snapshot_records snapshot_store::records_of(const std::string& name) {
 
 // A damaged snapshot is left out: its own operations report it.
 void snapshot_store::load_changes() {
-  std::multimap<timestamp, std::pair<stored_snapshot, std::vector<std::string>>> found;
+  std::multimap<timestamp, std::pair<std::string, change_records::paths_since>> found;
   for (const auto& snapshot : list({}))
     guarded([&] {
-      if (const auto x = records_of(snapshot.name).read_manifest())
-        found.insert({x->started, {snapshot, scope_paths_of(*x)}});
+      const auto x = records_of(snapshot.name).read_manifest();
+      if (!x)
+        return;
+      change_records::paths_since paths{x->started, scope_paths_of(*x), !snapshot.keep_until};
+      if (paths.is_open)
+        paths.linked = outside_targets_of(*x);
+      found.insert({x->started, {snapshot.name, std::move(paths)}});
     });
   auto& changes = changes_.emplace(options_.directory);
   for (auto& [started, x] : found)
-    changes.add_snapshot(x.first.name, started, std::move(x.second), !x.first.keep_until);
+    changes.add_snapshot(x.first, started, std::move(x.second.paths), std::move(x.second.linked), x.second.is_open);
 }
 
 template <class Use>
@@ -198,13 +205,32 @@ std::vector<std::string> snapshot_store::changes_since_capture(const std::string
   return result;
 }
 
+// A place that cannot be scanned counts as changed.
+std::vector<std::string> snapshot_store::changes_through_links(const std::string& name) {
+  std::vector<std::string> result;
+  for (const auto& place : with_changes([&](change_records& x) { return x.linked_places(name); })) {
+    std::vector<std::string> paths{place.first};
+    guarded([&] {
+      std::string path;
+      open_store(path);
+      paths = paths_changed_after(scan(roots_, paths, options_.limits, path, [] { return false; }), place.second);
+    });
+    // The scan of a link includes its target, which is a place with a time of its own.
+    std::copy_if(paths.begin(), paths.end(), std::back_inserter(result),
+                 [&](const std::string& path) { return is_within(path, place.first); });
+  }
+  return result;
+}
+
 // A failure must not prevent a drop, which may free the disk. A record that could not be written stays in memory.
 void snapshot_store::record_changes(const std::string& name) {
   guarded([&] {
     if (!with_changes([&](change_records& x) { return x.is_open(name); }))
       return;
     const auto is_needed = with_changes([&](change_records& x) { return x.needs_record(name); });
-    const auto paths = is_needed ? changes_since_capture(name) : std::vector<std::string>{};
+    auto paths = is_needed ? changes_since_capture(name) : std::vector<std::string>{};
+    for (auto& path : changes_through_links(name))
+      paths.push_back(std::move(path));
     with_changes([&](change_records& x) { x.close(name, paths); });
   });
 }
@@ -214,9 +240,13 @@ failure snapshot_store::list_later_changes(const std::string& name, std::vector<
   return guarded([&] {
     std::set<std::string> found;
     for (const auto& other : with_changes([&](change_records& x) { return x.open_after(name); })) {
-      std::vector<std::string> paths;
-      if (guarded([&] { paths = changes_since_capture(other); }) ||
-          with_changes([&](change_records& x) { return x.overlaps(name, paths); }))
+      const auto is_in_scope = [&](const std::vector<std::string>& paths) {
+        return with_changes([&](change_records& x) { return x.overlaps(name, paths); });
+      };
+      auto has_changed = true; // if that cannot be determined
+      guarded(
+        [&] { has_changed = is_in_scope(changes_since_capture(other)) || is_in_scope(changes_through_links(other)); });
+      if (has_changed)
         found.insert(other);
     }
     for (auto& other : with_changes([&](change_records& x) { return x.recorded_after(name); }))
@@ -274,7 +304,12 @@ void snapshot_store::capture_once(const std::string& name, const capture_scope& 
     files.keep(); // a commit that fails may still take effect; if not, the next start removes them
   }
   database_.commit(staged);
-  guarded([&] { with_changes([&](change_records& y) { y.add_snapshot(name, x.started, scope_paths_of(x), true); }); });
+  guarded([&] {
+    const auto linked = outside_targets_of(x);
+    with_changes([&](change_records& y) { y.add_snapshot(name, x.started, scope_paths_of(x), linked, true); });
+    if (!linked.empty())
+      wait_for_file_clock(x.started);
+  });
   answer(x);
 }
 
