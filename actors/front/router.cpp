@@ -66,7 +66,12 @@ router_state::interface::behavior_type router(router_state::pointer self, router
       return state.to_leader<Reply>(control_partition, x, effect_of(x));
   };
   auto to_worker = [&state](auto& x, auto reply) { return state.to_worker<typename decltype(reply)::type>(x); };
-  auto here = [&state](auto& x, auto reply) { return state.here<typename decltype(reply)::type>(x); };
+  auto here = [&state](auto& x, [[maybe_unused]] auto reply) {
+    if constexpr (std::is_same_v<std::decay_t<decltype(x)>, try_monitor_request>)
+      return state.test_monitor(x);
+    else
+      return state.here<typename decltype(reply)::type>(x);
+  };
   return behavior_of<router_state::interface::behavior_type>(
     observe_changes(std::move(on_change)),
     handle_requests(

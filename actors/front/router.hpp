@@ -102,6 +102,10 @@ public:
   caf::result<node_status> status(status_request& x);
   caf::result<dispatch_reply> dispatch(dispatch_request& x);
   caf::result<test_receiver_reply> test_receiver(const test_receiver_request& x);
+
+  /// Checks on the monitor's node, or on this one if it has none.
+  caf::result<resources_state_reply> test_monitor(try_monitor_request& x);
+
   caf::result<actors_reply> actors(const actors_request& x);
   caf::result<series_reply> series(const series_request& x);
 

@@ -1,4 +1,4 @@
-#include "actors/front/router.hpp"
+#include "actors/front/router_requests.hpp"
 
 #include "actors/state/format.hpp"
 #include "config/text/monitor_home.hpp"
@@ -19,6 +19,32 @@ void router_state::propose_home(monitor_definition& x) const {
       is_machine_target(name_of(x.kind), x.target) &&
       x.options.size() < fields::monitor_fields().find("options")->max_entries)
     set_home(x.options, {options_.node, peers_.empty()});
+}
+
+// An edge node takes no tests, so only a service that is the same from everywhere is checked in its place.
+caf::result<resources_state_reply> router_state::test_monitor(try_monitor_request& x) {
+  const auto& what = x.definition;
+  const auto node = what.node.empty() ? home_in(what.options).server : what.node;
+  const auto is_server = peers_.count(node) > 0;
+  const auto is_remote_service =
+    what.kind == monitor_kind::service && !is_machine_target(name_of(what.kind), what.target);
+  if (node.empty() || node == options_.node || (!is_server && is_remote_service))
+    return here<resources_state_reply>(x);
+  if (!is_server)
+    return make_error(ec::invalid,
+                      "this monitor checks node \"" + node +
+                        "\", which is not a server, and only servers run tests; save the monitor and read its status",
+                      "/node");
+  const auto to = gateway_of(node, control_partition);
+  if (!to)
+    return make_error(ec::unavailable,
+                      "this monitor checks node " + node + ", which is unreachable; try again when it is up");
+  auto promise = self_->make_response_promise<resources_state_reply>();
+  send_request(
+    to, options_.request_timeout + what.timeout, x,
+    [promise](resources_state_reply& reply) mutable { promise.deliver(std::move(reply)); },
+    [promise](caf::error& why) mutable { promise.deliver(std::move(why)); });
+  return promise;
 }
 
 } // namespace overwatch

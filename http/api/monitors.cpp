@@ -31,6 +31,7 @@ struct monitor_body {
   std::string by;
   threshold_sides sides;
   bool has_implied_lookup = false;
+  monitor_home stored_home;
 };
 
 // Named options are changed, null removes one. Values are texts; numbers and truth values become such.
@@ -209,6 +210,8 @@ std::optional<response> read_monitor(service& s, const request& x, std::string n
     return error_response(errors);
   if (auto& target = out.definition.target; *stored && target == with_hidden_secrets((*stored)->target))
     target = (*stored)->target; // as it was shown
+  if (*stored && is_machine_target(name_of(out.definition.kind), out.definition.target))
+    out.stored_home = home_in((*stored)->options);
   const auto is_admin = x.who.role && permits(*x.who.role, needs::admin);
   if (auto part = is_admin ? std::string{} : part_for_admins(out.definition, *stored); !part.empty())
     return error_response(403, "forbidden", "defining or changing a check with " + part + " requires the role admin");
@@ -339,6 +342,7 @@ response try_monitor(service& s, const request& x) {
   monitor_body body;
   if (auto error = read_monitor(s, x, {}, body))
     return std::move(*error);
+  set_home(body.definition.options, body.stored_home);
   const auto limit = body.definition.timeout;
   if (limit > longest_trial)
     return error_response(
@@ -457,8 +461,9 @@ std::vector<route> monitor_routes() {
       .fails_with({404, 412, 507}),
     route{"POST", "/api/overwatch/monitors/test", needs::operator_, try_monitor}
       .named("testMonitor", "Test a monitor")
-      .details("The queried node runs one check and stores nothing. `name` alone selects a stored monitor; other "
-               "fields override it for this check.")
+      .details("The monitor's server, or else the queried node, runs one check and stores nothing. `name` alone "
+               "selects a stored monitor; other fields override it for this check. A monitor of an edge node's own "
+               "machine cannot be tested.")
       .needs_body("MonitorChange")
       .example("new", R"({"kind": "service", "target": "http://127.0.0.1:8080/"})")
       .example("stored", R"({"name": "web"})")

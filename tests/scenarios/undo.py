@@ -6,6 +6,7 @@ import sys
 import time
 import unittest
 from typing import Any
+from urllib.error import HTTPError
 
 from fleet import isolate
 from machines import APPROVAL, Barrier, Json, Machines, has_ended, owed
@@ -305,6 +306,21 @@ class UndoTest(unittest.TestCase):
         for message in (refusal, record["rollback_message"]):
             self.assertIn(later, message)
             self.assertNotIn(elsewhere, message)
+
+    def test_a_monitor_is_tested_on_its_machine(self) -> None:
+        cluster, path = self.cluster, f"{self.app}/pid"
+        first, second, _ = cluster.servers
+        monitor = {"kind": "file", "target": str(cluster.root / path)}
+        cluster.write(first.name, path, "1")
+        first.call("PUT", "monitors/pid", monitor)
+        self.addCleanup(cluster.call, "DELETE", "monitors/pid")
+        for server in (first, second):
+            bodies = ({"name": "pid"}, {**monitor, "node": first.name}, {**monitor, "node": second.name})
+            results = [server.call("POST", "monitors/test", body)["status"] == "healthy" for body in bodies]
+            self.assertEqual(results, [True, True, False], server.name)
+        with self.assertRaises(HTTPError) as refusal:
+            first.call("POST", "monitors/test", {**monitor, "node": cluster.edge.name})
+        self.assertIn("only servers run tests", refusal.exception.__notes__[0])
 
 
 if __name__ == "__main__":
