@@ -1,5 +1,5 @@
 overwatch_library(http_api
-  SOURCES access.cpp alerts.cpp attempt_owners.cpp batch.cpp bulk.cpp cluster.cpp config.cpp control.cpp definitions.cpp door_guard.cpp
+  SOURCES access.cpp alerts.cpp attempt_owners.cpp batch.cpp blocking_call.cpp bulk.cpp cluster.cpp config.cpp control.cpp definitions.cpp door_guard.cpp
     door_limits.cpp door_routes.cpp events.cpp failures.cpp gates.cpp health.cpp health_summary.cpp heartbeat_ping.cpp keys.cpp
     incident_actions.cpp limits.cpp
     monitor_privileges.cpp definition_warnings.cpp actors.cpp

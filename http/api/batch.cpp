@@ -2,6 +2,7 @@
 
 #include "config/text/json_scan.hpp"
 #include "config/text/strings.hpp"
+#include "http/api/blocking_call.hpp"
 #include "http/api/door_limits.hpp"
 #include "http/json/json_text.hpp"
 #include "http/api/service.hpp"
@@ -138,14 +139,6 @@ response batch_response(std::vector<entry>& entries, caf::expected<submit_reply>
 }
 
 response create_tasks(service& s, const request& x) {
-  std::vector<entry> entries;
-  submit_request batch;
-  if (auto refused = read_batch(x, entries, batch))
-    return std::move(*refused);
-  return batch_response(entries, batch.tasks.empty() ? submit_reply{} : s.ask<submit_reply>(std::move(batch)));
-}
-
-response create_tasks_promptly(service& s, const request& x) {
   auto entries = std::make_shared<std::vector<entry>>();
   auto batch = std::make_shared<submit_request>();
   if (auto refused = read_batch(x, *entries, *batch))
@@ -217,7 +210,7 @@ std::optional<std::vector<std::string_view>> split_batch(std::string_view body, 
 
 std::vector<route> batch_routes() {
   return {
-    route{"POST", "/api/overwatch/tasks/batch", needs::task_operator, create_tasks}
+    route{"POST", "/api/overwatch/tasks/batch", needs::task_operator, blocking<create_tasks>}
       .named("createTasks", "Submit up to 10,000 tasks")
       .tagged("tasks")
       .details("Responds once all accepted tasks are durable. If every task is rejected for the same lack of disk "
@@ -235,7 +228,7 @@ std::vector<route> batch_routes() {
       .fails_with({507})
       .with_body_size(body_size::batch)
       .unaudited()
-      .with_fast_path(create_tasks_promptly),
+      .with_fast_path(create_tasks),
   };
 }
 

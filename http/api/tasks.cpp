@@ -1,3 +1,4 @@
+#include "http/api/blocking_call.hpp"
 #include "http/api/door_limits.hpp"
 #include "http/api/shared_parameters.hpp"
 #include "http/json/json_text.hpp"
@@ -51,17 +52,6 @@ response found(const submit_receipt& receipt, const caf::expected<task_record>& 
 }
 
 response create_task(service& s, const request& x) {
-  std::optional<submission> task;
-  if (auto refused = read_submission(x, task))
-    return std::move(*refused);
-  auto receipt = s.gateway.submit(*task, s.options.request_timeout);
-  if (!receipt)
-    return error_response(receipt.error());
-  return is_new(*task, *receipt) ? submitted(*task, *receipt)
-                                 : found(*receipt, s.ask<task_record>(get_request{receipt->id}));
-}
-
-response create_task_promptly(service& s, const request& x) {
   std::optional<submission> task;
   if (auto refused = read_submission(x, task))
     return std::move(*refused);
@@ -173,7 +163,7 @@ response task_response(const caf::expected<task_record>& task) {
 
 std::vector<route> task_routes() {
   std::vector<route> rows{
-    route{"POST", "/api/overwatch/tasks", needs::task_operator, create_task}
+    route{"POST", "/api/overwatch/tasks", needs::task_operator, blocking<create_task>}
       .named("createTask", "Submit a task")
       .details("Responds once the task is durable. Send an `id` to make the request idempotent.")
       .needs_body("NewTask")
@@ -206,7 +196,7 @@ std::vector<route> task_routes() {
                              "`true` if a task with this id or unique key already existed; the response is that task."))
       .fails_with({409, 507})
       .unaudited()
-      .with_fast_path(create_task_promptly),
+      .with_fast_path(create_task),
     route{"GET", "/api/overwatch/tasks", needs::viewer, list_tasks}
       .named("listTasks", "List tasks, newest first")
       .details("All given filters must match. Within a filter, any value may match.")
