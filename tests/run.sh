@@ -4,7 +4,7 @@
 #
 #   tests/run.sh                 builds one configuration and runs every test once, except those that build packages
 #   tests/run.sh --dev FOLDER... the incremental build, and the tests of these folders (such as `cli`) or of all
-#   tests/run.sh --ci            --format, --lint with clang-tidy only on what has changed since the last release, and every
+#   tests/run.sh --ci            --format, --lint with clang-tidy only on what has changed since `linted_commit`, and every
 #                                test once except the longest suites; code that parses input runs under ASan and UBSan
 #   tests/run.sh --asan          only the unit tests, under AddressSanitizer and UBSan
 #   tests/run.sh --whole         only the tests of whole nodes and programs, without sanitizers
@@ -51,8 +51,8 @@ readonly long_suites=(
   'series\.SeriesStoreTest\.TwoYears'
   'backup\.(LargeTest|ManyFilesTest)'
 )
-# The last release, all of whose files have passed clang-tidy. Raise it after each release.
-readonly linted_commit=1cd5fe08
+# A commit of main that has passed CI, and with that clang-tidy. Raise it when the linter's stage grows.
+readonly linted_commit=79e57c67
 readonly threaded=(messages actors http handlers system health user_task)
 # Of these, what needs threads of CAF's: their synchronisation is invisible to it, so its reports would be false.
 readonly real_scheduler='PoolTest|JournalTest\.Checkpoint'
