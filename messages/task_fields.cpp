@@ -9,6 +9,7 @@
 #include "messages/owed_undo.hpp"
 #include "messages/replacement.hpp"
 #include "messages/retry.hpp"
+#include "messages/retry_obstacle.hpp"
 #include "messages/settlement.hpp"
 #include "messages/task_history.hpp"
 #include "messages/task_rank.hpp"
@@ -275,6 +276,7 @@ std::vector<task_row> make_task_rows() {
     internal("accepts_step_keys", accepts_step_keys.number),
     internal("running_steps", running_steps.number),
     internal("cancel_discards", cancel_discards.number),
+    internal("retry_obstacle", retry_obstacle.number),
 
     // The state machine removes these itself, from storage format 13 on.
     internal("replaced_by", replaced_by.number, carried),

@@ -385,6 +385,7 @@ replica_interface::behavior_type replica(replica_pointer self, replica_options o
       if (!record)
         return no_task(x.id);
       self->state.running_steps.add_to(*record, *self->state.machine, self->state.options.clock());
+      self->state.machine->add_retry_obstacle(*record);
       return std::move(*record);
     },
     [=](const get_fields_request& x) -> caf::result<task_record> {

@@ -34,6 +34,7 @@ overwatch_library(actors_state LOOPS
     partition_state_control.cpp
     partition_state_driving.cpp
     partition_state_mirror.cpp
+    partition_state_retries.cpp
     partition_state_storage.cpp
     partition_state_workflows.cpp
     ready_index.cpp

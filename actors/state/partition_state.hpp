@@ -62,6 +62,9 @@ public:
   /// Takes out the tasks that an unfinished child or workflow, an owed undo, a retry or a unique key still needs.
   void exclude_needed(std::vector<task_id>& ids);
 
+  /// Sets the task's `retry_obstacle`, if it has one. It changes no state.
+  void add_retry_obstacle(task_record& task);
+
   /// What other partitions mirror of this one.
   control_state mirrored() const;
 

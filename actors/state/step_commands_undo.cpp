@@ -1,6 +1,7 @@
 #include "actors/state/format.hpp"
 #include "actors/state/step_commands.hpp"
 #include "messages/front_bytes.hpp"
+#include "messages/retry_obstacle.hpp"
 
 #include <algorithm>
 #include <iterator>
@@ -177,7 +178,10 @@ failure step_commands::check_undos_allow_retry(const task_entry& x, const retry_
     return {ec::conflict, "/status", subject + " is being resumed by a retry of its parent; try again in a moment"};
   if (!undone && !options.fresh)
     if (auto obstacle = resumption_.why_not_resumable(x.spec->id, options.mode == retry_mode::force); !obstacle.empty())
-      return {ec::conflict, "/status", std::move(obstacle)};
+      return {ec::conflict,
+              std::string{resumption_.why_not_resumable(x.spec->id, true).empty() ? retry_needs_choice_field
+                                                                                  : retry_needs_fresh_field},
+              std::move(obstacle)};
   if (undone && (all == nullptr || !has_due_work(*owner)))
     return {ec::conflict, "/status", subject + " has no steps left to undo"};
   if (undone && all->retried)

@@ -40,6 +40,13 @@ bool has_interrupted_attempt(const task_table& tasks, const task_entry& x) {
          });
 }
 
+// A completed task keeps the undos of its steps, but only a parent or a failed cleanup leaves it with work to do.
+bool owes_nothing(task_table& tasks, step_table& steps, const task_id& id) {
+  const auto& settlement = steps.summary(id)->settlement;
+  return tasks.lookup(id)->state.status == task_status::completed && !settlement.undone_with_parent &&
+         !settlement.failed;
+}
+
 } // namespace
 
 // Those of the task, or else of the first descendant that its retry would resume.
@@ -67,12 +74,9 @@ std::string task_resumption::why_not_resumable(const task_id& id, bool force) {
   if (!force && context_.format < entity_format && steps_.has_cleaned_up_kept_step(id))
     return "a cleanup of task " + to_string(id) + " has run, and may have removed what its earlier steps created: " +
            "retry that task with `fresh` to start over, or with `force` to keep those steps";
-  if (steps_.is_partly_undone(id)) {
+  if (steps_.is_partly_undone(id) && !(context_.format >= step_keys_format && owes_nothing(tasks_, steps_, id))) {
     const auto& all = *steps_.summary(id);
     const auto& child = all.settlement.awaited_child;
-    if (child.is_nil() && all.rollback_task.is_nil() && context_.format >= step_keys_format)
-      return "a cleanup or an undo of task " + to_string(id) + " has run, but " + steps_.owed_names(id) +
-             " was not undone: retry with `fresh` to start over";
     return "the rollback of task " + to_string(id) + " has not undone " + steps_.owed_names(id) + ": retry " +
            (child.is_nil() ? "task " + to_string(all.rollback_task) : "the rollback of task " + to_string(child)) +
            " first, or retry with `fresh` to start over";

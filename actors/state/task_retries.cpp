@@ -255,7 +255,7 @@ failure task_retries::rerun(workflow_state& workflow, const task_id& only, const
     if (context_.format >= entity_format && member.status == task_status::completed) // see `rerun_member`
       own.fresh = true;
     if (auto fault = undos_.check_undos_allow_retry(*tasks_.lookup(member.id), own))
-      return cannot_rerun(record, fault.message);
+      return cannot_rerun(record, fault.message, fault.field);
     pass_on_force(options, spec);
     if (!permits_task(options.limits, spec))
       return cannot_rerun(record, "task " + member.name + " is outside the limits of the access key",

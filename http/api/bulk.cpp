@@ -7,6 +7,8 @@
 #include "http/json/task_reader.hpp"
 #include "messages/codec.hpp"
 #include "messages/failure_groups.hpp"
+#include "messages/retry_obstacle.hpp"
+#include "messages/steps.hpp"
 
 #include <algorithm>
 #include <type_traits>
@@ -148,7 +150,7 @@ bool narrow(task_filter& filter, bulk_action action, const caller& who) {
 
 // -- what becomes of them ------------------------------------------------------
 
-using verdict = std::optional<problem>;
+using change_outcome = std::variant<problem, entity_loss>;
 
 struct bulk_outcome {
   uint64_t matched = 0;
@@ -157,6 +159,8 @@ struct bulk_outcome {
   std::optional<uint64_t> skipped = 0; // none: not counted
   std::vector<std::pair<task_id, problem>> failures;
   uint64_t superseded = 0;
+  uint64_t discarded_states = 0; // of cancelled entities
+  uint64_t discarded_signals = 0;
   std::string next; // the cursor; empty: none
 
   void fail(const task_id& id, problem why) {
@@ -191,8 +195,11 @@ std::vector<Verdict> ask_each(service& s, const std::vector<Item>& items, Ask as
   return verdicts;
 }
 
-std::vector<verdict> act(service& s, const request& x, const bulk_request& what, const std::vector<bulk_task>& tasks) {
-  auto accept = [](const task_record&) { return verdict{}; };
+std::vector<change_outcome> act(service& s, const request& x, const bulk_request& what,
+                                const std::vector<bulk_task>& tasks) {
+  auto accept = [cancels = what.action == bulk_action::cancel](const task_record& task) {
+    return change_outcome{cancels ? task.spec.further.get(cancel_discards).value_or(entity_loss{}) : entity_loss{}};
+  };
   if (what.action == bulk_action::cancel)
     return ask_each<task_record>(
       s, tasks,
@@ -215,6 +222,23 @@ std::vector<verdict> act(service& s, const request& x, const bulk_request& what,
   return ask_each<task_record>(s, tasks, patch, accept);
 }
 
+// For a dry run. A retry continues the newest failed retry of its task, unless retention has deleted that.
+void find_obstacles(service& s, const std::vector<bulk_task>& tasks, const retry_options& options, bulk_outcome& out) {
+  auto ask = [](const bulk_task& task) {
+    const auto has_failed =
+      task.retry && is_terminal(task.retry->status) && task.retry->status != task_status::completed;
+    return get_request{has_failed ? task.retry->id : task.id};
+  };
+  auto judge = [options](const task_record& task) {
+    const auto obstacle = task.spec.further.get(retry_obstacle);
+    return obstacle && prevents(*obstacle, options) ? std::optional{retry_problem(*obstacle)} : std::nullopt;
+  };
+  auto refusals = ask_each<task_record>(s, tasks, ask, judge);
+  for (size_t i = 0; i < tasks.size(); ++i)
+    if (refusals[i] && refusals[i]->status != 404)
+      out.fail(tasks[i].id, std::move(*refusals[i]));
+}
+
 // Parents first, so that the retry of a child depends on that of its parent.
 void retry_all(service& s, const request& x, const bulk_request& what, retry_plan& plan, bulk_outcome& out) {
   using retried = std::variant<problem, submit_receipt>;
@@ -234,6 +258,8 @@ void retry_all(service& s, const request& x, const bulk_request& what, retry_pla
     return delayed_retry_request{task.id, std::move(request.options), request.known_retry, task.delay};
   };
   auto judge = [](const submit_receipt& y) { return y.error ? retried{retry_problem(y.error)} : retried{y}; };
+  if (what.dry_run && batch.matched <= max_acted_on)
+    find_obstacles(s, batch.tasks, options, out);
   if (what.dry_run)
     batch.tasks.clear();
   const auto is_spread = !batch.tasks.empty() && batch.tasks.back().delay.count() > 0;
@@ -258,12 +284,16 @@ void act_on(service& s, const request& x, const bulk_request& what, const std::v
   out.matched += tasks.size();
   if (what.dry_run)
     return;
-  auto verdicts = act(s, x, what, tasks);
-  for (size_t i = 0; i < tasks.size(); ++i)
-    if (verdicts[i])
-      out.fail(tasks[i].id, std::move(*verdicts[i]));
-    else
+  auto results = act(s, x, what, tasks);
+  for (size_t i = 0; i < tasks.size(); ++i) {
+    if (const auto* loss = std::get_if<entity_loss>(&results[i])) {
       ++out.done;
+      out.discarded_states += loss->state ? 1 : 0;
+      out.discarded_signals += loss->signals;
+    } else {
+      out.fail(tasks[i].id, std::get<problem>(std::move(results[i])));
+    }
+  }
 }
 
 // Those that are named: each that cannot be meant is a failure.
@@ -417,7 +447,7 @@ caf::error act_on_filter(service& s, const request& x, const bulk_request& what,
     return act_oldest_first(s, x, what, std::move(list), out);
   const auto retries = what.action == bulk_action::retry;
   if (what.dry_run && !what.before && !what.resume_at && what.group.empty()) // only the tasks show what a retry skips
-    if (auto count = count_at_once(s, list.filter); count && (!retries || what.force || *count > max_acted_on)) {
+    if (auto count = count_at_once(s, list.filter); count && (!retries || *count > max_acted_on)) {
       out.matched = *count;
       if (retries && !what.force)
         out.skipped.reset();
@@ -454,6 +484,8 @@ response bulk_answer(const bulk_request& what, const bulk_outcome& x) {
     failure.close();
   });
   json.text_or_null("next", x.next).integer("superseded", x.superseded);
+  if (what.action == bulk_action::cancel && !what.dry_run)
+    json.integer("discarded_states", x.discarded_states).integer("discarded_signals", x.discarded_signals);
   json.raw("skipped", x.skipped ? std::to_string(*x.skipped) : "").close();
   out.audit = audit_details(what, x);
   return out;

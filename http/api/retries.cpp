@@ -1,5 +1,7 @@
 #include "http/api/retries.hpp"
 
+#include "messages/retry_obstacle.hpp"
+
 #include <algorithm>
 #include <unordered_map>
 #include <unordered_set>
@@ -49,7 +51,12 @@ std::optional<response> read_retry_body(const request& x, retry_options& out) {
 }
 
 problem retry_problem(const failure& x) {
-  return x.field == retry_limits_field ? problem{403, "forbidden", x.message, {}} : to_problem(x);
+  if (x.field == retry_limits_field)
+    return {403, "forbidden", x.message, {}};
+  auto result = to_problem(x);
+  if (x.field == retry_needs_choice_field)
+    result.errors.push_back({x.field, R"(["body","force"])", "missing", x.message, {}, {}});
+  return result;
 }
 
 bulk_task::bulk_task(const task_spec& spec)

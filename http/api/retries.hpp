@@ -17,7 +17,8 @@ retry_options retry_options_of(const caller& who, bool fresh, retry_mode mode);
 /// Reads the optional body `{"fresh", "force"}`. Returns the response to an invalid one.
 std::optional<response> read_retry_body(const request& x, retry_options& out);
 
-/// Like `to_problem`, but 403 if the limits of the access key are the cause.
+/// Like `to_problem`, but 403 if the limits of the access key are the cause, and with an error for the field `force` if
+/// the retry needs a choice.
 problem retry_problem(const failure& x);
 
 /// False also while the leader of a partition runs an older release, or does not respond.

@@ -110,6 +110,63 @@ class StepKeysTest(NodeTestCase):
         self.retry(settle.submit()).result(WAIT)
         self.assertEqual(len(set(payouts)), 2)
 
+    def test_a_dry_run_predicts_which_retries_the_steps_prevent(self) -> None:
+        @self.app.task
+        def sandbox(ctx: overwatch.Context, cleans_up: bool, completes: bool) -> None:
+            if cleans_up:
+                ctx.defer("delete", self.act("delete"))
+            ctx.step("create", self.act("create"))
+            self.reserve(ctx)
+            assert completes
+
+        def retry(**options: bool) -> tuple[int, list[tuple[str, Any]]]:
+            body = {"action": "retry", "filter": {"task_type": "sandbox"}, **options}
+            reply = self.client.request("POST", "/tasks/bulk", body)
+            return reply["done"], [(x["id"], x["error"]) for x in reply["failures"]]
+
+        self.start_worker(self.app)
+        handles = [sandbox.submit(True, False), sandbox.submit(True, True), sandbox.submit(False, False)]
+        for handle in handles:
+            handle.wait_for_rollback(WAIT)
+        _, refused = retry(dry_run=True)
+        choices = [task for task, error in refused if [x["field"] for x in error["errors"]] == ["/force"]]
+        rollbacks = [(task, error) for task, error in refused if "no steps left to undo" in error["message"]]
+        self.assertEqual((choices, len(rollbacks)), ([x.id for x in handles[:2]], 2))
+        self.assertIn("would retry 1 of 5", self.command("bulk", "retry", "--type", "sandbox", "--dry-run"))
+        self.assertEqual([retry(dry_run=True, force=True), retry(dry_run=True, fresh=True)], [(0, rollbacks)] * 2)
+        self.assertEqual(retry(), (1, refused))
+
+    def test_a_forced_retry_of_a_completed_task_repeats_only_its_cleanup(self) -> None:
+        @self.app.task
+        def rental(ctx: overwatch.Context) -> None:
+            ctx.defer("delete", self.act("delete"))
+            self.reserve(ctx)
+
+        self.start_worker(self.app)
+        first = rental.submit()
+        first.result(WAIT)
+        self.assertRaisesRegex(overwatch.ConflictError, "`force`", first.retry)
+        first.retry(force=True).result(WAIT)
+        self.assertEqual([self.distinct(x) for x in ("reserve", "release", "delete")], [(1, 1), (0, 0), (2, 1)])
+
+    def test_a_bulk_cancel_reports_what_it_discards(self) -> None:
+        @self.app.task
+        def counter(ctx: overwatch.Context) -> None:
+            for turn in range(10):
+                ctx.publish(ctx.wait_for_signal("count"), turn)
+
+        def send(key: str, signal: str, message: str) -> Any:
+            return counter.options(unique_key=key).with_signal(signal, message, message_id=message).submit()
+
+        self.start_worker(self.app)
+        for key in ("first", "second"):
+            send(key, "count", "read").published("read", timeout=WAIT)
+            handle = send(key, "other", "unread")
+            eventually(lambda handle=handle: handle.info()["waits_for"] == "signal:count")
+        send("second", "other", "also unread")
+        report = self.command("bulk", "cancel", "--type", "counter")
+        self.assertIn("state was discarded: 2; unread signals discarded: 3", report)
+
     def test_an_entity_survives_an_error_in_each_message_and_its_cancel_lists_the_loss(self) -> None:
         @self.app.task(max_attempts=2, retry={"base": 0})
         def echo(ctx: overwatch.Context) -> None:

@@ -1,22 +1,23 @@
 // @ts-check
 // The choice that a retry needs if a cleanup or an undo may have made completed steps invalid.
+import {Refusal} from '../core/api.js';
 import {confirm, html} from '../core/ui.js';
 
 /** @typedef {{force?: true, fresh?: true}} RetryOptions */
+/** @typedef {{field: string, message: string}} FieldError */
 
-const advice = /: retry task \S+ with `force` to keep those steps, .*/s;
-
-/** Whether the node has refused a retry because it needs that choice. @type {(error: {message: string}) => boolean} */
-export const needsChoice = ({message}) => advice.test(message);
+/** The error with which the node asks for that choice. It names the steps. @type {(errors?: FieldError[]) => FieldError | undefined} */
+export const choiceAmong = (errors = []) => errors.find(({field}) => field === '/force');
 
 /**
  * Resolves to the options of the retry, or to nothing if the user declines.
  * @param {string} subject such as a task's name
- * @param {{message: string}} refusal it names the steps
+ * @param {FieldError} refusal see `choiceAmong`
  * @returns {Promise<RetryOptions | undefined>}
  */
 export async function chooseRetry(subject, refusal) {
-  const reason = refusal.message.replace(advice, '.').replace(/^./, (first) => first.toUpperCase());
+  const apiAdvice = /: retry task \S+ with `force` .*/s; // the buttons take its place
+  const reason = refusal.message.replace(apiAdvice, '.').replace(/^./, (first) => first.toUpperCase());
   const answer = /** @type {boolean | string} */ (await confirm({text: `Resume or restart ${subject}?`, yes: 'Resume', other: 'Restart', detail: html`<p>${reason}</p>
     <p><strong>Resume</strong> keeps the completed steps, even if what they created is gone. It repeats only the steps that were undone or did not finish.</p>
     <p><strong>Restart</strong> repeats every step with a new idempotency key. A charge that was not refunded is made again.</p>`}));
@@ -34,8 +35,9 @@ export async function retryWithChoice(subject, send) {
   try {
     return await send({});
   } catch (error) {
-    if (!(error instanceof Error && needsChoice(error))) throw error;
-    const options = await chooseRetry(subject, error);
+    const refusal = error instanceof Refusal && choiceAmong(error.fields);
+    if (!refusal) throw error;
+    const options = await chooseRetry(subject, refusal);
     return options && send(options);
   }
 }

@@ -6,11 +6,12 @@ import {useMay} from '../core/me.js';
 import {link} from '../core/route.js';
 import {Action, confirm, Dialog, html, say, Table, useState} from '../core/ui.js';
 import {Form} from './form.js';
-import {chooseRetry, needsChoice, retryWithChoice} from './retry_choice.js';
+import {choiceAmong, chooseRetry, retryWithChoice} from './retry_choice.js';
 
 /** @import {FailureGroup, Task, Workflow} from '../core/types.js' */
-/** @typedef {{id: string, error: {message: string}}} Rejection */
-/** @typedef {{matched: number, done: number, failed: number, skipped: number, superseded: number, failures: Rejection[]}} BulkResult */
+/** @import {FieldError} from './retry_choice.js' */
+/** @typedef {{id: string, error: {message: string, errors: FieldError[]}}} Rejection */
+/** @typedef {{matched: number, done: number, failed: number, skipped: number, superseded: number, discarded_states: number, discarded_signals: number, failures: Rejection[]}} BulkResult */
 
 /**
  * Repeats a bulk request until the node has handled every match, and adds up the results. It keeps the first 100 failures.
@@ -19,12 +20,12 @@ import {chooseRetry, needsChoice, retryWithChoice} from './retry_choice.js';
  * @returns {Promise<BulkResult>}
  */
 export async function runBulk(path, body) {
-  const sum = /** @type {BulkResult} */ ({matched: 0, done: 0, failed: 0, skipped: 0, superseded: 0, failures: []});
+  const sum = /** @type {BulkResult} */ ({matched: 0, done: 0, failed: 0, skipped: 0, superseded: 0, discarded_states: 0, discarded_signals: 0, failures: []});
   /** @type {string | undefined} */
   let cursor;
   do {
     const part = await post(path, {...body, cursor});
-    for (const name of /** @type {const} */ (['matched', 'done', 'failed', 'skipped', 'superseded'])) sum[name] += part[name] ?? 0;
+    for (const name of /** @type {const} */ (['matched', 'done', 'failed', 'skipped', 'superseded', 'discarded_states', 'discarded_signals'])) sum[name] += part[name] ?? 0;
     sum.failures = [...sum.failures, ...part.failures].slice(0, 100);
     cursor = part.next ?? undefined;
   } while (cursor);
@@ -32,17 +33,23 @@ export async function runBulk(path, body) {
 }
 
 /** @type {(counts: BulkResult) => string} */
-export const skippedText = ({skipped, superseded}) => [skipped && `Skipping ${plural(skipped, 'task')} whose retry is under way or succeeded.`,
-  superseded && `Skipping ${plural(superseded, 'task')} whose unique key a newer task has.`].filter(Boolean).join(' ');
+export const skippedText = ({skipped, superseded, failed}) => [skipped && `Skipping ${plural(skipped, 'task')} whose retry is under way or succeeded.`,
+  superseded && `Skipping ${plural(superseded, 'task')} whose unique key a newer task has.`,
+  failed && `The cluster will refuse ${plural(failed, 'task')}.`].filter(Boolean).join(' ');
+
+/** What a bulk cancel has discarded of entities. @type {(counts: BulkResult) => string} */
+export const discardedText = ({discarded_states: states, discarded_signals: signals}) => [
+  states && `Discarded the state of ${plural(states, 'entity', 'entities')}.`,
+  signals && `Discarded ${plural(signals, 'unread signal')}.`].filter(Boolean).join(' ');
 
 /**
  * The tasks that a bulk action could not change, each with the reason.
  * @param {{result: BulkResult, close: () => void}} props
  */
 export function Rejections({result, close}) {
-  const undecided = result.failures.filter(({error}) => needsChoice(error));
+  const undecided = result.failures.filter(({error}) => choiceAmong(error.errors));
   const choose = async () => {
-    const choice = await chooseRetry(plural(undecided.length, 'task'), undecided[0].error);
+    const choice = await chooseRetry(plural(undecided.length, 'task'), /** @type {FieldError} */ (choiceAmong(undecided[0].error.errors)));
     if (!choice) return;
     const second = await runBulk('tasks/bulk', {ids: undecided.map(({id}) => id), action: 'retry', ...choice});
     say(`Retrying ${plural(second.done, 'task')}. ${second.failures[0]?.error.message ?? ''}`, second.failed > 0);

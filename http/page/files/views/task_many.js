@@ -1,7 +1,7 @@
 // Many tasks at once: the chosen ones, or all that match. The node decides which may be changed, and counts them before.
 import {count, plural} from '../core/format.js';
 import {Action, confirm, html, say, useState} from '../core/ui.js';
-import {Rejections, runBulk, skippedText} from './task_actions.js';
+import {discardedText, Rejections, runBulk, skippedText} from './task_actions.js';
 import {priorities} from './task_parts.js';
 
 const actions = {
@@ -22,7 +22,7 @@ export function Chosen({rows, chosen, choose, all: every, setAll, filter, clear,
     if (!(await confirm({text: `${verb} ${plural(matched - skipped, 'task')}?`, detail: skippedText(counts), yes, no: action === 'cancel' ? 'Keep them' : 'Cancel', danger})))
       return undefined;
     const result = await runBulk('tasks/bulk', body);
-    say(`${plural(result.done, 'task')} ${past}.`);
+    say(`${plural(result.done, 'task')} ${past}. ${discardedText(result)}`.trim());
     if (result.failed) setRefused(result);
     clear();
     return done();

@@ -14,7 +14,7 @@ struct bulk_verb {
 };
 
 /// Posts a bulk request, follows its cursor to the end, and prints the sums of the responses. Returns `refused` if
-/// the action failed for any task. Throws `command_failure`.
+/// the action failed for any task, but not after a dry run. Throws `command_failure`.
 exit_code run_bulk_request(const command_context& context, const std::string& path, boost::json::object body,
                            bulk_verb verb);
 
