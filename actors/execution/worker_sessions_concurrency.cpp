@@ -77,7 +77,7 @@ void worker_sessions_state::hand_out_by_priority(session& x) {
 }
 
 // How long an attempt stays parked. One that was started in excess of the concurrency waits for the next free slot,
-// because its return to the queue would waste an attempt number and a start of its rate.
+// because its return to the queue would waste an attempt number.
 milliseconds worker_sessions_state::parking_limit(const session& x, const service& served,
                                                   const task_spec& task) const {
   if (!x.is_bounded())

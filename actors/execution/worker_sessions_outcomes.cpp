@@ -2,6 +2,7 @@
 
 #include "actors/state/worker_keys.hpp"
 #include "messages/front_bytes.hpp"
+#include "messages/unstarted_attempt.hpp"
 
 #include <caf/event_based_actor.hpp>
 #include <caf/typed_response_promise.hpp>
@@ -51,8 +52,7 @@ failure judge(const task_record& task, const worker_outcome& x) {
 
 // Nobody has claimed it: it goes back to the queue, and this start does not count as a failure.
 attempts_done::item worker_sessions_state::unclaimed(const attempt_context& x) const {
-  return {
-    x.task().id, outcome::handed_back("no worker had claimed the attempt yet"), options_.pool.clock(), {}, x.fence()};
+  return {x.task().id, outcome::handed_back(std::string{unstarted_message}), options_.pool.clock(), {}, x.fence()};
 }
 
 void worker_sessions_state::give_back_all(session& x) {

@@ -420,6 +420,12 @@ void admission_control::recheck(const task_entry& x) {
     queues_.recheck(x.spec->id);
 }
 
+void admission_control::return_rates(const task_spec& spec, timestamp started_at) {
+  for (const auto& x : shared_limits_of(spec))
+    if (x.is_rate() && usage_.return_start(x, started_at))
+      queues_.wake(x.reason);
+}
+
 void admission_control::change_limit(const change_limit_request& x) {
   usage_.change(x);
   const auto reason = reason_of_limit(x.kind, x.key);

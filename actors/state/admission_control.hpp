@@ -71,6 +71,9 @@ public:
   void start(const task_entry& x);
   void release(const task_entry& x, applied_entry& out);
 
+  /// No handler has begun the attempt that started at `started_at`, so its rates no longer count it.
+  void return_rates(const task_spec& spec, timestamp started_at);
+
   /// From `begin_keeping` to `end_keeping`, the task's locks outlast `release`, and its starts do not need them. Call
   /// the first only while an attempt holds them, and the second only while the task is not queued. Both are idempotent.
   void begin_keeping(task_entry& x);

@@ -61,6 +61,23 @@ void limit_usage::start(const task_spec& spec) {
   }
 }
 
+// Only the window's slice of that start may lose it, or another start would be forgotten too early.
+bool limit_usage::return_start(const shared_limit& x, timestamp started_at) {
+  const auto rate = rate_of(x);
+  if (rates_.find(rate.key) == nullptr)
+    return false;
+  auto& bucket = rates_.edit(rate.key);
+  auto& window = bucket.window;
+  const auto until = started_at - context_.clock().offset + rate.per;
+  const auto own = std::find_if(window.begin(), window.end(), [until](const auto& y) { return y.until >= until; });
+  if (own == window.end() || own->until - until > std::chrono::microseconds{rate.per} / rate_bucket::slices)
+    return false;
+  if (--own->count == 0)
+    window.erase(own);
+  bucket.full_at -= rate_bucket::interval(rate);
+  return true;
+}
+
 void limit_usage::hold(const task_spec& spec) {
   for (const auto& x : shared_limits_of(spec))
     if (!x.is_rate())

@@ -44,6 +44,9 @@ public:
   void hold(const std::string& reason) { hold(shared_limit{reason}); }
   void release(const std::string& reason) { release(shared_limit{reason}); }
 
+  /// Forgets one start of a rate, at a time of the cluster's clock. False if the rate did not count it any more.
+  bool return_start(const shared_limit& x, timestamp started_at);
+
   /// True if the running attempts that state this very number for the key use all of it. Never true for a rate.
   bool is_filled_by_its_own(const shared_limit& x) const;
 

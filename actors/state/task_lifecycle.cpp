@@ -11,6 +11,7 @@
 #include "messages/codec.hpp"
 #include "messages/key_value.hpp"
 #include "messages/task_history.hpp"
+#include "messages/unstarted_attempt.hpp"
 
 #include <algorithm>
 #include <set>
@@ -260,6 +261,8 @@ command_result task_lifecycle::run(const finish_command& x, task_entry& task, ap
   auto& state = task.state;
   if (state.status != task_status::running || state.fence != x.fence)
     return refused(x.id, wrong_status(x.id, state.status, "only the latest attempt can report an outcome"));
+  if (context_.format >= step_keys_format && x.requeue && x.message == unstarted_message && state.started_at)
+    admission_.return_rates(*task.spec, *state.started_at);
   if (x.started_at) {
     state.started_at = x.started_at;
     state.execution = x.execution;

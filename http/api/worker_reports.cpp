@@ -3,6 +3,7 @@
 #include "config/text/encoding.hpp"
 #include "messages/front_bytes.hpp"
 #include "messages/steps.hpp"
+#include "messages/unstarted_attempt.hpp"
 
 #include <algorithm>
 #include <array>
@@ -174,14 +175,16 @@ constexpr std::array<field_rule<attempt_beat>, 5> beat_rules{{
 }};
 
 void read_outcome_status(const input& in, worker_outcome& x) {
-  enum class status : uint8_t { completed, failed, released, suspended };
-  static constexpr std::array<std::string_view, 4> names{"completed", "failed", "released", "suspended"};
+  enum class status : uint8_t { completed, failed, released, suspended, unstarted };
+  static constexpr std::array<std::string_view, 5> names{"completed", "failed", "released", "suspended", "unstarted"};
   auto found = status::completed;
   read_name(in, names, found);
   x.how.completed = found == status::completed;
-  x.released = found == status::released || found == status::suspended;
+  x.released = found != status::completed && found != status::failed;
   if (found == status::suspended)
     x.how.message = suspension_message;
+  if (found == status::unstarted)
+    x.how.message = unstarted_message;
 }
 
 // A number is clamped, because handlers compute it from dates that other services send.
@@ -201,7 +204,7 @@ constexpr std::array<field_rule<worker_outcome>, 9> outcome_rules{{
   {"result", [](const input& in, worker_outcome& x) { append_json(x.how.result, in.value); }},
   {"message",
    [](const input& in, worker_outcome& x) {
-     if (x.how.message != suspension_message)
+     if (x.how.message != suspension_message && x.how.message != unstarted_message)
        read_diagnostic(in, x.how.message);
    }},
   {"retryable", [](const input& in, worker_outcome& x) { read_boolean(in, x.how.retryable); }},

@@ -186,6 +186,8 @@ void append_claimed(std::string& out, const claimed_attempt& x) {
     .boolean("can_keep_keys", spec.further.get(accepts_step_keys).has_value());
   if (const auto failures = spec.further.get(earlier_failures); failures || x.fence.attempt == 1)
     json.integer("failed_attempts", failures.value_or(0)).integer("max_attempts", spec.retry.max_attempts);
+  if (!spec.rate.key.empty() && spec.further.get(accepts_step_keys)) // both came with storage format 15
+    json.boolean("can_return_rate", true);
   if (holds_when_exhausted(spec))
     json.text("on_exhausted", name_of(exhaustion_policy::hold));
   json.close();

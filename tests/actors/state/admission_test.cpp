@@ -1,3 +1,4 @@
+#include "messages/unstarted_attempt.hpp"
 #include "tests/actors/state/played_partition.hpp"
 #include "tests/actors/state/spec_changes.hpp"
 
@@ -249,6 +250,30 @@ TEST_F(AdmissionTest, StartThatTakesTheLastTokenReportsTheNextOne) {
   auto entry = start(2);
   ASSERT_EQ(entry.rate_waits.size(), 1u) << "task 3 would wait forever";
   EXPECT_EQ(entry.rate_waits[0].next, time + 1h);
+}
+
+TEST_F(AdmissionTest, OnlyAnAttemptThatNoHandlerBeganReturnsItsRate) {
+  apply({setting_command{std::string{format_setting}, std::to_string(step_keys_format)}});
+  const auto hand_back = [this](uint64_t n, std::string_view message) {
+    auto how = outcome(n, violation::exception);
+    how.requeue = true;
+    how.message = message;
+    apply({how});
+  };
+  apply({submit(1, rated(2, 1h)), submit(2, rated(2, 1h)), submit(3, rated(2, 1h))});
+  ASSERT_TRUE(starts(1));
+  time += 10min;
+  ASSERT_TRUE(starts(2));
+  restart();
+  hand_back(1, unstarted_message);
+  EXPECT_TRUE(starts(1));
+  EXPECT_FALSE(starts(3));
+  hand_back(2, "the worker released the attempt");
+  EXPECT_FALSE(starts(2));
+  time += 59min; // the returned start would have left the window, but the two real ones have not
+  apply({promote_command{id_of(2)}});
+  EXPECT_FALSE(starts(2));
+  EXPECT_FALSE(starts(3));
 }
 
 // -- fairness ------------------------------------------------------------------

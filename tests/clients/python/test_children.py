@@ -78,25 +78,19 @@ class ProcessHooksTest(NodeTestCase):
         worker.terminate()
         self.assertEqual((worker.wait(WAIT), waiting.info()["attempt"]), (0, 1))
 
-    def test_an_attempt_without_a_child_is_released_unless_that_would_waste_a_rate(self):
+    def test_an_attempt_without_a_child_is_released_and_spends_no_rate(self):
         directory = self.directory()
         proxy = self.enter(Proxy(self.node.url, on_claim=lambda x: x["attempt"] > 1 or kill_child_for_long(directory)))
         worker = self.spawn_worker(proxy.url, "--process", "--concurrency=1", app="hooks_app", cwd=directory)
-
-        def heartbeats(handle):
-            return sum(b'"heartbeat"' in x and handle.id.encode() in x for x in proxy.bodies)
-
-        def is_released(handle):
-            return (task := handle.info())["attempt"] and task["status"] != "running"
-
-        plain = self.client.submit("pid", timeout=20)
-        eventually(lambda: is_released(plain))
-        (directory / "slow").unlink()
-        plain.result(WAIT)
-        daily = self.client.submit("pid", timeout=40, rate={"key": "daily", "limit": 1, "per": "1d"})
-        eventually(lambda: is_released(daily) or heartbeats(daily) > 3)  # one per second, so 5% of 40 s have passed
-        (directory / "slow").unlink()
-        daily.result(WAIT)
+        daily = {"key": "daily", "limit": 1, "per": "1d"}
+        for options in ({}, {"rate": daily}):
+            handle = self.client.submit("pid", timeout=20, **options)
+            eventually(lambda handle=handle: (task := handle.info())["attempt"] and task["status"] != "running")
+            (directory / "slow").unlink()
+            handle.result(WAIT)
+        second = self.client.submit("pid", rate=daily)
+        eventually(lambda: second.info()["waits_for"] == "rate:daily")
+        second.cancel()
         worker.terminate()
         self.assertEqual(worker.wait(WAIT), 0)
 

@@ -27,6 +27,7 @@ class Attempt:
         self.renewed_at = claimed_at  # when the request that last extended its lease was sent
         self.stop_reason: str | None = None
         self.hand_back = False  # unless it completes, its task is queued again without a failure
+        self.is_unstarted = False  # it is handed back before a handler has got it
         self.progress = b""  # JSON members, like `outcome`
         self.outcome = b""
         self.has_failed = False  # otherwise its outcome is a result or a suspension
@@ -35,6 +36,12 @@ class Attempt:
         self.lines: deque[bytes] = deque()
         self._line_bytes = 0
         self._dropped_lines = 0
+
+    @property
+    def release(self) -> bytes:
+        """The outcome that hands it back."""
+        returns_rate = self.is_unstarted and self.fields.get("can_return_rate")
+        return b'"status":"unstarted"' if returns_rate else b'"status":"released"'
 
     @property
     def has_backlog(self) -> bool:

@@ -144,7 +144,7 @@ class Session:
 
     def finish(self, attempt: Attempt, completed: bool, outcome: bytes) -> None:
         """Queues the outcome, as JSON members. It is sent until it is durable or refused."""
-        attempt.outcome = b'"status":"released"' if attempt.hand_back and not completed else outcome
+        attempt.outcome = attempt.release if attempt.hand_back and not completed else outcome
         attempt.has_failed = not completed
         self._unsent[attempt] = None
         self._flush_soon()
@@ -180,7 +180,7 @@ class Session:
 
     def _release(self, attempt: Attempt) -> None:
         self._slots.remove(attempt)
-        attempt.hand_back = True
+        attempt.hand_back = attempt.is_unstarted = True
         self.finish(attempt, False, b"")
 
     def _start_waiting(self, now: float) -> None:

@@ -7,7 +7,7 @@ These claims suit a worker whose types do not compete for a concurrency. Otherwi
 
 A type whose handlers run in child processes is asked for no more attempts than there are idle children. The node
 starts attempts for every type of a claim, but may respond with the first ones only. It queues the others again after a
-second, with their rate spent, so a *fetch* asks for them even if no child is idle any more.
+second, which wastes an attempt number, so a *fetch* asks for them even if no child is idle any more.
 """
 
 from __future__ import annotations

@@ -31,7 +31,6 @@ _STOP_GRACE_SECONDS = 5.0  # from the request to stop until the handler is inter
 _UNWIND_SECONDS = 3.0  # from then until its process is killed, or until the slot of its thread is reused
 _EXCLUSIVE_GRACE = 0.05  # the share of the lease until a kill, when another worker may soon get an exclusive task
 _CHILD_WAIT = 0.05  # the share of its timeout that an attempt may wait for a child; then it is released
-_RATED_CHILD_WAIT = 0.45  # a further share if its task has a rate, of which the release would waste a start
 _MAX_HUNG_HANDLERS = 100  # per task type; further ones keep their slots
 _LAST_OUTCOMES_SECONDS = 10.0
 
@@ -42,7 +41,6 @@ _logger = logging.getLogger("overwatch.worker")
 class _Assignment:
     attempt: Attempt
     executor: Peer | None  # None while it waits for a child
-    is_rate_checked: bool = False
     interrupt_at: float = math.inf  # it is finite once the attempt was asked to stop
     kill_at: float = math.inf
     interrupted: bool = False
@@ -197,7 +195,7 @@ class Supervisor:
             self.on_unseen_failure(attempt, as_failure)
 
     def _release(self, assignment: _Assignment) -> None:
-        assignment.attempt.hand_back = True
+        assignment.attempt.hand_back = assignment.attempt.is_unstarted = True
         self._finish(assignment, False, b"")
 
     def _give_up_on(self, assignment: _Assignment) -> None:
@@ -254,12 +252,8 @@ class Supervisor:
 
     def _enforce_stop(self, assignment: _Assignment, now: float) -> None:
         if assignment.executor is None:
-            is_overdue = now >= self._unplaced[assignment.attempt.key]
-            if self._drain_until is not None or (is_overdue and assignment.is_rate_checked):
+            if now >= self._unplaced[assignment.attempt.key] or self._drain_until is not None:
                 self._release(assignment)
-            elif is_overdue:
-                assignment.is_rate_checked, self._unplaced[assignment.attempt.key] = True, math.inf
-                self._start(self._extend_wait_for_rate(assignment.attempt, now))
         elif assignment.interrupt_at == math.inf:
             if self._drain_until is not None and now >= self._drain_until:
                 self._session.stop(assignment.attempt, "shutdown")
@@ -270,13 +264,6 @@ class Supervisor:
             assignment.executor.kill()
             if now >= assignment.kill_at + _UNWIND_SECONDS and not assignment.hung:
                 self._give_up_on(assignment)
-
-    async def _extend_wait_for_rate(self, attempt: Attempt, release_at: float) -> None:
-        with suppress(OverwatchError):
-            if (await read_task(self._transport, attempt.fields["id"])).get("rate"):
-                release_at += attempt.fields["limit"] * _RATED_CHILD_WAIT
-        if attempt.key in self._unplaced:
-            self._unplaced[attempt.key] = release_at
 
     # Executors
 
