@@ -6,6 +6,7 @@ Usage: command_steps_test.py OVERWATCH [TEST...]
 
 import json
 import os
+import re
 import shutil
 import socket
 import subprocess
@@ -17,6 +18,7 @@ from pathlib import Path
 
 BINARY = str(Path(sys.argv.pop(1)).resolve())
 WAIT_SECONDS = 60
+MANUAL = Path(__file__).resolve().parents[2] / "docs/built-in.md"
 
 # Each command's script. `effect` leaves a line in a file that has the name of the task, as its undos do.
 PRELUDE = """set -eu
@@ -88,6 +90,25 @@ SCRIPTS = {
     """,
     "drops": 'setpriv --reuid 65534 "$OVERWATCH_BIN" step who -- true',
 }
+
+# The script of the manual. It is killed once after each call, and once between the effect of a charge and its record.
+[MANUAL_SCRIPT] = re.findall(r"(?m)^    set -e\n(?:    .*overwatch step.*\n)+", MANUAL.read_text(encoding="utf-8"))
+SCRIPTS["manual"] = r"""
+    export SCRIPT=$$
+    printf '{"parcel":1}\n{"parcel":2}\n' > parcels.jsonl
+    cat > charge-card <<'END'
+#!/bin/sh
+echo "$OVERWATCH_IDEMPOTENCY_KEY" >> "$EFFECTS"
+if mkdir "$EFFECTS.charged"; then kill -9 "$SCRIPT" "$PPID"; fi
+echo receipt
+END
+    chmod +x charge-card
+    overwatch() {
+        "$OVERWATCH_BIN" "$@"
+        if mkdir "$EFFECTS.$2"; then kill -9 "$SCRIPT"; fi
+    }
+""" + MANUAL_SCRIPT.replace("/srv/shop", ".").replace("--sleep 1h", "--sleep 1ms")
+SCRIPTS["print-label"] = 'echo "$(cat)" >> "$SHARED/labels"'
 OPTIONS = {"counted": 'interrupted = "count"', "confined": 'user = "nobody"'}
 
 
@@ -209,6 +230,23 @@ class CommandStepsTest(unittest.TestCase):
         self.assertEqual(self.effects(task), ["charged", *undos])
         rollback = self.cli("show", task).stdout.split("rollback task")[-1].strip()
         self.assertRegex(self.cli("show", rollback).stdout, f"rollback of +{task}")
+
+    def test_the_script_of_the_manual_charges_under_one_key_that_was_not_refunded(self):
+        def labels():
+            return sorted(json.loads(x)["parcel"] for x in self.effects("labels"))
+
+        first = self.submit("manual", attempts=10)
+        self.reaches(first, "waits_for", "signal:shipped")
+        self.assertEqual(labels(), [1, 2])
+        self.cli("cancel", first)
+        self.reaches(first, "rollback", "done")
+        self.assertEqual(self.effects(first), [f"{first}:charge"] * 2 + [f"{first}:charge:undo receipt\\n"])
+        self.cli("retry", first)
+        second = self.json("show", first)["retried_by"]["id"]
+        self.cli("signal", second, "shipped")
+        self.assertEqual(sum(x["error"] is not None for x in self.ended(second)["attempts"]), 5)
+        self.assertEqual(self.effects(second), [f"{second}:charge"] * 2)
+        self.assertEqual(labels(), [1, 1, 2, 2], "a script repeats what follows an undone step")
 
     def test_a_suspension_waits_for_running_steps_and_an_agent_signals_it(self):
         task = self.submit("parallel")

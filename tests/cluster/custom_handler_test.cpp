@@ -16,6 +16,12 @@ protected:
     start();
   }
 
+  void kill_when_suspended(const std::string& id) {
+    ASSERT_TRUE(support::eventually([&] { return text_at(client_->task(id), "waits_for") == "signal:shipped"; }));
+    node_->kill();
+    start();
+  }
+
   json::object count(const json::object& payload) {
     auto task = typed_task("word_count");
     task["payload"] = payload;
@@ -46,13 +52,20 @@ TEST_F(CustomHandlerTest, AnOrderIsChargedOnceAndEndsWithItsSignal) {
   EXPECT_EQ(client_->log_of(id), "charged with key " + id + ":charge\n");
 }
 
-TEST_F(CustomHandlerTest, ACancelledOrderIsRefunded) {
+TEST_F(CustomHandlerTest, ACancelledOrderIsRefundedAfterAKillAndItsRetryChargesAnew) {
   const auto id = client_->submit(typed_task("order"));
-  ASSERT_TRUE(support::eventually([&] { return text_at(client_->task(id), "waits_for") == "signal:shipped"; }));
+  kill_when_suspended(id);
   EXPECT_EQ(client_->post("/tasks/" + id + "/cancel", "{}").status, 200);
   ASSERT_TRUE(support::eventually([&] { return text_at(client_->task(id), "rollback") == "done"; }));
   EXPECT_EQ(client_->log_of(text_at(client_->object("/tasks/" + id + "/steps"), "rollback_task")),
             "refunded {\"receipt\":17}\nstep \"charge\" is undone\n");
+  ASSERT_TRUE(client_->post("/tasks/" + id + "/retry", "{}").status < 300);
+  const auto retry = text_at(client_->task(id), "retried_by", "id");
+  kill_when_suspended(retry);
+  EXPECT_EQ(client_->post("/tasks/" + retry + "/signals/shipped", "{}").status, 200);
+  EXPECT_EQ(text_at(client_->ended(retry), "status"), "completed");
+  for (const auto& task : {id, retry})
+    EXPECT_EQ(client_->log_of(task), "charged with key " + task + ":charge\n");
 }
 
 } // namespace

@@ -8,7 +8,12 @@
 #include <gmock/gmock.h>
 
 #include <algorithm>
+#include <cctype>
+#include <fstream>
+#include <iterator>
+#include <map>
 #include <mutex>
+#include <tuple>
 
 namespace overwatch {
 
@@ -245,6 +250,96 @@ TEST_F(AttachedStepsTest, ARaceKeepsItsWinnerAndTheOtherSignals) {
   cluster_->signal(id, "ready");
   const auto task = ended(id);
   EXPECT_EQ(task.result, "[1,1,1,2]") << task.state.error.message;
+}
+
+std::string without_spaces(std::string text) {
+  text.erase(std::remove_if(text.begin(), text.end(), [](unsigned char c) { return std::isspace(c) != 0; }),
+             text.end());
+  return text;
+}
+
+std::string read_source_without_spaces(const std::string& path) {
+  std::ifstream file{SOURCE_DIRECTORY "/" + path};
+  return without_spaces({std::istreambuf_iterator<char>{file}, {}});
+}
+
+// The example of `docs/cpp.md`, under a kill at each write of a step, a cancel and a retry.
+class ManualStepsTest : public AttachedStepsTest {
+protected:
+  void TearDown() override {
+    cluster_.reset(); // its handler uses `writes_`
+    AttachedStepsTest::TearDown();
+  }
+
+  std::string order(overwatch::durable_steps& steps) {
+    steps.run(
+      "charge", [&](const std::string& key) { return charge(steps.payload(), key); },
+      [&](const std::string& receipt, const std::string& key) { refund(receipt, key); });
+    steps.sleep("cooling-off", std::chrono::hours{1});
+    return steps.wait_for_signal("shipped", std::chrono::hours{48}).value_or("null");
+  }
+
+  std::string charge(const std::string& /*payload*/, const std::string& key) {
+    record("charge " + key);
+    return "17";
+  }
+  void refund(const std::string& receipt, const std::string& key) { record("refund " + receipt + ' ' + key); }
+
+  // Ends the attempt at each new write, once before and once after that is stored, and sends nothing more for it.
+  std::string run_until_killed(remote_attempt& attempt) {
+    auto is_killed = false;
+    step_transport transport;
+    transport.read = [this](const steps_request& x) { return cluster_->request(x); };
+    transport.write = [&](write_steps_request x) -> caf::expected<step_page> {
+      auto& step = x.steps.back();
+      if (step.kind == step_kind::sleep)
+        step.duration = milliseconds{1};
+      if (!is_killed) {
+        const auto times = writes_[{x.id, step.kind, step.name, step.operation}]++;
+        const auto page = times > 0 ? cluster_->request(x) : step_page{};
+        if (times > 1)
+          return page;
+      }
+      is_killed = true;
+      return make_error(ec::conflict, "killed");
+    };
+    try {
+      return durable_steps::execute({attempt.task(), attempt.payload(), attempt.fence(), transport,
+                                     [&](milliseconds x) { return attempt.wait_for(x); },
+                                     [](log_level, const auto&) {}},
+                                    [this](durable_steps& steps) { return order(steps); });
+    } catch (const attempt_failed&) {
+      if (is_killed)
+        throw attempt_released{"killed"};
+      throw;
+    }
+  }
+
+  std::map<std::tuple<task_id, step_kind, std::string, step_operation>, int> writes_; // of the only slot
+};
+
+TEST_F(ManualStepsTest, TheOrderIsChargedUnderOneKeyThatWasNotRefunded) {
+  const auto manual = read_source_without_spaces("docs/cpp.md");
+  const auto begin = manual.find("std::stringorder(");
+  EXPECT_THAT(read_source_without_spaces("tests/cluster/durable_steps_test.cpp"),
+              testing::HasSubstr(manual.substr(begin, manual.find("cluster.serve(", begin) - begin)));
+
+  cluster_->serve("order", 1, [this](remote_attempt& attempt) { return run_until_killed(attempt); });
+  task_spec spec;
+  spec.name = spec.task_type = "order";
+  const auto first = cluster_->submit(spec).id;
+  ASSERT_TRUE(support::eventually([&] { return cluster_->get(first).state.waits_for == "signal:shipped"; }));
+  cluster_->cancel(first, "changed plans");
+  ASSERT_TRUE(support::eventually([&] { return cluster_->get(first).state.rollback == rollback_status::done; }));
+  const auto second = cluster_->retry(first).id;
+  cluster_->signal(second, "shipped", "true");
+  EXPECT_EQ(cluster_->wait(second, std::chrono::minutes{1}).result, "true");
+
+  // An effect runs again only after the kill that comes before its record.
+  const auto charged = "charge " + to_string(first) + ":charge";
+  const auto refunded = "refund 17 " + to_string(first) + ":charge:undo";
+  const auto charged_anew = "charge " + to_string(second) + ":charge";
+  EXPECT_THAT(effects(), ElementsAre(charged, charged, refunded, refunded, charged_anew, charged_anew));
 }
 
 // The node has the steps in `stored_`, and responds to writes with `errors_` first.
