@@ -393,6 +393,28 @@ why_reply explain_obstacle(task_record record, const scheduler_view& by) {
   return reply;
 }
 
+// The reply is about the limit that is used up, which need not be the one under which the task is parked.
+void name_holder(const task_spec& spec, const scheduler_view& by, why_reply& reply) {
+  if (reply.kind != wait_kind::exclusive && reply.kind != wait_kind::concurrency)
+    return;
+  const auto kind = reply.kind == wait_kind::exclusive ? limit_kind::exclusive : limit_kind::concurrency;
+  const auto name = reason_of_limit(kind, reply.data.at("name"));
+  const auto* lock = find_limit(name, by);
+  const auto locks = locks_of(spec);
+  if (lock == nullptr || lock->running == 0 || std::count(locks.begin(), locks.end(), name) == 0)
+    return;
+  auto has_lock = [&](const task_id& id) {
+    const auto limits = shared_limits_of(*by.running.find(id)->spec);
+    return std::any_of(limits.begin(), limits.end(), [&](const shared_limit& x) { return x.reason == name; });
+  };
+  const auto running = by.running.ids();
+  const auto found = std::find_if(running.begin(), running.end(), has_lock);
+  if (const auto holder = found != running.end() ? *found : keeper_of(*lock); !holder.is_nil()) {
+    reply.data["holder"] = to_string(holder);
+    reply.sentence += " The holder of " + name + " is task " + reply.data["holder"] + '.';
+  }
+}
+
 // A task that cannot run at all steps aside, so its own obstacle is the real one.
 void name_task_in_front(const task_record& record, const limit_record& lock, why_reply& reply) {
   const auto level = static_cast<size_t>(record.spec.importance);
@@ -462,6 +484,7 @@ why_reply explain_limit(const task_record& record, const scheduler_view& by) {
   auto reply = explain_obstacle(record, by);
   if (own != nullptr)
     name_task_in_front(record, *own, reply);
+  name_holder(record.spec, by, reply);
   if (own != nullptr && own->waiting > 1) {
     reply.data["limit_waiting"] = std::to_string(own->waiting);
     reply.sentence += " " + reply.data["limit_waiting"] + " tasks are queued under " + record.state.waits_for + '.';

@@ -36,7 +36,7 @@ admission_control::admission_control(partition_context& context, task_table& tas
   for (const auto& id : context.ids_with(lock_keepers_prefix(context.partition)))
     if (const auto task = tasks.peek(id))
       for (const auto& reason : locks_of(*task->spec))
-        usage_.hold(*kept_locks_.insert(reason));
+        usage_.hold(kept_locks_.emplace(reason, id)->first);
 }
 
 limit_waits& admission_control::limits() {
@@ -346,7 +346,8 @@ void admission_control::begin_keeping(task_entry& x) {
   const auto locks = x.spec->further.get(has_kept_locks) ? std::vector<std::string>{} : locks_of(*x.spec);
   if (locks.empty())
     return;
-  kept_locks_.insert(locks.begin(), locks.end());
+  for (const auto& reason : locks)
+    kept_locks_.emplace(reason, x.spec->id);
   tasks_.edit_spec(x).further.set(has_kept_locks, true);
   context_.unwritten.put(key_space::state, lock_keepers_prefix(context_.partition) + row_name(x.spec->id), {});
 }
@@ -355,7 +356,8 @@ void admission_control::end_keeping(task_entry& x) {
   if (!x.spec->further.get(has_kept_locks))
     return;
   for (const auto& reason : locks_of(*x.spec)) {
-    kept_locks_.erase(kept_locks_.find(reason));
+    const auto [first, last] = kept_locks_.equal_range(reason); // an override admits several
+    kept_locks_.erase(std::find_if(first, last, [&](const auto& kept) { return kept.second == x.spec->id; }));
     usage_.release(reason);
     queues_.wake(reason);
   }
@@ -502,12 +504,14 @@ limit_page admission_control::list_limits(const limits_request& x) const {
         continue;
       add_stated_number(record_of(limit.reason), {limit.limit, limit.per, 0, 1});
     }
-  for (auto i = kept_locks_.lower_bound(first); i != kept_locks_.end() && i->rfind(x.prefix, 0) == 0; ++i)
-    add_stated_number(record_of(*i), {1, {}, 0, 1});
+  for (auto i = kept_locks_.lower_bound(first); i != kept_locks_.end() && i->first.rfind(x.prefix, 0) == 0; ++i)
+    add_stated_number(record_of(i->first), {1, {}, 0, 1});
   limit_page page;
   page.more = found.size() > x.limit;
   for (auto i = found.begin(); i != found.end() && page.limits.size() < x.limit; ++i) {
     queues_.describe(i->first, i->second, x.limit == 1);
+    if (const auto kept = kept_locks_.find(i->first); x.limit == 1 && kept != kept_locks_.end())
+      set_keeper(i->second, kept->second);
     usage_.describe(i->first, i->second);
     page.limits.push_back(std::move(i->second));
   }

@@ -126,7 +126,9 @@ private:
   limit_usage usage_{context_};
   parked_counts parked_{context_.base, context_.partition, tasks_.outlines().begins_anew()};
   parked_order parked_order_{context_.base, context_.partition};
-  limit_queues queues_{context_, tasks_, usage_, parked_}; // `parked_` and `parked_order_` do not have its tasks
+  kept_locks kept_locks_;
+  limit_queues queues_{context_, tasks_, usage_, parked_,
+                       kept_locks_}; // its tasks are not in `parked_`, `parked_order_`
   older_positions older_positions_{context_, tasks_, queues_};
   queued_limit_waits queued_waits_{queues_};
   older_limit_waits older_waits_{context_, usage_, parked_, parked_order_};
@@ -135,7 +137,6 @@ private:
   std::set<std::string> resuming_tenants_; // a task had to wait behind their parked ones; empty between log entries
   scope_set scopes_;
   std::set<task_id> rolling_back_; // the finished tasks that hold scopes
-  std::multiset<std::string> kept_locks_;
 };
 
 } // namespace overwatch

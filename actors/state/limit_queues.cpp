@@ -28,8 +28,8 @@ const size_t limit_queues::max_offered_while_narrow = 8;
 const size_t limit_queues::max_line_leaders = 32;
 
 limit_queues::limit_queues(partition_context& context, const task_table& tasks, limit_usage& usage,
-                           const parked_counts& older)
-  : context_{context}, tasks_{tasks}, usage_{usage}, older_{older},
+                           const parked_counts& older, const kept_locks& kept)
+  : context_{context}, tasks_{tasks}, usage_{usage}, older_{older}, kept_{kept},
     unconverted_{context.base.get(key_space::state, keys::limits(context.partition, keys::limit_table::conversion))} {}
 
 // -- groups --------------------------------------------------------------------
@@ -44,6 +44,8 @@ limit_queues::seats limit_queues::find_seats(const task_spec& spec, const limit_
   uint64_t line = place.has_lanes ? 1 : 0; // a sum, because the order in which a task names its limits has no meaning
   for (const auto& x : result.limits) {
     auto group = stable_hash{common}.add(x.limit).add(static_cast<uint64_t>(x.per.count()));
+    if (place.is_descendant && x.is_serial())
+      group.add(uint64_t{1});
     result.all.emplace_back(x.reason, group.value(), spec);
     line += group.add(x.reason).add(x.reason).value();
   }
@@ -118,7 +120,7 @@ bool limit_queues::yields_to_reservation(const std::string& reason, const limit_
   invariant(owner != nullptr && owner->first && owner->offered.empty(), "a key is reserved for a parked task");
   return !has_numbers_of(group, *owner) &&
          (group.importance != priority::critical || owner->importance == priority::critical) &&
-         !is_behind_front(reason, *owner, *owner->first);
+         !is_behind_front(reason, *queue->reserved_by, *owner, *owner->first);
 }
 
 void limit_queues::reserve_for_overtaken(const task_spec& spec) {
@@ -152,22 +154,21 @@ void limit_queues::end_reservation(const seat& x) {
   }
 }
 
-bool limit_queues::has_room(const seat& x, const limit_group& group) {
-  const auto free = std::min(capacity_of(x.reason, group).free, max_offered);
-  return offered_before(group, x.turn) < free ||
-         (free > 0 && group.offered.size() < room_for_tenants(x.reason, x.group) && is_tenants_first(x));
+bool limit_queues::has_room(const std::string& reason, uint64_t hash, const limit_group& group, const limit_turn& turn,
+                            bool is_first_of_tenant) {
+  const auto free = std::min(capacity_of(reason, group).free, max_offered);
+  return offered_before(group, turn) < free ||
+         (free > 0 && is_first_of_tenant && group.offered.size() < room_for_tenants(reason, hash));
 }
 
-// If this is true, so is `has_room` for that task.
+bool limit_queues::has_room(const seat& x) {
+  return has_room(x.reason, x.group, *find_group(x.reason, x.group), x.turn, is_tenants_first(x));
+}
+
 bool limit_queues::admits_first(const std::string& reason, uint64_t hash, const limit_group& group,
                                 const lock_fronts* known) {
-  if (!group.first)
-    return false;
-  const auto free = std::min(capacity_of(reason, group).free, max_offered);
-  const auto fits =
-    offered_before(group, *group.first) < free ||
-    (free > 0 && is_tenants_first(*group.first) && group.offered.size() < room_for_tenants(reason, hash));
-  return fits && !is_behind_front(reason, group, *group.first, known);
+  return group.first && has_room(reason, hash, group, *group.first, is_tenants_first(*group.first)) &&
+         !is_behind_front(reason, hash, group, *group.first, known);
 }
 
 void limit_queues::offer(const seat& x) {
@@ -238,6 +239,7 @@ void limit_queues::join(const task_spec& spec, timestamp since, bool resumes, co
   limit_place place{limit_stage::elsewhere, 0, spec.importance, since, {}};
   place.has_lanes = context_.format >= arrival_format && !resumes &&
                     (replaced == nullptr || places_.find(row_of(replaced->id))->has_lanes);
+  place.is_descendant = descends_from_keeper(spec);
   const auto no_turn = ranked_order(spec.further.get(task_rank).value_or(0), 0);
   auto& own = last_seats_ = find_seats(spec, place);
   place.turns.resize(place.has_lanes ? own.all.size() : own.limits.size(), no_turn);
@@ -251,6 +253,8 @@ void limit_queues::join(const task_spec& spec, timestamp since, bool resumes, co
     const auto& limit = i < own.limits.size() ? own.limits[i] : of_line;
     if (group.tasks++ == 0)
       std::tie(group.importance, group.limit, group.per) = std::tie(spec.importance, limit.limit, limit.per);
+    if (place.is_descendant && &x != own.line() && limit.is_serial())
+      queues_.edit(x.reason).standings[x.group].has_descendants = true;
     if (!x.has_lane)
       continue;
     auto& tenant = edit_tenant(x);
@@ -339,7 +343,7 @@ void limit_queues::withdraw(const task_spec& spec, bool is_for_scope) {
 // Outside `settle`, which takes them in order, a parked task in front may be about to be offered.
 std::optional<size_t> limit_queues::find_blocker(const seats& x, std::string_view refused_by) {
   for (size_t i = 0; i < x.limits.size(); ++i)
-    if (const auto& own = x.all[i]; is_behind_front(own.reason, *find_group(own.reason, own.group), own.turn))
+    if (is_behind_front(x.all[i]))
       return i;
   std::optional<size_t> crowded;
   for (size_t i = 0; i < x.limits.size(); ++i) {
@@ -350,7 +354,7 @@ std::optional<size_t> limit_queues::find_blocker(const seats& x, std::string_vie
     const auto follows_parked_task =
       !settling_ && group.first &&
       (*group.first < own.turn || (context_.format >= lock_order_format && passes_own_lane(own)));
-    if (!crowded && (follows_parked_task || !has_room(own, group)))
+    if (!crowded && (follows_parked_task || !has_room(own)))
       crowded = i;
   }
   return crowded;
@@ -384,7 +388,7 @@ std::string limit_queues::assign(const task_spec& spec, std::string_view refused
     return {};
   }
   place.blocker = static_cast<uint32_t>(blocker.value_or(0));
-  if (follows_older_task || (line && !has_room(*line, *find_group(line->reason, line->group)))) {
+  if (follows_older_task || (line && !has_room(*line))) {
     place.at = limit_stage::behind;
     park(*line);
   } else {
@@ -430,7 +434,7 @@ std::string limit_queues::overtaken_by(const task_spec& spec) {
       return x.reason;
     if (passes_own_lane(x) || passes_waking_group(x) || yields_to_reservation(x.reason, *find_group(x.reason, x.group)))
       return x.reason;
-    if (context_.format >= lock_order_format ? is_behind_front(x.reason, *find_group(x.reason, x.group), x.turn)
+    if (context_.format >= lock_order_format ? is_behind_front(x)
                                              : own.limits[i].is_serial() && passes_older_group(x, place))
       return x.reason;
   }
@@ -488,11 +492,15 @@ void limit_queues::set_timer(const std::string& reason, const hooks& to) {
     if (!group.first)
       continue;
     auto [free, next] = capacity_of(reason, group);
-    const auto widens = standing_of(*queue, hash).narrow_until;
+    const auto& standing = standing_of(*queue, hash);
+    const auto widens = standing.narrow_until;
+    const auto& front = fronts[static_cast<size_t>(group.importance)];
     if (admits_first(reason, hash, group, &fronts))
       next = context_.now();
     else if (free > 0 && is_tenants_first(*group.first) && widens > context_.steady_now())
       next = widens + context_.clock().offset;
+    else if (free > 0 && standing.has_descendants && front && front->is_away)
+      next = next_look_at_front(*group.first);
     if (next && (!earliest || *next < time)) {
       earliest = &group;
       time = *next;
@@ -514,7 +522,8 @@ void limit_queues::settle(const hooks& to) {
       to.recheck(id);
     for (const auto& reason : std::exchange(woken_, {})) {
       note_capacity(reason);
-      watch_fronts(reason, parked_for_tenants, to);
+      for (const auto of_descendants : {false, true})
+        watch_fronts(reason, of_descendants, parked_for_tenants, to);
       add_heads(reason, heads);
       timed_.insert(reason);
     }

@@ -14,6 +14,9 @@
 
 namespace overwatch {
 
+/// The tasks with `has_kept_locks`, by the reasons of their locks.
+using kept_locks = std::multimap<std::string, task_id>;
+
 /// A task's position among the tasks of one limit: its tenant's turn, then its arrival.
 struct limit_turn {
   uint64_t turn = 0;
@@ -64,13 +67,14 @@ struct limit_standing {
   /// task that stands for it at its locks.
   uint64_t away = 0;
   std::optional<limit_turn> first_away;
-  uint64_t watched_class = 0; ///< of a lock; see `lock_watches`. 0: the group is not watched.
-  timestamp narrow_until{};   ///< of another limit, in `steady_now`; the greatest time while the limit is full
+  uint64_t watched_class = 0;   ///< of a lock; see `lock_watches`. 0: the group is not watched.
+  timestamp narrow_until{};     ///< of another limit, in `steady_now`; the greatest time while the limit is full
+  bool has_descendants = false; ///< of a lock: its tasks have `limit_place::is_descendant`
 };
 
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, limit_standing& x) {
-  return f(x.away, x.first_away, x.watched_class, x.narrow_until);
+  return f(x.away, x.first_away, x.watched_class, x.narrow_until, x.has_descendants);
 }
 
 struct limit_queue {
@@ -124,12 +128,15 @@ struct limit_place {
   bool was_refused = false;    ///< it was parked by the refusal of its start; since `turns_format`
   bool has_lanes = false;      ///< it gets its turns when it comes first in its lanes; since `arrival_format`
   bool has_left_lanes = false; ///< those of its limits, to lead its line; see `leave_lanes`
+  bool is_descendant = false;  ///< it needs a lock, and an ancestor has `keep_locks`; since `lock_order_format`
 };
 
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, limit_place& x) {
   const auto done = f(x.at, x.blocker, x.importance, x.since, x.turns);
-  if (!Inspector::writes_state && !x.has_lanes) // as for `limit_queue`
+  if (Inspector::writes_state || x.is_descendant)
+    return f(x.was_refused, x.has_lanes, x.has_left_lanes, x.is_descendant);
+  if (!x.has_lanes) // as for `limit_queue`
     return x.was_refused ? f(x.was_refused) : done;
   return f(x.was_refused, x.has_lanes, x.has_left_lanes);
 }
@@ -154,6 +161,10 @@ typename Inspector::result_type inspect(Inspector& f, limit_place& x) {
 /// it waits. No younger task is offered or starts. Tasks that cannot run at all are left out: those that are withdrawn,
 /// those with a paused limit, and those whose class steps aside. All locks use the same order, so there is no cycle.
 ///
+/// A task that keeps a lock may wait for a *descendant*, which would close a cycle if it waited behind a task that
+/// needs a kept lock. So descendants have groups of their own. While the front waits for a kept lock, directly or
+/// behind other fronts, they have their own front: the oldest of them that needs no kept lock.
+///
 /// Tasks may state different numbers for a key. When a larger number lets a task overtake one that is parked under a
 /// smaller number, that one's group reserves the key: groups with other numbers have no capacity until it has offered a
 /// task. An offer ends the reservation, not a start, so a group without a worker holds up no other. A group whose
@@ -175,7 +186,8 @@ public:
   static constexpr milliseconds narrow_time{250};
 
   /// `older`: the tasks that were parked before `queue_format`. A limit offers nothing until those have joined.
-  limit_queues(partition_context& context, const task_table& tasks, limit_usage& usage, const parked_counts& older);
+  limit_queues(partition_context& context, const task_table& tasks, limit_usage& usage, const parked_counts& older,
+               const kept_locks& kept);
 
   bool has(const task_spec& spec);
 
@@ -285,7 +297,9 @@ private:
   const limit_group* find_group(const std::string& reason, uint64_t group);
   std::string key_of(const seat& x, const limit_turn& turn) const;
   limit_usage::capacity capacity_of(const std::string& reason, const limit_group& group);
-  bool has_room(const seat& x, const limit_group& group);
+  bool has_room(const std::string& reason, uint64_t hash, const limit_group& group, const limit_turn& turn,
+                bool is_first_of_tenant);
+  bool has_room(const seat& x);
   bool admits_first(const std::string& reason, uint64_t hash, const limit_group& group,
                     const lock_fronts* known = nullptr);
   std::optional<size_t> find_blocker(const seats& x, std::string_view refused_by);
@@ -333,11 +347,15 @@ private:
   void set_away(const seats& x, const limit_turn& turn, bool is_away);
   void update_line_at_locks(const seats& x);
   void wake_locks(const seats& x);
-  bool has_paused_limit(const task_id& id, const std::string& except) const;
-  lock_fronts fronts_of(const std::string& reason, const limit_queue& queue) const;
-  bool is_behind_front(const std::string& reason, const limit_group& group, const limit_turn& turn,
+  std::vector<shared_limit> other_limits_of(const task_id& id, const std::string& except) const;
+  lock_fronts fronts_of(const std::string& reason, const limit_queue& queue, bool of_descendants = false) const;
+  bool is_behind_front(const std::string& reason, uint64_t hash, const limit_group& group, const limit_turn& turn,
                        const lock_fronts* known = nullptr);
-  void watch_fronts(const std::string& reason, size_t& parked_for_tenants, const hooks& to);
+  bool is_behind_front(const seat& x);
+  void watch_fronts(const std::string& reason, bool of_descendants, size_t& parked_for_tenants, const hooks& to);
+  bool descends_from_keeper(const task_spec& spec) const;
+  bool waits_for_kept_lock(const std::string& reason, const lock_front& first, size_t level);
+  timestamp next_look_at_front(const limit_turn& descendant) const;
   void convert_slice(const hooks& to);
 
   // Tasks that got their turns when they joined, in `limit_queues_older.cpp`.
@@ -349,6 +367,7 @@ private:
   const task_table& tasks_;
   limit_usage& usage_;
   const parked_counts& older_;
+  const kept_locks& kept_;
   stored_table<limit_queue> queues_{context_, keys::limits(context_.partition, keys::limit_table::queues)};
   stored_table<limit_queue> lines_{context_, keys::limits(context_.partition, keys::limit_table::lines)};
   stored_table<limit_tenant> tenants_{context_, keys::limits(context_.partition, keys::limit_table::tenants)};

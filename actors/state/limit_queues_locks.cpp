@@ -1,6 +1,8 @@
 #include "actors/state/limit_queues.hpp"
 #include "actors/state/ready_position.hpp"
 #include "actors/state/wait_reason.hpp"
+#include "messages/settlement.hpp"
+#include "messages/steps.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -12,6 +14,7 @@ namespace {
 
 constexpr size_t max_passed_lines = 100;    // of one group, for their paused limits; the next one keeps its place
 constexpr size_t max_parked_fronts = 1'000; // in one log entry, for their paused tenants
+constexpr size_t max_followed = 100;        // ancestors or fronts; beyond them, a deadlock is assumed to be possible
 constexpr size_t converted_per_entry = 1'000;
 
 std::optional<limit_turn> oldest_in(const limit_group& x) {
@@ -92,52 +95,71 @@ void limit_queues::wake_locks(const seats& x) {
 
 // -- fronts --------------------------------------------------------------------
 
-bool limit_queues::has_paused_limit(const task_id& id, const std::string& except) const {
+std::vector<shared_limit> limit_queues::other_limits_of(const task_id& id, const std::string& except) const {
   const auto task = tasks_.peek(id);
   invariant(task.has_value(), "a task that waits for a lock exists");
-  const auto limits = shared_limits_of(*task->spec);
-  return std::any_of(limits.begin(), limits.end(),
-                     [&](const shared_limit& x) { return x.reason != except && usage_.is_paused(x.reason); });
+  auto limits = shared_limits_of(*task->spec);
+  limits.erase(std::remove_if(limits.begin(), limits.end(), [&](const auto& x) { return x.reason == except; }),
+               limits.end());
+  return limits;
 }
 
 // A front that is parked here or offered moves to its paused limit by itself, and is away from then on.
-limit_queues::lock_fronts limit_queues::fronts_of(const std::string& reason, const limit_queue& queue) const {
+limit_queues::lock_fronts limit_queues::fronts_of(const std::string& reason, const limit_queue& queue,
+                                                  bool of_descendants) const {
   lock_fronts result;
   if (context_.format < lock_order_format || is_line(reason))
     return result;
+  auto is_left_out = [&](const task_id& id) {
+    const auto limits = other_limits_of(id, reason);
+    return std::any_of(limits.begin(), limits.end(), [&](const shared_limit& x) {
+      return usage_.is_paused(x.reason) || (of_descendants && x.is_serial() && kept_.count(x.reason) > 0);
+    });
+  };
   for (const auto& [hash, group] : queue.groups) {
     const auto& standing = standing_of(queue, hash);
-    if (!group.is_serial() || watches_.steps_aside(standing.watched_class))
+    if (!group.is_serial() || (of_descendants && !standing.has_descendants) ||
+        watches_.steps_aside(standing.watched_class))
       continue;
     auto& front = result[static_cast<size_t>(group.importance)];
     auto is_older = [&](const std::optional<limit_turn>& x) { return x && (!front || *x < front->turn); };
     if (const auto here = oldest_in(group); is_older(here))
       front = {*here, hash, false};
     auto away = standing.first_away;
-    for (size_t passed = 0; passed < max_passed_lines && is_older(away) && has_paused_limit(away->id, reason); ++passed)
+    size_t passed = 0;
+    for (; passed < max_passed_lines && is_older(away) && is_left_out(away->id); ++passed)
       away = next_away(reason, hash, *away);
-    if (is_older(away))
+    if (is_older(away) && (!of_descendants || passed < max_passed_lines))
       front = {*away, hash, true};
   }
   return result;
 }
 
-bool limit_queues::is_behind_front(const std::string& reason, const limit_group& group, const limit_turn& turn,
-                                   const lock_fronts* known) {
+bool limit_queues::is_behind_front(const std::string& reason, uint64_t hash, const limit_group& group,
+                                   const limit_turn& turn, const lock_fronts* known) {
   if (!group.is_serial())
     return false;
+  const auto& queue = *table_of(reason).find(reason);
   const auto level = static_cast<size_t>(group.importance);
-  const auto front = known != nullptr ? (*known)[level] : fronts_of(reason, *table_of(reason).find(reason))[level];
+  auto front = known != nullptr ? (*known)[level] : fronts_of(reason, queue)[level];
+  if (front && front->turn < turn && standing_of(queue, hash).has_descendants &&
+      waits_for_kept_lock(reason, *front, level))
+    front = fronts_of(reason, queue, true)[level];
   return front && front->turn < turn;
+}
+
+bool limit_queues::is_behind_front(const seat& x) {
+  return is_behind_front(x.reason, x.group, *find_group(x.reason, x.group), x.turn);
 }
 
 // A front that holds up another task must step aside as soon as it cannot run. An offered task needs no watch for the
 // sake of its own group, which fits the same workers.
-void limit_queues::watch_fronts(const std::string& reason, size_t& parked_for_tenants, const hooks& to) {
+void limit_queues::watch_fronts(const std::string& reason, bool of_descendants, size_t& parked_for_tenants,
+                                const hooks& to) {
   const auto* queue = context_.format >= lock_order_format ? table_of(reason).find(reason) : nullptr;
   if (queue == nullptr)
     return;
-  for (const auto& front : fronts_of(reason, *queue)) {
+  for (const auto& front : fronts_of(reason, *queue, of_descendants)) {
     auto is_held_up = [&](const auto& x) {
       const auto& group = x.second;
       const auto waiting = group.first ? group.first : oldest_in(group);
@@ -164,27 +186,79 @@ void limit_queues::watch_fronts(const std::string& reason, size_t& parked_for_te
   }
 }
 
+// -- descendants of tasks that keep a lock ---------------------------------------
+
+// An ancestor in another partition has no lock, but one of its own ancestors may.
+bool limit_queues::descends_from_keeper(const task_spec& spec) const {
+  auto parent = spec.further.get(parent_task);
+  if (!parent || context_.format < lock_order_format || locks_of(spec).empty())
+    return false;
+  for (size_t followed = 0; parent && followed < max_followed && !context_.is_remote(*parent); ++followed) {
+    const auto task = tasks_.peek(*parent);
+    if (!task || is_terminal(task->state.status))
+      return false;
+    if (keeps_locks(*task->spec))
+      return true;
+    parent = task->spec->further.get(parent_task);
+  }
+  return parent.has_value();
+}
+
+// True if the front needs a kept lock, or is behind another front for which that holds. A descendant passes the latter.
+bool limit_queues::waits_for_kept_lock(const std::string& reason, const lock_front& first, size_t level) {
+  std::vector<std::pair<std::string, lock_front>> open{{reason, first}};
+  std::set<task_id> seen;
+  while (!open.empty() && seen.size() < max_followed) {
+    const auto [lock, front] = std::move(open.back());
+    open.pop_back();
+    if (!front.is_away || !seen.insert(front.turn.id).second)
+      continue;
+    const auto is_descendant = standing_of(*queues_.find(lock), front.group).has_descendants;
+    for (const auto& other : other_limits_of(front.turn.id, lock)) {
+      if (!other.is_serial())
+        continue;
+      if (kept_.count(other.reason) > 0)
+        return true;
+      if (const auto next = fronts_of(other.reason, *queues_.find(other.reason))[level];
+          !is_descendant && next && next->turn < front.turn)
+        open.emplace_back(other.reason, *next);
+    }
+  }
+  return !open.empty();
+}
+
+// Nothing wakes a lock when `waits_for_kept_lock` becomes true, because the cause can be several locks away.
+timestamp limit_queues::next_look_at_front(const limit_turn& descendant) const {
+  using std::chrono::seconds;
+  const auto waited = std::chrono::duration_cast<seconds>(context_.steady_now() - descendant.since);
+  return context_.now() + std::clamp(waited / 4, seconds{1}, seconds{30});
+}
+
 // -- tasks of earlier formats ------------------------------------------------------
 
-// The locks get to know the tasks that wait outside them, and contested tasks leave the ready queues of their limits.
+// The locks get to know their descendants and the tasks that wait outside them. Contested tasks leave the ready queues
+// of their limits.
 void limit_queues::convert_slice(const hooks& to) {
   if (!unconverted_)
     return;
   const auto rows = places_.names_from(*unconverted_, converted_per_entry);
   for (const auto& row : rows) {
     const auto place = *places_.peek(row);
-    const auto is_offered = place.at == limit_place::stage::offered;
-    const auto may_lead_line = place.at == limit_place::stage::parked && place.turns.size() > 1;
-    const auto is_elsewhere = place.at == limit_place::stage::elsewhere;
-    const auto task = is_offered || may_lead_line || is_elsewhere ? tasks_.peek(keys::read_id(row)) : std::nullopt;
+    const auto task = tasks_.peek(keys::read_id(row));
     if (!task)
       continue;
-    if (may_lead_line)
-      update_line_at_locks(seats_of(*task->spec, place));
-    else if (is_offered && (task->state.order & older_contested_bit) != 0)
-      to.mark_contested(task->spec->id);
-    else if (is_elsewhere && wait_of(task->state).cause == wait_cause::snapshot)
-      withdraw(*task->spec, true);
+    const auto& spec = *task->spec;
+    if (place.at == limit_place::stage::parked && place.turns.size() > 1)
+      update_line_at_locks(seats_of(spec, place));
+    else if (place.at == limit_place::stage::offered && (task->state.order & older_contested_bit) != 0)
+      to.mark_contested(spec.id);
+    if (!place.is_descendant && descends_from_keeper(spec)) {
+      leave(spec, false);
+      join(spec, place.since, !place.has_lanes);
+      recheck(spec.id);
+    }
+    if (wait_of(task->state).cause == wait_cause::snapshot)
+      withdraw(spec, true);
   }
   auto key = keys::limits(context_.partition, keys::limit_table::conversion);
   if (rows.size() < converted_per_entry) {

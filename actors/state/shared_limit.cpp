@@ -39,6 +39,15 @@ void add_stated_number(limit_record& record, const stated_limit& x) {
     all.pop_back();
 }
 
+task_id keeper_of(const limit_record& x) {
+  return x.in_front.size() > priority_names.size() ? x.in_front[priority_names.size()] : task_id{};
+}
+
+void set_keeper(limit_record& x, const task_id& keeper) {
+  x.in_front.resize(priority_names.size());
+  x.in_front.push_back(keeper);
+}
+
 namespace {
 
 bool states_a_limit(const task_spec& spec) {

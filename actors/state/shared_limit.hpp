@@ -27,6 +27,11 @@ limit_record record_of_limit(std::string_view reason);
 /// Counts tasks that state a number for the record's key.
 void add_stated_number(limit_record& record, const stated_limit& x);
 
+/// The task that keeps a lock between its attempts, or nil. It follows the priorities' entries in `in_front`, because
+/// it is in front of all of them.
+task_id keeper_of(const limit_record& x);
+void set_keeper(limit_record& x, const task_id& keeper);
+
 /// True for a task that has `shared_limits_of`.
 bool has_ordered_name(const task_spec& spec);
 

@@ -118,6 +118,7 @@ overwatch_test(actors
     state/format_test.cpp
     state/held_tasks_test.cpp
     state/imported_state_test.cpp
+    state/kept_locks_test.cpp
     state/keys_test.cpp
     state/large_payload_test.cpp
     state/liveness_test.cpp

@@ -1,6 +1,7 @@
 // Tasks that share a lock start in arrival order, and step aside only while they cannot run at all.
 
 #include "actors/state/ready_index.hpp"
+#include "messages/settlement.hpp"
 #include "tests/actors/scheduling/control_node.hpp"
 #include "tests/actors/state/played_partition.hpp"
 
@@ -162,6 +163,30 @@ TEST_F(LockOrderTest, WorkersThatReturnOneByOneAfterARestartKeepTheOrder) {
   EXPECT_THAT(run_all(pool), IsEmpty());
   EXPECT_THAT(run_all(offer("other", 1)), ElementsAre("update"));
   EXPECT_THAT(run_all(pool), ElementsAre("delete"));
+}
+
+TEST_F(LockOrderTest, WhyNamesTheHolderWhetherItRunsOrKeepsTheLock) {
+  const auto pool = offer("noop", 9);
+  const auto holder = submit("holder", with_lock("noop", [](task_spec& x) { x.further.set(keep_locks, true); })).id;
+  const auto attempt = take_assigned(pool).at(0);
+  const auto first = submit("update", with_lock("noop")).id;
+  const auto second = submit("delete", with_lock("noop")).id;
+  auto expect_both_named = [&] {
+    EXPECT_THAT(ask<why_reply>(gateway_handle, why_request{first}).sentence,
+                HasSubstr("The holder of exclusive:account is task " + to_string(holder)));
+    auto reply = ask<why_reply>(gateway_handle, why_request{second});
+    EXPECT_EQ(reply.data["holder"], to_string(holder));
+    EXPECT_EQ(reply.data["in_front"], to_string(first));
+  };
+  expect_both_named();
+  finish_command failed;
+  failed.id = holder;
+  failed.fence = attempt.fence;
+  failed.kind = violation::exception;
+  failed.retry_at = time() + 1h;
+  propose(failed);
+  ASSERT_EQ(status_of(holder), task_status::retrying);
+  expect_both_named();
 }
 
 TEST_F(LockOrderTest, WhyExplainsAnUrgentTaskThatLowerPrioritiesOvertake) {

@@ -1,0 +1,181 @@
+// The order of arrival under locks never deadlocks a task that keeps a lock and waits for its descendants.
+
+#include "messages/settlement.hpp"
+#include "tests/actors/scheduling/scheduling_model.hpp"
+#include "tests/actors/state/steps_fixture.hpp"
+
+#include <gmock/gmock.h>
+
+#include <random>
+
+namespace overwatch::test {
+
+namespace {
+
+using namespace std::chrono_literals;
+using testing::ElementsAre;
+using testing::IsEmpty;
+
+/// Each letter of a task's `locks` is an exclusive name.
+class KeptLocksTest : public testing::Test, public played_partition {
+protected:
+  void use_format(uint32_t format) { apply({setting_command{std::string{format_setting}, std::to_string(format)}}); }
+
+  static spec_change needs(const std::string& locks, bool keeps, uint64_t parent = 0) {
+    return [=](task_spec& x) {
+      for (const auto name : locks)
+        x.resources.exclusive.emplace_back(1, name);
+      if (keeps)
+        x.further.set(keep_locks, true);
+      if (parent != 0)
+        x.further.set(parent_task, id_of(parent));
+    };
+  }
+
+  void add(uint64_t n, const std::string& locks, bool keeps = false) {
+    ASSERT_FALSE(result(submit(n, needs(locks, keeps))).error);
+    open.insert(n);
+  }
+
+  /// The running task `parent` submits the child `n`, and suspends itself.
+  void await_child(uint64_t parent, uint64_t n, const std::string& locks, bool keeps = false) {
+    const auto step = StepsTest::child(n, needs(locks, keeps, parent));
+    ASSERT_FALSE(result(write_steps_request{id_of(parent), task(parent).fence, {step}}).error);
+    auto suspension = outcome(parent, violation::exception);
+    suspension.requeue = true;
+    suspension.message = suspension_message;
+    apply({suspension});
+    open.insert(n);
+  }
+
+  /// As the scheduler does: lets the timers fire, and returns the tasks that are in the ready queue.
+  std::vector<uint64_t> ready() {
+    time += 1min;
+    for (const auto n : open)
+      if (task(n).due)
+        apply({promote_command{id_of(n)}});
+    std::vector<uint64_t> result;
+    std::copy_if(open.begin(), open.end(), std::back_inserter(result),
+                 [&](uint64_t n) { return status(n) == task_status::queued && waits_for(n).empty(); });
+    return result;
+  }
+
+  void end(uint64_t n) {
+    finish(n);
+    open.erase(n);
+  }
+
+  /// Completes tasks until none is ready, the youngest first. Returns them in that order.
+  std::vector<uint64_t> run_all() {
+    std::vector<uint64_t> order;
+    for (auto next = ready(); !next.empty(); next = ready())
+      if (starts(next.back()))
+        end(order.emplace_back(next.back()));
+    return order;
+  }
+
+  std::string describe_open() const {
+    std::string text;
+    for (const auto n : open) {
+      const auto spec = state->find(id_of(n)).value().spec;
+      text += spec.name + " needs " + testing::PrintToString(spec.resources.exclusive) +
+              (spec.further.get(parent_task) ? " as a child" : "") + " and waits for " + waits_for(n) + '\n';
+    }
+    return text;
+  }
+
+  std::set<uint64_t> open;
+};
+
+} // namespace
+
+TEST_F(KeptLocksTest, OnlyTheChildPassesTheTasksThatWaitForItsParent) {
+  use_format(lock_order_format);
+  add(1, "a", true);
+  start(1);
+  add(2, "ab");
+  add(3, "b");
+  await_child(1, 4, "b");
+  restart();
+  EXPECT_THAT(run_all(), ElementsAre(4, 1, 2, 3));
+}
+
+TEST_F(KeptLocksTest, GrandchildPassesATaskThatWaitsBehindAnother) {
+  use_format(lock_order_format);
+  add(1, "a", true);
+  start(1);
+  add(2, "ab");
+  add(3, "bc");
+  await_child(1, 4, "");
+  start(4);
+  await_child(4, 5, "c");
+  EXPECT_THAT(run_all(), ElementsAre(5, 4, 1, 2, 3));
+}
+
+TEST_F(KeptLocksTest, ChildWaitsForAnOlderTaskWhoseOtherLockIsMerelyInUse) {
+  use_format(lock_order_format);
+  add(1, "a", true);
+  add(2, "c");
+  start(1);
+  start(2);
+  add(3, "bc");
+  await_child(1, 4, "b");
+  EXPECT_THAT(run_all(), IsEmpty());
+  end(2);
+  EXPECT_THAT(run_all(), ElementsAre(3, 4, 1));
+}
+
+TEST_F(KeptLocksTest, ChildThatWasQueuedBeforeTheUpgradePassesToo) {
+  use_format(lock_order_format - 1);
+  add(1, "a", true);
+  add(2, "b");
+  start(1);
+  start(2);
+  add(3, "ab");
+  await_child(1, 4, "b");
+  use_format(lock_order_format);
+  end(2);
+  EXPECT_THAT(run_all(), ElementsAre(4, 1, 3));
+}
+
+// A child needs only later letters than its ancestors, so the tasks themselves cannot deadlock.
+TEST_F(KeptLocksTest, RandomFamiliesAllEnd) {
+  use_format(lock_order_format);
+  uint64_t last = 0;
+  const auto [first_seed, last_seed] = scheduling_seeds(60, 600);
+  for (auto seed = first_seed; seed <= last_seed && !HasFailure(); ++seed) {
+    std::mt19937_64 dice{seed};
+    std::map<uint64_t, char> next_letter; // of the tasks that have yet to submit a child
+    auto draw_locks = [&](char first) {
+      std::string locks;
+      for (auto name = first; name <= 'f' && locks.size() < 2; ++name)
+        if (dice() % 2 == 0)
+          locks += name;
+      if (++last; dice() % 2 == 0)
+        next_letter[last] = locks.empty() ? first : static_cast<char>(locks.back() + 1);
+      return locks;
+    };
+    auto keeps = [&](const std::string& locks) { return !locks.empty() && next_letter.count(last) > 0; };
+    for (auto arrivals = 12; (arrivals > 0 || !open.empty()) && !HasFailure();) {
+      const auto next = ready();
+      if (arrivals > 0 && (next.empty() || dice() % 3 > 0)) {
+        const auto locks = draw_locks(static_cast<char>('a' + dice() % 4));
+        add(last, locks, keeps(locks));
+        --arrivals;
+        continue;
+      }
+      ASSERT_FALSE(next.empty()) << "seed " << seed << " deadlocks:\n" << describe_open();
+      const auto n = next[dice() % next.size()];
+      if (!starts(n))
+        continue;
+      if (const auto own = next_letter.extract(n)) {
+        const auto locks = draw_locks(own.mapped());
+        await_child(n, last, locks, keeps(locks));
+      } else {
+        end(n);
+      }
+    }
+  }
+}
+
+} // namespace overwatch::test
