@@ -151,6 +151,7 @@ protected:
       odds.push_back(dice.below(3) == 0 ? 1 + dice.below(3) : 0);
     common = {};
     choose_common_limits();
+    ready_since_earlier_format.clear();
     replication.standalone = seed % 4 != 1;
     start();
     if (!replication.standalone)
@@ -174,6 +175,9 @@ protected:
       end_attempt();
     }
     wait(2s);
+    for (const auto& [id, task] : model.tasks)
+      if (is_ready(task))
+        ready_since_earlier_format.insert(id);
     is_recovering = has_earlier_format = false;
     replication.standalone = true;
   }
@@ -432,7 +436,13 @@ protected:
 
   // -- checks
 
+  static bool is_ready(const model_task& x) {
+    return x.state.status == task_status::queued && x.state.waits_for.empty();
+  }
+
   void update(model_task& task, model_task next) {
+    if (!is_ready(next))
+      ready_since_earlier_format.erase(next.spec.id);
     if (const auto text = summary_of(next); text != summary_of(task))
       note(text);
     task = std::move(next);
@@ -557,12 +567,13 @@ protected:
     return false;
   }
 
-  // An older task counts if it was queued before the action. The tasks of a resumed tenant return only after it.
+  // An older task counts if it was queued before the action. The tasks of a resumed tenant return only after it. A task
+  // that was queued before `queue_format` has no place at its locks until its first start is tried.
   void check_lock_order(const scheduling_model& before, const model_task& task) {
     auto both = model;
     for (auto& [id, other] : both.tasks)
       if (before.tasks.at(id).state.status != task_status::queued ||
-          before.paused_tenants.count(other.spec.fairness_key) > 0)
+          before.paused_tenants.count(other.spec.fairness_key) > 0 || ready_since_earlier_format.count(id) > 0)
         other.state.status = task_status::pending;
     EXPECT_EQ(has_earlier_format ? "" : both.in_front_of(task, false), "")
       << "task " << task.spec.name << " has passed it under a lock";
@@ -582,6 +593,7 @@ protected:
   bool uniform = false;
   bool is_recovering = false;
   bool has_earlier_format = false;
+  std::set<task_id> ready_since_earlier_format;
   std::map<std::pair<task_id, std::optional<timestamp>>, std::set<task_id>> parked_at_start; // by id and `queued_at`
   uint64_t starts = 0;
   std::string history; // printed after a failure

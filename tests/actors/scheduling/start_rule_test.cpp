@@ -45,6 +45,7 @@ protected:
     size_t backlog = 0; // 0: a small one
     size_t arrived = 0;
     std::deque<waiting_task> waiting{};
+    std::optional<waiting_task> expiring{}; // the last one that has left `waiting`, up to 1 ms before its deadline
     size_t started = 0;
     size_t passed = 0; // the starts of other tenants that it could have had, since its tenant's last one
   };
@@ -307,6 +308,13 @@ protected:
            });
   }
 
+  bool follows_expiring_task(const source& x, const task_id& id) const {
+    return goes_by_arrival(x) && std::any_of(sources.begin(), sources.end(), [&](const source& other) {
+             return goes_by_arrival(other) && other.spec.importance == x.spec.importance && other.expiring &&
+                    other.expiring->id < id && other.expiring->submitted + time_to_live > time();
+           });
+  }
+
   bool could_start(const source& x) const {
     for (const auto& limit : concurrency_limits_of(x.spec))
       if (is_full(limit))
@@ -315,7 +323,8 @@ protected:
     if (!x.spec.rate.key.empty() && std::count_if(rate_starts.begin(), rate_starts.end(), is_recent) >= mail.limit)
       return false;
     auto is_runnable = [&](const waiting_task& y) {
-      return (x.hosts == 0 || !is_full(y.host)) && !follows_older_task(x, y.id, y.host);
+      return (x.hosts == 0 || !is_full(y.host)) && !follows_older_task(x, y.id, y.host) &&
+             !follows_expiring_task(x, y.id);
     };
     return std::any_of(workers.begin(), workers.end(), [&](auto& on) { return has_free_slot(on, x.spec.task_type); }) &&
            std::any_of(x.waiting.begin(), x.waiting.end(), is_runnable);
@@ -351,8 +360,10 @@ protected:
   std::vector<source*> check_starts() {
     std::vector<source*> could_have;
     for (auto& x : sources) {
-      while (x.expires && !x.waiting.empty() && x.waiting.front().submitted + time_to_live <= time() + 1ms)
+      while (x.expires && !x.waiting.empty() && x.waiting.front().submitted + time_to_live <= time() + 1ms) {
+        x.expiring = x.waiting.front();
         x.waiting.pop_front();
+      }
       if (x.waiting.empty())
         x.passed = 0;
       if (could_start(x))
