@@ -2,8 +2,8 @@
 
 #include "actors/interfaces/log.hpp"
 
-#include <algorithm>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <tuple>
@@ -12,15 +12,15 @@ namespace overwatch {
 
 /// Adds the counters of one partition to those of others.
 inline void add_stats(stats_reply& all, stats_reply&& one) {
-  for (auto& x : one.counts) {
-    auto same = std::find_if(all.counts.begin(), all.counts.end(), [&](const auto& y) {
-      return std::tie(x.task_type, x.status, x.importance) == std::tie(y.task_type, y.status, y.importance);
-    });
-    if (same == all.counts.end())
-      all.counts.push_back(std::move(x));
+  std::map<std::tuple<std::string, task_status, priority>, size_t, std::less<>>
+    known; // positions; `one` has each count once
+  for (size_t i = 0; i < all.counts.size(); ++i)
+    known[{all.counts[i].task_type, all.counts[i].status, all.counts[i].importance}] = i;
+  for (auto& x : one.counts)
+    if (const auto same = known.find(std::tie(x.task_type, x.status, x.importance)); same != known.end())
+      all.counts[same->second].count += x.count;
     else
-      same->count += x.count;
-  }
+      all.counts.push_back(std::move(x));
   all.submitted += one.submitted;
   all.completed += one.completed;
   all.failed += one.failed;

@@ -12,9 +12,9 @@ void pool_state::join(const leader_in_sight& what) {
   auto& x = leaders_[what.partition];
   auto scheduler = caf::actor_cast<scheduler_actor>(what.scheduler);
   if (x.handle != scheduler) {
-    if (x.handle)
+    if (x.handle && !options_.gives_all) // the sessions monitor the schedulers for their pools
       self_->demonitor(x.handle.address());
-    if (scheduler)
+    if (scheduler && !options_.gives_all)
       self_->monitor(scheduler);
     x.handle = std::move(scheduler);
     if (x.handle) // without a leader, the leases last until they expire

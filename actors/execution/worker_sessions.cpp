@@ -15,6 +15,9 @@ namespace limits = worker_limits;
 
 constexpr size_t max_listed_workers = 1'000;
 
+// After a restart all workers register at once. Beyond this many new pools, other requests get a turn first.
+constexpr size_t max_recent_pools = 100;
+
 constexpr auto retirement_limit = std::chrono::seconds{86'400}; // longer than what is claimed should take
 
 failure check_session_text(const std::string& field, const std::string& text, size_t low, size_t high) {
@@ -96,6 +99,11 @@ caf::error worker_sessions_state::refuse_drained() const {
   return make_error(ec::unavailable, "node " + options_.node + " is drained; register at another node");
 }
 
+worker_sessions_state::~worker_sessions_state() {
+  for (const auto& [address, pool] : pools_)
+    caf::anon_send_exit(pool, caf::exit_reason::user_shutdown);
+}
+
 void worker_sessions_state::set_up(pointer self, worker_sessions_options options, gateway_actor front,
                                    journal_actor journal) {
   self_ = self;
@@ -172,12 +180,16 @@ void worker_sessions_state::declare_types(const attach_request& x,
 }
 
 void worker_sessions_state::open(const attach_request& x, caf::typed_response_promise<worker_registration> promise) {
-  if (sessions_.size() >= options_.max_sessions) {
-    promise.deliver(make_error(ec::overloaded, std::to_string(sessions_.size()) + " workers are attached to node " +
+  if (const auto count = sessions_.size() + postponed_.size(); count >= options_.max_sessions) {
+    promise.deliver(make_error(ec::overloaded, std::to_string(count) + " workers are attached to node " +
                                                  options_.node + " (setting workers.max); try another node"));
     return;
   }
   const auto& [worker, subsystems] = x.registration;
+  if (worker.types.size() > 1 && recent_pools_ >= max_recent_pools) {
+    postponed_.emplace_back(x, std::move(promise));
+    return;
+  }
   auto lease = x.lease.count() > 0 ? x.lease : options_.lease;
   char text[17];
   std::snprintf(text, sizeof text, "%016llx", static_cast<unsigned long long>(random_()));
@@ -196,13 +208,39 @@ void worker_sessions_state::open(const attach_request& x, caf::typed_response_pr
   for (const auto& type : worker.types)
     session.services[type.task_type].slots = std::min(type.slots, most_slots) + x.prefetch;
   // The scheduler must know all its types before the first claim, or tasks of the others would step aside at locks.
-  if (session.services.size() > 1)
+  if (session.services.size() > 1) {
     for (auto& [task_type, served] : session.services)
       start_pool(session, task_type, served);
+    if (std::exchange(recent_pools_, recent_pools_ + session.services.size()) == 0)
+      self_->delayed_send(self_, options_.look_interval, caf::flush_atom::value);
+  }
   if (worker.program)
     self_->monitor(caf::actor_cast<caf::actor>(worker.program));
   keep_ticking();
   promise.deliver(worker_registration{id, lease});
+}
+
+void worker_sessions_state::open_postponed() {
+  for (recent_pools_ = 0; !postponed_.empty() && recent_pools_ < max_recent_pools;) {
+    auto [request, promise] = std::move(postponed_.front());
+    postponed_.pop_front();
+    if (draining_)
+      promise.deliver(refuse_stopping());
+    else
+      open(request, std::move(promise));
+  }
+}
+
+void worker_sessions_state::actor_down(const caf::down_msg& x) {
+  if (pools_.erase(x.source) > 0) {
+    self_->quit(x.reason);
+    return;
+  }
+  for (const auto& [partition, leader] : leaders_)
+    if (leader.scheduler && leader.scheduler->address() == x.source)
+      for (const auto& [address, pool] : pools_)
+        self_->send(pool, leader_in_sight{partition, nullptr});
+  program_down(x.source);
 }
 
 // Only the connection may be gone. The program then relies on the full lease of attempts that must not run twice.
@@ -258,7 +296,8 @@ void worker_sessions_state::close(const std::string& id) {
 // What it has still to say to the scheduler comes first.
 void worker_sessions_state::retire(const pool_actor& pool) {
   auto leave = [this, pool](const drain_reply&) {
-    self_->unlink_from(pool.address());
+    pools_.erase(pool.address());
+    self_->demonitor(pool.address());
     self_->send_exit(pool, caf::exit_reason::user_shutdown);
   };
   // An error means that it drains already, because the node stops.
@@ -306,7 +345,10 @@ caf::result<drain_reply> worker_sessions_state::drain(const drain_request& x) {
 }
 
 void worker_sessions_state::join(const leader_in_sight& x) {
-  leaders_[x.partition] = x;
+  if (const auto before = std::exchange(leaders_[x.partition], x).scheduler)
+    self_->demonitor(before->address());
+  if (x.scheduler)
+    self_->monitor(caf::actor_cast<caf::actor>(x.scheduler));
   if (x.scheduler)
     leaderless_since_.erase(x.partition);
   else
@@ -391,7 +433,7 @@ worker_sessions_actor::behavior_type worker_sessions(worker_sessions_state::poin
                                                      worker_sessions_options options, gateway_actor front,
                                                      journal_actor journal) {
   self->state.set_up(self, std::move(options), std::move(front), std::move(journal));
-  self->set_down_handler([=](const caf::down_msg& x) { self->state.program_down(x.source); });
+  self->set_down_handler([=](const caf::down_msg& x) { self->state.actor_down(x); });
   return {
     [=](const register_worker_request& x) {
       return self->state.add({{x, {}}});
@@ -412,7 +454,7 @@ worker_sessions_actor::behavior_type worker_sessions(worker_sessions_state::poin
     [=](const work& x) { self->state.park(x, caf::actor_cast<pool_actor>(self->current_sender())); },
     [=](const stop_attempt& x) { self->state.begin_stop(x); },
     [=](const settled_batch& x) { self->state.settle(x); },
-    [=](caf::flush_atom) { self->state.hand_out(); },
+    [=](caf::flush_atom) { self->state.flush(); },
     [=](caf::tick_atom) { self->state.tick(); },
   };
 }

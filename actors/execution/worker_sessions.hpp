@@ -22,12 +22,17 @@ failure outcome_not_wanted(const task_id& id);
 /// pools. A worker with a concurrency never gets more attempts than it can start or prefetch, whatever it claims.
 /// When a lease ends here, the pool reports the attempt as lost.
 ///
+/// A pool that fails ends this actor, and this actor ends its pools. They are not linked, and it monitors the
+/// schedulers for them: CAF keeps an actor's links and monitors in one list, which each departing pool would walk.
+///
 /// Nothing here is durable. Heartbeats and outcomes of attempts that it does not hold go to the schedulers, which then
 /// time the lease themselves (`worker_report`).
 class worker_sessions_state {
 public:
   static inline const char* name = "worker_sessions";
   using pointer = worker_sessions_actor::stateful_pointer<worker_sessions_state>;
+
+  ~worker_sessions_state();
 
   void set_up(pointer self, worker_sessions_options options, gateway_actor front, journal_actor journal);
 
@@ -47,9 +52,12 @@ public:
   void park(const work& x, const pool_actor& pool);
   void begin_stop(const stop_attempt& x);
   void settle(const settled_batch& x);
-  void hand_out();
+  void flush(); ///< the timer of claims that gather attempts, and of postponed registrations
   void tick();
-  void program_down(const caf::actor_addr& program);
+  void actor_down(const caf::down_msg& x); ///< a pool, a scheduler or a program
+
+  /// The number of times that a session's task type was examined for a change of its offer; for tests.
+  uint64_t examined() const { return examined_; }
 
 private:
   using time_point = caf::actor_clock::time_point;
@@ -91,6 +99,10 @@ private:
     uint64_t started = 0;
     uint64_t completed = 0;
     uint64_t failed = 0;
+
+    bool is_idle() const {
+      return offered + claimed + unserved == 0 && parked.empty() && claims.empty() && ended.empty();
+    }
   };
 
   struct session {
@@ -100,9 +112,10 @@ private:
     worker_capacity capacity;
     milliseconds lease{0};
     std::map<std::string, service> services;
-    std::set<attempt_name> attempts; // claimed, not finished
-    std::set<attempt_name> stopping; // those of them that must stop
-    time_point until;                // end of its lease
+    std::map<std::string, service&> active; // all that are not idle; a tick removes the others
+    std::set<attempt_name> attempts;        // claimed, not finished
+    std::set<attempt_name> stopping;        // those of them that must stop
+    time_point until;                       // end of its lease
     bool leaving = false;
     bool resumed = false; // its registration is lost: types and slots follow its claims
 
@@ -142,9 +155,11 @@ private:
   bool ends_with_node(const register_worker_request& x) const;
   void declare_types(const attach_request& x, caf::typed_response_promise<worker_registration> promise);
   void open(const attach_request& x, caf::typed_response_promise<worker_registration> promise);
+  void open_postponed();
   void check_drained(std::function<void()> then);
   void close(const std::string& id);
   void retire(const pool_actor& pool);
+  void program_down(const caf::actor_addr& program);
 
   // worker_sessions_requests.cpp
   template <class Reply, class Convert>
@@ -225,6 +240,10 @@ private:
   std::mt19937_64 random_;
   std::map<std::string, session> sessions_;
   std::map<caf::actor_id, std::string> sessions_by_pool_;
+  std::map<caf::actor_addr, pool_actor> pools_; // also those that retire
+  size_t recent_pools_ = 0;                     // that registrations have started since the last `open_postponed`
+  std::deque<std::pair<attach_request, caf::typed_response_promise<worker_registration>>> postponed_;
+  uint64_t examined_ = 0;
   std::map<attempt_name, attempt> attempts_;
   std::map<attempt_name, bool> settled_; // the newest outcomes that became durable: completed?
   std::deque<attempt_name> settled_order_;

@@ -36,7 +36,8 @@ void worker_sessions_state::start_pool(const session& x, const std::string& task
     return caf::actor_cast<worker_actor>(sessions);
   };
   actor_role role{"pool", options.task_type};
-  served.pool = listed(self_, self_->spawn<caf::linked>(pool, std::move(options), journal_), std::move(role));
+  served.pool = listed(self_, self_->spawn<caf::monitored>(pool, std::move(options), journal_), std::move(role));
+  pools_[served.pool.address()] = served.pool;
   sessions_by_pool_[served.pool.id()] = x.id;
   if (keeper_)
     self_->send(served.pool, caf::subscribe_atom::value, keeper_);
@@ -48,7 +49,8 @@ void worker_sessions_state::start_pool(const session& x, const std::string& task
 // waits for it, and not at all otherwise.
 void worker_sessions_state::update_pools(session& x) {
   auto limit = offer_limit(x);
-  for (auto& [type, served] : x.services) {
+  examined_ += x.active.size();
+  for (auto& [type, served] : x.active) {
     auto wanted = served.unserved;
     for (const auto& claim : served.claims)
       wanted = std::min(wanted + claim.limit, worker_limits::slots);
@@ -72,6 +74,7 @@ void worker_sessions_state::add_claims(session& x, const exchange_ptr& request) 
       served.slots = std::min(std::max(served.slots, served.claimed + limit), worker_limits::slots);
     if (!served.pool)
       start_pool(x, type, served);
+    x.active.try_emplace(type, served);
     served.unserved = 0;
     served.claims.push_back({request, limit, time, until, !served.parked.empty()});
   }
@@ -92,8 +95,12 @@ void worker_sessions_state::park(const work& x, const pool_actor& pool) {
     self_->send(pool, std::move(done));
     return;
   }
-  for (const auto& context : x.attempts)
-    session->services.at(context->task().task_type).parked.emplace_back(context, self_->clock().now());
+  for (const auto& context : x.attempts) {
+    const auto& type = context->task().task_type;
+    auto& served = session->services.at(type);
+    session->active.try_emplace(type, served);
+    served.parked.emplace_back(context, self_->clock().now());
+  }
   hand_out(*session);
 }
 
@@ -137,10 +144,11 @@ void worker_sessions_state::take_parked(session& x, service& served, uint32_t li
       --limit;
 }
 
-void worker_sessions_state::hand_out() {
-  hands_out_later_ = false;
-  for (auto& [id, session] : sessions_)
-    hand_out(session);
+void worker_sessions_state::flush() {
+  open_postponed();
+  if (std::exchange(hands_out_later_, false))
+    for (auto& [id, session] : sessions_)
+      hand_out(session);
 }
 
 // All waiting claims share one timer, because each timer wakes the clock's thread twice.
@@ -155,7 +163,7 @@ void worker_sessions_state::hand_out(session& x) {
     update_pools(x);
     return;
   }
-  for (auto& [type, served] : x.services) {
+  for (auto& [type, served] : x.active) {
     while (!served.parked.empty() && !served.claims.empty()) {
       auto first = served.claims.front();
       auto wanted = std::min(first.limit, served.slots - std::min(served.slots, served.claimed));
@@ -176,7 +184,7 @@ void worker_sessions_state::hand_out(session& x) {
 void worker_sessions_state::answer_claim(session& x, exchange_ptr request) {
   auto is_own = [&](const waiting_claim& claim) { return claim.of == request; };
   auto is_over = false;
-  for (auto& [type, served] : x.services)
+  for (auto& [type, served] : x.active)
     if (auto claim = std::find_if(served.claims.begin(), served.claims.end(), is_own); claim != served.claims.end()) {
       if (x.is_bounded()) {
         served.unserved = claim->limit;
@@ -188,7 +196,7 @@ void worker_sessions_state::answer_claim(session& x, exchange_ptr request) {
     }
   if (request->reply.attempts.empty() && !is_over)
     return; // they were to stop
-  for (auto& [type, served] : x.services)
+  for (auto& [type, served] : x.active)
     served.claims.erase(std::remove_if(served.claims.begin(), served.claims.end(), is_own), served.claims.end());
   count_down(request);
 }
@@ -196,7 +204,7 @@ void worker_sessions_state::answer_claim(session& x, exchange_ptr request) {
 // A sync may have outcomes to report, so it never gets the error.
 void worker_sessions_state::drop_claims(session& x, const caf::error& why) {
   std::vector<exchange_ptr> dropped;
-  for (auto& [type, served] : x.services) {
+  for (auto& [type, served] : x.active) {
     served.unserved = 0;
     for (auto& claim : std::exchange(served.claims, {}))
       if (std::find(dropped.begin(), dropped.end(), claim.of) == dropped.end())
@@ -241,8 +249,10 @@ bool worker_sessions_state::more_may_come(const service& served, const pool_stat
 
 // A parked attempt that nobody waits for, or that must stop, goes back to the queue. Claims end with their wait.
 void worker_sessions_state::watch_claims(session& x, time_point time) {
+  for (auto i = x.active.begin(); i != x.active.end();)
+    i = i->second.is_idle() ? x.active.erase(i) : std::next(i);
   std::vector<exchange_ptr> over;
-  for (auto& [type, served] : x.services) {
+  for (auto& [type, served] : x.active) {
     if (served.renew_by <= time)
       served.unserved = 0;
     for (auto i = served.parked.begin(); i != served.parked.end();)

@@ -18,7 +18,7 @@ constexpr int timeout_divisor = 10;
 worker_sessions_state::free_capacity worker_sessions_state::free_capacity_of(const session& x, bool counts_parked) {
   auto prefetch = prefetch_of(x.id);
   free_capacity result{x.capacity.concurrency, x.capacity.concurrency + prefetch};
-  for (const auto& [type, served] : x.services) {
+  for (const auto& [type, served] : x.active) {
     auto held = served.claimed + (counts_parked ? static_cast<uint32_t>(served.parked.size()) : 0);
     result.to_start -= std::min({result.to_start, held, served.slots - prefetch});
     result.to_hold -= std::min(result.to_hold, held);
@@ -41,7 +41,7 @@ void worker_sessions_state::hand_out_by_priority(session& x) {
   auto rank = [](const auto& parked) { return std::pair{parked.first->task().importance, parked.second}; };
   auto is_before = [&](const auto& a, const auto& b) { return rank(a) < rank(b); };
   std::vector<std::pair<std::pair<priority, time_point>, service*>> order; // one entry for each parked attempt
-  for (auto& [type, served] : x.services) {
+  for (auto& [type, served] : x.active) {
     if (served.parked.empty() || served.claims.empty())
       continue;
     std::stable_sort(served.parked.begin(), served.parked.end(), is_before);

@@ -56,7 +56,7 @@ attempts_done::item worker_sessions_state::unclaimed(const attempt_context& x) c
 }
 
 void worker_sessions_state::give_back_all(session& x) {
-  for (auto& [type, served] : x.services)
+  for (auto& [type, served] : x.active)
     for (const auto& [context, since] : std::exchange(served.parked, {}))
       served.ended.push_back(unclaimed(*context));
   update_pools(x);

@@ -1,8 +1,10 @@
 #include "actors/execution/worker_sessions.hpp"
 
+#include "actors/seams/actor_list.hpp"
 #include "actors/state/format.hpp"
 #include "tests/support/deterministic_node.hpp"
 
+#include <caf/default_attachable.hpp>
 #include <caf/event_based_actor.hpp>
 
 using namespace std::chrono_literals;
@@ -36,6 +38,25 @@ protected:
     return ask<worker_registration>(gateway_handle,
                                     register_worker_request{"resizer", {{"resize", slots}}, "host", std::move(program)})
       .worker;
+  }
+
+  static register_worker_request registration_with_types(size_t count) {
+    register_worker_request request{"resizer", {{"resize", 2}}, "host", {}};
+    while (request.types.size() < count)
+      request.types.push_back({"type" + std::to_string(request.types.size()), 2});
+    return request;
+  }
+
+  std::string attach_with_types(size_t count) {
+    return ask<worker_registration>(gateway_handle, registration_with_types(count)).worker;
+  }
+
+  std::vector<caf::actor_addr> pools() const {
+    std::vector<caf::actor_addr> result;
+    for (const auto& x : listed_actors(system_))
+      if (x.supervisor == sessions.id())
+        result.push_back(x.actor);
+    return result;
   }
 
   task_id submit_resize(milliseconds timeout = 600s) {
@@ -132,6 +153,54 @@ TEST_F(WorkerSessionsTest, ClaimedAttemptEndsOnceByItsOutcome) {
   auto other = done(attempt);
   other.completed = false;
   EXPECT_EQ(finish(worker, other).code, ec::conflict);
+}
+
+TEST_F(WorkerSessionsTest, TaskOfOneTypeExaminesNoOtherTypeOfItsWorker) {
+  const auto worker = attach_with_types(100);
+  const auto& state =
+    dynamic_cast<worker_sessions_state::pointer>(caf::actor_cast<caf::abstract_actor*>(sessions))->state;
+  sync({worker, {}, {}, {{"type1", 1}, {"type2", 1}}});
+  pass(1s);
+  submit_resize();
+  const auto before = state.examined();
+  EXPECT_FALSE(finish(worker, done(sync({worker, {}, {}, {{"resize", 1}}}).attempts.at(0))));
+  pass(1s);
+  EXPECT_LT(state.examined() - before, 20U);
+}
+
+// Each departing pool would walk the entries of all the others.
+TEST_F(WorkerSessionsTest, PoolsAddNoLinksOrMonitorsToSharedActors) {
+  attach_with_types(10);
+  ASSERT_EQ(pools().size(), 10U);
+  for (const auto& pool : pools())
+    for (const auto kind : {caf::default_attachable::link, caf::default_attachable::monitor}) {
+      const caf::default_attachable::observe_token entry{pool, kind};
+      EXPECT_EQ(caf::actor_cast<caf::abstract_actor*>(sessions)->detach(entry), 0U);
+      EXPECT_EQ(caf::actor_cast<caf::abstract_actor*>(links.scheduler)->detach(entry), 0U);
+    }
+}
+
+TEST_F(WorkerSessionsTest, WorkersThatRegisterTogetherGetTheirPoolsInSlices) {
+  auto register_one = [&] { return self_->request(gateway_handle, caf::infinite, registration_with_types(100)); };
+  std::array pending{register_one(), register_one(), register_one()};
+  settle();
+  for (size_t i = 0; i < pending.size(); ++i) {
+    EXPECT_EQ(pools().size(), 100 * (i + 1));
+    EXPECT_EQ(node_of_worker(receive_reply<worker_registration>(pending[i]).worker), "here");
+    advance(options.look_interval);
+  }
+}
+
+TEST_F(WorkerSessionsTest, PoolThatFailsEndsTheSessionsAndTheOtherPools) {
+  const auto leaving = attach_with_types(2);
+  attach_with_types(3);
+  ask<leave_reply>(gateway_handle, leave_request{leaving});
+  pass(1s);
+  ASSERT_EQ(pools().size(), 3U);
+  caf::anon_send_exit(pools().front(), caf::exit_reason::kill);
+  settle();
+  EXPECT_TRUE(caf::actor_cast<caf::abstract_actor*>(sessions)->getf(caf::abstract_actor::is_terminated_flag));
+  EXPECT_TRUE(pools().empty());
 }
 
 TEST_F(WorkerSessionsTest, NothingStartsForAWorkerThatDoesNotClaim) {

@@ -97,6 +97,19 @@ TEST(MergedRepliesTest, CountersAddUp) {
   EXPECT_EQ(all.violations["timeout"], 3U);
 }
 
+// A search for each count would take billions of comparisons.
+TEST(MergedRepliesTest, CountersOfManyTypesAddUp) {
+  constexpr size_t types = 50'000;
+  stats_reply one;
+  for (size_t n = 0; n < types; ++n)
+    one.counts.push_back({std::to_string(n), task_status::queued, priority::normal, n});
+  stats_reply all;
+  add_stats(all, stats_reply{one});
+  add_stats(all, std::move(one));
+  ASSERT_EQ(all.counts.size(), types);
+  EXPECT_EQ(all.counts.back().count, 2 * (types - 1));
+}
+
 TEST(MergedRepliesTest, SnapshotIsThatOfTheNodeThatCaptured) {
   snapshot_record keys; // every node has these
   keys.attempt = 2;

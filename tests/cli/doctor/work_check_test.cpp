@@ -43,6 +43,14 @@ TEST(DoctorWorkTest, WarnsBeyondTheSchedulersLimitsOfScale) {
   EXPECT_THAT(found_with(201, 1'001), ElementsAre(HasSubstr("201 combinations"), HasSubstr("task types are declared")));
 }
 
+TEST(DoctorWorkTest, WarnsOfANodeWithTooManyPools) {
+  std::string pools = R"({"node":"b"})";
+  for (int i = 0; i < 5'000; ++i)
+    pools += R"(,{"node":"a"},{"node":"b"})";
+  EXPECT_THAT(found_by(check_work, answering({{"/pools", R"({"pools":[)" + pools + "]}"}})),
+              ElementsAre(StartsWith("warning: node b has 5,001 pools")));
+}
+
 TEST(DoctorWorkTest, ALongWaitIsTold) {
   const auto x = answering({{"/monitors", R"({"monitors":[{"name":"task_queue","status":"healthy",
     "resources":[{"readings":[{"name":"oldest_waiting_s","value":7200}]}]}]})"}});

@@ -153,14 +153,24 @@ void judge_pools(const json::value& pools, report& out) {
 
 void check_scheduler_scale(const json::value& metrics, const json::value& pools, report& out) {
   constexpr size_t many_types = 1'000;
+  constexpr size_t many_pools = 5'000; // of one node
   if (const auto queues = count_of(metrics, "ready_queues"); queues > many_ready_queues)
     out.warn("the runnable tasks have " + format_count(queues) +
              " combinations of type, priority, size and placement; beyond " + format_count(many_ready_queues) +
              " that compete for the same workers, each start costs more CPU time: round "
              "the sizes to a few values, or use fewer types");
   std::set<std::string> types;
-  for (const auto& pool : list_of(pools, "pools"))
+  std::map<std::string, size_t> pools_by_node;
+  for (const auto& pool : list_of(pools, "pools")) {
     types.insert(text_of(pool, "task_type"));
+    ++pools_by_node[text_of(pool, "node")];
+  }
+  for (const auto& [node, count] : pools_by_node)
+    if (count > many_pools)
+      out.warn("node " + node + " has " + format_count(count) + " pools, one for each worker and task type; beyond " +
+               format_count(many_pools) +
+               ", submits wait while the workers attach after a restart: use fewer workers with more slots, or spread "
+               "them over more nodes");
   if (const auto count = types.size() + list_of(pools, "types_without_handler").size(); count > many_types)
     out.warn(format_count(count) + " task types are declared; beyond " + format_count(many_types) +
              ", the node uses more CPU time: clear the setting task_types.TYPE of unused ones");
