@@ -33,8 +33,13 @@ CASES: dict[str, tuple[list[Any], list[tuple[str, Any]]] | None] = {
     "docs/guide-workflows.md subscribe": ([], []),
     "docs/guide-workflows.md with_a_new_name": ([], []),
     "docs/guide-workflows.md with_a_version": ([], []),
+    "docs/lenient-steps.md fragment_1": ([], []),
     "docs/python.md preview": (["main"], [("reviewed", None)]),
     "docs/steps.md bill": ([["ann", "bob"]], []),
+    "docs/steps.md fragment_1": ([], []),
+    "docs/steps.md fragment_2": ([], []),
+    "docs/steps.md fragment_3": ([], []),
+    "docs/steps.md fragment_4": ([], []),
     "docs/tutorial.md order": (["piano"], [("shipped", "X1")]),
     "examples/account.py deposit": (["accounts/ann", 10], []),
     "examples/chat.py chat": ([0], ASK),
@@ -45,16 +50,30 @@ CASES: dict[str, tuple[list[Any], list[tuple[str, Any]]] | None] = {
     "examples/trip.py trip": (["Oslo"], []),
 }
 KEEP_WAITING = ("chat", "subscribe", "with_a_new_name", "with_a_version")  # these are cancelled instead of failed
-HAS_STEPS = re.compile(r"ctx\.(step|wait_for_first)\(")
+HAS_STEPS = re.compile(r"ctx\.(step|call|map|submit|defer|sleep|wait_for_\w+)\(")
+
+# What the fragments of the manual take for granted.
+SURROUNDINGS = """
+items = customers = ["tea", "mug"]
+def charge(customer=None): ...
+@app.task
+def pack(ctx, item): effect(f"step 'pack {item}'", ctx.id)
+@app.task
+def book(ctx, what): effect("step 'book'", ctx.id)
+"""
 
 
 def programs() -> Iterator[tuple[str, str]]:
-    """Yields each file or code block that has steps. `test_entity_examples` ties `entities.md` to `examples/`."""
+    """Yields each file, code block or fragment with steps. `test_entity_examples` ties `entities.md` to `examples/`."""
     for path in [ROOT / "README.md", *ROOT.glob("docs/*.md"), *ROOT.glob("examples/**/*.py")]:
         text = path.read_text()
         blocks = [text] if path.suffix == ".py" else re.findall(r"```python\n(.*?)```", text, re.DOTALL)
         if path.name != "entities.md":
-            yield from ((str(path.relative_to(ROOT)), x) for x in blocks if HAS_STEPS.search(x) and ".task" in x)
+            yield from ((str(path.relative_to(ROOT)), x) for x in blocks if HAS_STEPS.search(x))
+        if path.suffix == ".md":
+            indented = re.findall(r"(?<=\n\n)(?:    .*\n)+", re.sub(r"```.*?```", "", text, flags=re.DOTALL))
+            for number, lines in enumerate(filter(HAS_STEPS.search, indented), 1):
+                yield str(path.relative_to(ROOT)), f"{SURROUNDINGS}@app.task\ndef fragment_{number}(ctx):\n{lines}"
 
 
 def handlers_with_steps(code: str) -> list[str]:
@@ -126,9 +145,9 @@ class ManualStepsTest(NodeTestCase):
 
         self.enter(mock.patch.object(_step_function.Execution, "run", recording_run))
 
-    def load(self, code: str, number: int) -> tuple[overwatch.App, dict[str, Any]]:
+    def load(self, code: str, number: int, strict: bool) -> tuple[overwatch.App, dict[str, Any]]:
         """Runs only the definitions. Their task types get a prefix, and their outside services are stand-ins."""
-        app = overwatch.App(self.proxy.url, timeout=WAIT, strict=True)
+        app = overwatch.App(self.proxy.url, timeout=WAIT, strict=strict)
 
         def task(function: Any = None, **options: Any) -> Any:
             if not callable(function):
@@ -141,6 +160,8 @@ class ManualStepsTest(NodeTestCase):
         names |= dict.fromkeys(("app", "old", "renamed", "versioned"), mock.Mock(task=task, client=app.client))
         services = {x: mock.Mock(**{"create_server.return_value": None}) for x in ("cloud", "Order", "send_mail")}
         names |= {"overwatch": overwatch, "time": mock.Mock(), **services}
+        names["bank"] = mock.Mock(**{"charge.return_value": None})
+        names["effect"] = lambda *entry: self.ledger.append(entry)
         for node in ast.parse(code).body:
             source = ast.unparse(node)
             is_setup = isinstance(node, ast.Import | ast.ImportFrom | ast.Assign)
@@ -164,7 +185,7 @@ class ManualStepsTest(NodeTestCase):
         try:
             return handle.retry()
         except overwatch.ConflictError as error:
-            self.assertIn("`force`", str(error))
+            self.assertEqual([x["field"] for x in error.errors], ["/force"])
             return handle.retry(force=True)
 
     def check(self, app: overwatch.App, task: Any, name: str, arguments: list[Any], signals: list[Any]) -> None:
@@ -204,7 +225,7 @@ class ManualStepsTest(NodeTestCase):
     def test_each_step_has_its_effect_under_one_key_that_was_not_undone(self) -> None:
         found = []
         for number, (path, code) in enumerate(programs()):
-            app, names = self.load(code, number)
+            app, names = self.load(code, number, strict=path != "docs/lenient-steps.md")
             for name in handlers_with_steps(code):
                 found.append(f"{path} {name}")
                 if case := CASES.get(found[-1]):

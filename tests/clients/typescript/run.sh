@@ -69,7 +69,7 @@ run_suite() {
   enter_temporary_project
   cp -a "$1/project/." .
   [[ $2 != tools ]] || install_tools "$1"
-  cp "$here"/*.mjs "$here/../step_cases.json" "$here"/../../../docs/{typescript,migrating}.md .
+  cp "$here"/*.mjs "$here/../step_cases.json" "$here"/../../../docs/{typescript,migrating,entities}.md .
   cp "$here/../../../examples/typescript_service/src/tasks.ts" service.txt
   if [[ -f $here/../scenario/$2.test.mjs ]]; then
     NGINX_BINARY=$(PATH=$PATH:/usr/sbin command -v nginx) || skip "nginx is not installed"

@@ -3,15 +3,19 @@
 import assert from 'node:assert/strict';
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { after, before, test } from 'node:test';
 import { promisify } from 'node:util';
 import { NestFactory } from '@nestjs/core';
 import { Client } from '@overwatch/client';
 import { LocalNode } from '@overwatch/client/testing';
+import { generateText, stepCountIs, tool, wrapLanguageModel } from 'ai';
+import { MockLanguageModelV3 } from 'ai/test';
 import { buildSync } from 'esbuild';
+import * as z from 'zod';
 import { AppModule, History, Queues } from './nest.js';
 import { Pages } from './pages.js';
+import { codeBlocks, exampleApp, start } from './step_examples.mjs';
 import { defer, PATIENT_NODE, proxy, stepsProtocol, until } from './support.mjs';
 
 let node;
@@ -116,4 +120,26 @@ test('the NestJS recipe boots while the node is down, saves every edit, and stop
   await nest.get(Queues).app.client.submit('audit');
   await nest.close();
   assert.ok(front.served.some(({ method }) => method === 'DELETE'));
+});
+
+test("the manual's tool loop of the AI SDK survives kills, a retry and a replay", async (t) => {
+  const usage = { inputTokens: { total: 1 }, outputTokens: { total: 1 } };
+  const reply = (unified, part) => ({ content: [part], finishReason: { unified }, usage, warnings: [], response: { timestamp: new Date() } });
+  const doGenerate = async ({ prompt }) => {
+    const outputs = prompt.filter(({ role }) => role === 'tool').map(({ content }) => content[0].output.value);
+    if (outputs.length === 2) return reply('stop', { type: 'text', text: outputs.join('; ') });
+    const input = JSON.stringify({ words: outputs.length ? 'queue' : '' });
+    return reply('tool-calls', { type: 'tool-call', toolCallId: String(Math.random()), toolName: 'search', input });
+  };
+  const names = {
+    generateText, stepCountIs, tool, wrapLanguageModel,
+    model: new MockLanguageModelV3({ doGenerate }), prompt: 'What is a queue?', inputSchema: z.object({ words: z.string() }),
+    search: async ({ words }) => (words ? `found ${words}` : Promise.reject(new Error('no words'))),
+  };
+  const [code, ...others] = codeBlocks(readFileSync('entities.md', 'utf8'));
+  assert.deepEqual(others, []);
+  const { app, task, check } = await exampleApp(t, node);
+  task('agent', new Function(...Object.keys(names), `return async (ctx) => {${code} return text; };`)(...Object.values(names)));
+  await start(t, app);
+  assert.equal(await (await check('agent', {}, [])).result(), 'no words; found queue');
 });
