@@ -58,6 +58,31 @@ class AsyncMiddlewareTest(NodeTestCase):
             eventually(lambda: contexts)
         self.assertEqual(handle.info()["result"], "kept")
 
+    def test_a_timeout_cancels_what_it_awaits_around_a_blocking_handler(self):
+        events = []
+
+        @self.app.middleware
+        async def slow(ctx):
+            try:
+                await asyncio.sleep(WAIT if ctx.payload["place"] == "before" else 0)
+                yield
+                await asyncio.sleep(WAIT)
+                events.append("committed")
+            except asyncio.CancelledError:
+                await asyncio.sleep(0)
+                events.append(f"rolled back {ctx.payload['place']}")
+                raise
+
+        @self.app.task(timeout=0.5)
+        def stalled(ctx, place):
+            events.append(f"ran {place}")
+
+        self.start_worker(self.app)
+        for handle in [stalled.submit("before"), stalled.submit("after")]:
+            self.assertRaises(overwatch.TaskFailedError, handle.result, WAIT)
+        eventually(lambda: len(events) == 3)
+        self.assertEqual(sorted(events), ["ran after", "rolled back after", "rolled back before"])
+
     def test_a_function_without_a_yield_is_refused(self):
         async def no_yield(ctx):
             pass

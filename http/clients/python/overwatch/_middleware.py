@@ -9,7 +9,13 @@ import inspect
 import threading
 from collections.abc import Callable, Coroutine, Sequence
 from concurrent.futures import FIRST_COMPLETED, Future, wait
-from contextlib import AbstractAsyncContextManager, AbstractContextManager, asynccontextmanager, contextmanager
+from contextlib import (
+    AbstractAsyncContextManager,
+    AbstractContextManager,
+    asynccontextmanager,
+    contextmanager,
+    suppress,
+)
 from typing import Any
 
 from ._bridge import call_any, new_future, run_inline, wait_for
@@ -18,6 +24,7 @@ from ._context import Context
 Wrapper = Callable[[Context], AbstractContextManager[None] | AbstractAsyncContextManager[None]]
 _Action = Callable[[], Coroutine[Any, Any, bytes]]
 
+_POLL_SECONDS = 0.1  # a thread that waits for a lock gets no `CancelledError`
 _SUPPRESSED = b"null"  # the result if a middleware has caught the exception
 
 
@@ -55,6 +62,7 @@ def _around_blocking(
     manager: AbstractAsyncContextManager[None], action: _Action, loop: asyncio.AbstractEventLoop | None
 ) -> bytes:
     """The middleware runs on the worker's loop, where its connection pools are, and the action in this thread."""
+    holder: Future[asyncio.Task[Any] | None] = new_future()
     entered: Future[contextvars.Context] = new_future()
     acted: Future[bytes] = new_future()
     exited: Future[bytes] = new_future()
@@ -64,6 +72,7 @@ def _around_blocking(
         return await wait_for(acted)
 
     async def hold() -> None:
+        holder.set_result(asyncio.current_task())
         try:
             exited.set_result(await _enter(manager, await_action))
         except BaseException as error:  # `SystemExit` would end the loop
@@ -74,9 +83,22 @@ def _around_blocking(
     else:
         threading.Thread(target=contextvars.copy_context().run, args=(asyncio.run, hold()), daemon=True).start()
     try:
-        wait(list[Future[Any]]([entered, exited]), return_when=FIRST_COMPLETED)
+        _wait_for_any(entered, exited)
         if not exited.done():
-            acted.set_result(entered.result().run(lambda: run_inline(action())))
-    except BaseException as error:
-        acted.set_exception(error)
+            try:
+                acted.set_result(entered.result().run(lambda: run_inline(action())))
+            except BaseException as error:
+                acted.set_exception(error)
+        _wait_for_any(exited)
+    except BaseException as error:  # the attempt was interrupted while the middleware awaited something else
+        if not acted.done():
+            acted.set_exception(error)
+        if task := holder.result():
+            with suppress(RuntimeError):  # the loop is closed
+                task.get_loop().call_soon_threadsafe(task.cancel)
     return exited.result()
+
+
+def _wait_for_any(*futures: Future[Any]) -> None:
+    while not wait(futures, _POLL_SECONDS, FIRST_COMPLETED).done:
+        pass
