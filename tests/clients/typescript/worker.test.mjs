@@ -514,6 +514,24 @@ describe('worker', { concurrency: 6 }, () => {
     await assert.rejects(worker.start(), /already started/);
   });
 
+  test('a child process that starts slowly neither fails a task nor spends its rate', async (t) => {
+    const definition = { process: true, timeout: '4s', rate: { key: 'slow-import', limit: 1, per: '1d' } };
+    writeFileSync('slow-import.mjs', `import { existsSync } from 'node:fs';
+      import { setTimeout as sleep } from 'node:timers/promises';
+      import { App } from '@overwatch/client';
+      while (!existsSync('slow-import.go')) await sleep(20);
+      export const app = new App();
+      app.task('slow-import', ${JSON.stringify(definition)}, (ctx) => ctx.failedAttempts);`);
+    const app = createApp({ onError: ({ message }) => /still importing/.test(message) && writeFileSync('slow-import.go', '') });
+    const task = app.task('slow-import', definition, () => {});
+    const worker = new Worker(app, { ...PATIENT_WORKER, module: 'slow-import.mjs' });
+    defer(t, () => worker.stop({ now: true }));
+    await worker.start();
+    assert.equal(await (await task.submit()).result({ timeout: '90s' }), 0);
+    const second = await task.submit();
+    await until(async () => (await second.info()).waitsFor === 'rate:slow-import');
+  });
+
   test('an unknown option gets a warning that names it', () => {
     const warnings = [];
     const known = { url: node.url, onWarning: (message) => warnings.push(message) };
@@ -545,6 +563,25 @@ describe('worker', { concurrency: 6 }, () => {
     expected.push('retry: frsh', 'retryWorkflow: frsh', 'retryFailures: sprad', 'events or subscribe: task');
     assert.deepEqual(warnings.map((message) => message.replace(/ has no option '(\w+)'; its options are .*/, ': $1')), expected);
     await assert.rejects(task.submit({}, { jobId: 'page' }), { code: 'invalid', message: /'jobId'; use uniqueKey/ });
+    await assert.rejects(task.submit({}, { attempts: 3 }), { code: 'invalid', message: /'attempts'; use maxAttempts/ });
+  });
+
+  test('an unknown option of a call on ctx gets one warning', async () => {
+    const warnings = [];
+    const app = createApp({ strict: true, onWarning: (message) => warnings.push(message) });
+    const child = app.task('options-child', () => {});
+    const task = app.task('options', async (ctx) => {
+      for (const item of [1, 2]) await ctx.step('charge', () => {}, { item, attempts: 3, retry: { base: '1s', delay: 5 } });
+      await ctx.waitForSignal('go', { timeOut: '1s' });
+      await ctx.call('child', child.spec(), { priority: 'high' });
+      await ctx.sleep('pause', '1s', { unit: 'ms' });
+      ctx.log('done', { lvl: 'error' });
+    });
+    await runTask(app, task.spec(), { signals: { go: null }, retries: 1 });
+    await new Worker(app).stop({ force: true });
+    const expected = ['runTask: retries', 'ctx.step: attempts', 'the retry of ctx.step: delay', 'ctx.waitForSignal: timeOut', 'ctx.call: priority'];
+    expected.push('ctx.sleep: unit', 'ctx.log: lvl', 'stop: force');
+    assert.deepEqual(warnings.map((message) => message.replace(/^(?:task type 'options': )?(.*) has no option '(\w+)'; .*/, '$1: $2')), expected);
   });
 
   test('a task type or schedule that comes too late for a worker gets a warning', async (t) => {

@@ -73,6 +73,7 @@ export type Claimed = Omit<Assignment, Renamed> & {
   can_hold?: boolean;
   can_settle?: boolean;
   can_keep_keys?: boolean;
+  can_return_rate?: boolean;
   on_exhausted?: Assignment['onExhausted'];
   steps_protocol?: number;
   rollback_of?: string | null;
@@ -221,6 +222,8 @@ export class Attempt {
   readonly entries: string[] = [];
   #entryBytes = 0;
   #droppedEntries = 0;
+  #handBackStatus = 'released';
+  readonly #canReturnRate: boolean;
 
   /** `renewedAt` is when the request that last extended its lease was sent. */
   constructor(
@@ -230,6 +233,13 @@ export class Attempt {
     this.assignment = assignmentOf(claimed);
     this.name = `"id":"${claimed.id}","token":${encode(claimed.token)}`;
     this.exclusive = claimed.exclusive;
+    this.#canReturnRate = claimed.can_return_rate === true;
+  }
+
+  /** No handler has got it, so its start need not count under its task's rate. */
+  handBackUnstarted(): void {
+    this.handBack = true;
+    if (this.#canReturnRate) this.#handBackStatus = 'unstarted';
   }
 
   get ended(): boolean {
@@ -258,7 +268,7 @@ export class Attempt {
     } else if ('released' in outcome) {
       this.outcome = `,"status":"released"${time}`;
     } else if (this.handBack && !this.refused) {
-      this.outcome = ',"status":"released"';
+      this.outcome = `,"status":"${this.#handBackStatus}"`;
     } else {
       const delay = outcome.retryAfterMs === undefined ? '' : `,"retry_after":${outcome.retryAfterMs / 1000}`;
       const message = encode(shorten(outcome.message));

@@ -14,6 +14,14 @@ import type { ClientOptions, TaskSpec } from './types';
 const MAX_REQUESTS = 32;
 const NO_ROUTE = /^nothing is at /; // how the released nodes report an unknown route
 
+/** Options of BullMQ: the field that each would become, its name, and what to use instead. */
+const BULLMQ_OPTIONS = [
+  ['job_id', 'jobId', 'uniqueKey, because a submit that reuses an id runs nothing'],
+  ['attempts', 'attempts', 'maxAttempts'],
+  ['backoff', 'backoff', "retry, such as { backoff: 'exponential', base: '1s' }"],
+  ['delay', 'delay', "scheduledAt, such as '+1m'"],
+] as const;
+
 export interface Call {
   body?: unknown;
   query?: Fields;
@@ -70,8 +78,8 @@ export class Connection {
     const own = submitHooks.length ? { ...spec, context: { ...spec.context } } : spec;
     for (const hook of submitHooks) hook(own);
     const fields = taskFields(own);
-    if (fields.job_id !== undefined) {
-      throw new InvalidRequestError("unknown task option 'jobId'; use uniqueKey, because a submit that reuses an id runs nothing", 'invalid');
+    for (const [field, name, fix] of BULLMQ_OPTIONS) {
+      if (fields[field] !== undefined) throw new InvalidRequestError(`unknown task option '${name}'; use ${fix}`, 'invalid');
     }
     const parent = currentContext();
     if (!parent) return fields;

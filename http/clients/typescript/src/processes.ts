@@ -16,10 +16,14 @@ export type FromChild = Report | { kind: 'ready' } | { kind: 'crashed'; message:
 /** Set in a child, so that an app module that starts a worker on import fails instead of forking without end. */
 export const CHILD_MARK = Symbol.for('overwatch.child');
 
+export const MOST_START_MS = 600_000; // then the attempts of a child that is not ready end by their timeouts
+
 interface Child {
   process: ChildProcess;
   /** Resolves when it can receive commands. */
   ready: Promise<void>;
+  /** When it was created, until it is ready. */
+  startingSince: number | undefined;
   exited: Promise<void>;
   key?: string;
   /** It is about to exit, so it gets no more attempts. */
@@ -38,10 +42,21 @@ export class ProcessPool {
     private readonly report: (report: Report) => void,
   ) {}
 
-  run(assignment: Assignment): void {
-    const child = [...this.#children].find(({ key, doomed }) => !key && !doomed) ?? this.#start();
+  /** Returns whether the attempt has to wait for its child to start. */
+  run(assignment: Assignment): boolean {
+    const idle = [...this.#children].filter(({ key, doomed }) => !key && !doomed);
+    const child = idle.find(({ startingSince }) => startingSince === undefined) ?? idle[0] ?? this.#start();
     child.key = assignment.key;
-    this.#send(child, { kind: 'run', assignments: [assignment] });
+    void child.ready.then(() => child.key === assignment.key && child.process.send({ kind: 'run', assignments: [assignment] } satisfies Command, () => {}));
+    return child.startingSince !== undefined;
+  }
+
+  /** Takes the attempt from a child that is still starting, and which goes on with that. Returns whether it has. */
+  takeBack(key: string): boolean {
+    const child = [...this.#children].find((each) => each.key === key);
+    if (child?.startingSince === undefined || performance.now() - child.startingSince > MOST_START_MS) return false;
+    child.key = undefined;
+    return true;
   }
 
   stop(key: string, reason: StopReason): void {
@@ -75,8 +90,9 @@ export class ProcessPool {
     });
     const ready = new Promise<void>((resolve) => {
       started.on('message', (message: FromChild) => {
-        if (message?.kind === 'ready') resolve();
-        else this.#receive(child, message);
+        if (message?.kind !== 'ready') return this.#receive(child, message);
+        child.startingSince = undefined;
+        return resolve();
       });
     });
     const exited = new Promise<string>((resolve) => {
@@ -88,7 +104,7 @@ export class ProcessPool {
       this.#children.delete(child);
       if (child.key) this.report({ kind: 'end', key: child.key, outcome: { message, retryable: true, trace: child.trace } });
     });
-    const child: Child = { process: started, ready, exited };
+    const child: Child = { process: started, ready, startingSince: performance.now(), exited };
     this.#children.add(child);
     this.#send(child, this.settings);
     return child;

@@ -76,7 +76,7 @@ interface Exchange {
   claim: Claim;
 }
 
-const NOT_STARTED: Outcome = { message: 'not started', retryable: true };
+export const NOT_STARTED: Outcome = { message: 'not started', retryable: true };
 
 const halves = <T>(items: T[]) => [items.slice(0, items.length >> 1), items.slice(items.length >> 1)];
 
@@ -457,7 +457,7 @@ export class Session {
   }
 
   #release(attempt: Attempt): void {
-    attempt.handBack = true;
+    attempt.handBackUnstarted();
     this.finish(attempt, NOT_STARTED);
   }
 

@@ -2,7 +2,8 @@
 
 import type { Assignment } from './attempt';
 import type { AttemptCounts } from './attempt-counts';
-import type { Context, DurableSteps } from './context';
+import type { ChildOptions, Context, DurableSteps, FirstOptions, ItemOption, SignalOptions, StepOptions } from './context';
+import { type OptionNames, warnOfUnknownOptions } from './known-options';
 import type { StepCalls } from './step-calls';
 
 /** The attempt behind a context. */
@@ -13,18 +14,39 @@ export interface ContextHost {
   readonly append: Context['log'];
   readonly progress: Context['progress'];
   revealStop(): void;
+  /** Warns once of each topic for a task type. */
+  advise(topic: string, message: string): void;
 }
 
 type Computed = keyof DurableSteps | keyof AttemptCounts | 'signal';
 
 export type RunContext = { -readonly [Name in keyof Context]: Context[Name] };
 
-/** The calls are bound on demand, so that they can be destructured and cost nothing in a handler without steps. */
+const ITEM_OPTION: OptionNames<ItemOption> = { item: 1 };
+const STEP_OPTIONS: OptionNames<StepOptions<unknown>> = { item: 1, undo: 1, undoByKey: 1, maxAttempts: 1, retry: 1, timeout: 1, schema: 1, errors: 1 };
+const BACKOFF_OPTIONS: OptionNames<NonNullable<StepOptions<unknown>['retry']>> = { maxAttempts: 1, backoff: 1, base: 1, max: 1, jitter: 1 };
+const SIGNAL_OPTIONS: OptionNames<SignalOptions> = { item: 1, timeout: 1, schema: 1 };
+const FIRST_OPTIONS: OptionNames<FirstOptions> = { item: 1, signals: 1, children: 1, timeout: 1 };
+const CHILD_OPTIONS: OptionNames<ChildOptions> = { item: 1, undoWithParent: 1 };
+const LOG_OPTIONS: OptionNames<NonNullable<Parameters<Context['log']>[1]>> = { level: 1, data: 1 };
+
+function checkOptions(host: ContextHost, subject: string, options: unknown, known: object): void {
+  if (typeof options !== 'object' || options === null) return;
+  warnOfUnknownOptions(subject, options, known, (message) => host.advise(message, message));
+  if (known === STEP_OPTIONS && 'retry' in options) checkOptions(host, `the retry of ${subject}`, options.retry, BACKOFF_OPTIONS);
+}
+
+/**
+ * The calls are bound on demand, so that they can be destructured and cost nothing in a handler without steps.
+ * The argument at `position` has the `known` options.
+ */
 const call =
-  (method: keyof StepCalls & keyof Context) =>
-  ({ steps }: ContextHost) =>
-  (...values: unknown[]): unknown =>
-    Reflect.apply(steps.calls[method], steps.calls, values);
+  (method: keyof StepCalls & keyof Context, known?: object, position = 2) =>
+  (host: ContextHost) =>
+  (...values: unknown[]): unknown => {
+    if (known) checkOptions(host, `ctx.${method}`, values[position], known);
+    return Reflect.apply(host.steps.calls[method], host.steps.calls, values);
+  };
 
 const COMPUTED: Record<Computed, (host: ContextHost) => unknown> = {
   signal: (host) => {
@@ -34,20 +56,20 @@ const COMPUTED: Record<Computed, (host: ContextHost) => unknown> = {
   failedAttempts: (host) => host.counts.failedAttempts,
   maxAttempts: (host) => host.counts.maxAttempts,
   replaying: (host) => host.steps.replaying,
-  step: call('step'),
-  sleep: call('sleep'),
-  sleepUntil: call('sleepUntil'),
-  now: call('now'),
-  defer: call('defer'),
+  step: call('step', STEP_OPTIONS),
+  sleep: call('sleep', ITEM_OPTION),
+  sleepUntil: call('sleepUntil', ITEM_OPTION),
+  now: call('now', ITEM_OPTION, 1),
+  defer: call('defer', ITEM_OPTION),
   publish: call('publish'),
-  waitForSignal: call('waitForSignal'),
-  waitForFirst: call('waitForFirst'),
+  waitForSignal: call('waitForSignal', SIGNAL_OPTIONS, 1),
+  waitForFirst: call('waitForFirst', FIRST_OPTIONS, 1),
   version: call('version'),
   continueAsNew: call('continueAsNew'),
-  submit: call('submit'),
+  submit: call('submit', CHILD_OPTIONS),
   cancelChild: call('cancelChild'),
-  call: call('call'),
-  map: call('map'),
+  call: call('call', CHILD_OPTIONS),
+  map: call('map', CHILD_OPTIONS),
 };
 
 class AttemptContext implements Omit<Context, Computed> {
@@ -86,6 +108,7 @@ class AttemptContext implements Omit<Context, Computed> {
     this.timeoutMs = assignment.timeoutMs;
     this.progress = (percent, message) => host.progress(percent, message);
     this.log = (message, options) => {
+      checkOptions(host, 'ctx.log', options, LOG_OPTIONS);
       if (!host.steps.replaying) host.append(message, options);
     };
   }

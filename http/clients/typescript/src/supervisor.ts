@@ -7,13 +7,14 @@ import type { StopReason } from './context';
 import { type Declared, ScheduleKeeper } from './declared-schedules';
 import type { DirectEnd, DirectTerms } from './direct';
 import type { ApiError, Problem } from './errors';
-import { ProcessPool } from './processes';
-import { type Identity, Session, type SessionListener } from './protocol';
+import { MOST_START_MS, ProcessPool } from './processes';
+import { type Identity, NOT_STARTED, Session, type SessionListener } from './protocol';
 import { SharedResults } from './shared-results';
 import type { Settings } from './transport';
 
 const KILL_MS = 3000; // from a stop until a child process is killed
 const DETACH_MS = 9000; // from a stop until a handler loses its slot; a node waits 10 s
+const CHILD_WAIT_SHARE = 0.5; // of its timeout, for which an attempt waits for its child process to start
 const COLLECT_MS = 100; // between checks for results that a blocked event loop cannot announce
 const FLUSH_MS = 10_000; // for the last outcomes at shutdown
 
@@ -92,11 +93,23 @@ class Supervisor implements SessionListener {
     for (const attempt of attempts) {
       this.#running.set(attempt.assignment.key, { attempt });
       if (begun) continue;
-      if (this.#processTypes.has(attempt.assignment.taskType)) this.#processes.run(attempt.assignment);
+      if (this.#processTypes.has(attempt.assignment.taskType)) this.#runInChild(attempt);
       else assignments.push(attempt.assignment);
     }
     if (!assignments.length) return;
     this.#post({ kind: 'packed', assignments: packAssignments(assignments), terms: this.#session.directTerms });
+  }
+
+  /** A node before 0.7.0 would count a released attempt under its task's rate, so there the attempt keeps waiting. */
+  #runInChild(attempt: Attempt): void {
+    const { key, taskType, timeoutMs, canKeepKeys: isNewNode } = attempt.assignment;
+    const release = () => {
+      if (attempt.stopReason || !this.#processes.takeBack(key)) return;
+      this.onWarning(`a child process is still importing the app, so a task of type '${taskType}' returns to the queue`);
+      attempt.handBackUnstarted();
+      this.#end(key, NOT_STARTED);
+    };
+    if (this.#processes.run(attempt.assignment) && isNewNode) setTimeout(release, Math.min(timeoutMs * CHILD_WAIT_SHARE, MOST_START_MS));
   }
 
   onStop({ assignment: { key, id, taskType } }: Attempt, reason: StopReason): void {

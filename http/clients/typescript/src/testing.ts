@@ -11,6 +11,7 @@ import type { Assignment, Report } from './attempt';
 import type { Parent } from './context';
 import { NonRetryableError, OverwatchError } from './errors';
 import { decode, encode } from './json';
+import { type OptionNames, warnOfUnknownOptions } from './known-options';
 import { type Completed, type Ending, MemorySteps, type Surroundings } from './memory-steps';
 import { isError } from './realms';
 import { Run } from './run';
@@ -57,6 +58,11 @@ export interface RunOptions {
   allowUnsettled?: boolean;
 }
 
+const RUN_OPTIONS: OptionNames<RunOptions> = {
+  attempt: 1, parents: 1, signal: 1, onProgress: 1, onLog: 1, steps: 1, signals: 1, versions: 1, children: 1, onStep: 1, onPublish: 1,
+  onUnsettled: 1, allowUnsettled: 1,
+};
+
 /**
  * Runs one attempt in this process, without a node. Resolves with its result or rejects with the handler's error. As in
  * a worker, middleware, `canHandle` and rollback run, and the payload and the result pass through JSON.
@@ -67,6 +73,7 @@ export interface RunOptions {
  * something unsettled. After a failure, the `stack` of the error names what is unsettled.
  */
 export async function runTask<Result>(app: App, spec: TaskSpec<Result>, options: RunOptions = {}): Promise<Result> {
+  warnOfUnknownOptions('runTask', options, RUN_OPTIONS, app.client.connection.onWarning);
   return (await readValue((await runToJson(app, spec, options)).result, 'result', outputOf(spec))) as Result;
 }
 

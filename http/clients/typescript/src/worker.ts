@@ -218,7 +218,9 @@ export class Worker {
    * outlast `drainTimeout`, or all with `now`, are aborted and handed back, which does not count as a failure. A strict
    * task is handed back earlier, in place of a step that might not end in time.
    */
-  stop({ now = false }: { now?: boolean } = {}): Promise<void> {
+  stop(options: { now?: boolean } = {}): Promise<void> {
+    warnOfUnknownOptions('stop', options, { now: 1 }, this.#client.connection.onWarning);
+    const { now = false } = options;
     this.#stopping = true;
     this.#sender?.stopClaiming();
     this.#port?.postMessage({ kind: 'drain', now } satisfies ToSupervisor);
