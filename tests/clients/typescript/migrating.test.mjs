@@ -61,12 +61,16 @@ describe('identity', { concurrency: true }, () => {
   }
 
   test('the jobId of a kept job runs once, unless the job is removed while it waits', async (t) => {
-    const { mail, runs, call, work } = queue(t);
+    const { app, mail, runs, call, work } = queue(t);
     const options = await optionsOf('`jobId` of a job that is kept');
     await call('`job.remove()`', { handle: await mail.submit({ n: 1 }, options) });
     await work();
     for (const n of [2, 3]) await (await mail.submit({ n }, options)).result();
     assert.deepEqual(runs, [2]);
+    const removal = /delete the finished task with `(.+?)`/.exec(ROWS.join('\n'))[1];
+    await evaluate(`return ${removal}`, { app, handle: await mail.submit({ n: 4 }, options) });
+    await (await mail.submit({ n: 5 }, options)).result();
+    assert.deepEqual(runs, [2, 5]);
   });
 
   test('a ttl outlasts the job, and ends even if the job still waits', async (t) => {

@@ -15,6 +15,10 @@ _FIXES = {
     **dict.fromkeys(("queue", "routing_key", "exchange"), "use `subsystem`"),
     **dict.fromkeys(("time_limit", "soft_time_limit"), "use `timeout`"),
     **dict.fromkeys(("link", "link_error"), "use `ctx.call` in a handler, or `depends_on`"),
+    **dict.fromkeys(("connection", "producer", "publisher"), "remove it, because the app's client sends every submit"),
+    **dict.fromkeys(("argsrepr", "kwargsrepr"), "use `name`; it does not hide the payload"),
+    "add_to_parent": "remove it; `ctx.submit` makes a child of the running task",
+    "delivery_mode": "remove it, because every submit is durable",
     **dict.fromkeys(("serializer", "compression"), "remove it, because the handler's annotations convert to JSON"),
 }
 
