@@ -14,6 +14,7 @@ overwatch_library(backup LOOPS
     entry.cpp
     expected_mounts.cpp
     file_bytes.cpp
+    inferred_mounts.cpp
     listing.cpp
     manifest.cpp
     node_backup.cpp

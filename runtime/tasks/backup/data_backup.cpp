@@ -5,6 +5,7 @@
 #include "runtime/tasks/backup/backup_results.hpp"
 #include "runtime/tasks/backup/completeness.hpp"
 #include "runtime/tasks/backup/failure.hpp"
+#include "runtime/tasks/backup/inferred_mounts.hpp"
 #include "runtime/tasks/backup/listing.hpp"
 #include "runtime/tasks/backup/node_backup.hpp"
 #include "runtime/tasks/backup/postgres_dump.hpp"
@@ -53,7 +54,7 @@ public:
     access.path = place_guard::resolve(request_.destination, "payload.destination");
     guard_.check(access.path, "payload.destination", configured_);
     if (request_.what != action::list && request_.what != action::restore)
-      mounts_.emplace(mounts_file_, access.path, request_.accept_unmounted).check_destination();
+      check_mount(access.path);
     if (!request_.key_file.empty())
       access.secret = read_key_file(request_.key_file);
     access.create = request_.what == action::create;
@@ -61,7 +62,7 @@ public:
     access.unlocked = request_.what == action::list && request_.backup.empty();
     access.purpose = std::string{name_of(request_.what)} + " (task " + to_string(ctx_.task().id) + ", process " +
                      std::to_string(::getpid()) + " on " + host_name() + ", since " + iso_time(now()) + ")";
-    repository opened{access};
+    const auto opened = open(access);
     problem_list problems{opened, new_backup_id(now()) + "-" + std::string{name_of(request_.what)} + ".txt"};
     switch (request_.what) {
     case action::create:
@@ -78,6 +79,23 @@ public:
   }
 
 private:
+  void check_mount(const std::string& destination) {
+    mounts_.emplace(mounts_file_, destination, request_.accept_unmounted);
+    infer_destination_mount(*mounts_, destination, request_.accept_unmounted);
+    mounts_->check_destination();
+  }
+
+  /// `list` and `restore` read a repository wherever it is now. If they find none, a lost mount is the reason.
+  repository open(const repository_access& access) {
+    try {
+      return repository{access};
+    } catch (const backup_failed&) {
+      if (!mounts_)
+        check_mount(access.path);
+      throw;
+    }
+  }
+
   /// `amounts`: what is done is bytes.
   progress_report progress(double from, double to, bool amounts = true) const {
     auto reported = std::make_shared<std::chrono::steady_clock::time_point>();
@@ -131,6 +149,7 @@ private:
     options.mounts = &*mounts_;
     if (!request_.configured_sources)
       options.check_source = [this](const std::string& path) { guard_.check(path, "payload.sources"); };
+    infer_source_mounts(to, options, request_.accept_unmounted);
     auto made = create_backup(to, options, problems);
     if (const auto error = mounts_->save(is_complete(made)); !error.empty())
       problems.add(problem_kind::note, mounts_file_, error);

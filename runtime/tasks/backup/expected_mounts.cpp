@@ -1,5 +1,6 @@
 #include "runtime/tasks/backup/expected_mounts.hpp"
 
+#include "config/fs/directories.hpp"
 #include "config/fs/durable_files.hpp"
 #include "config/fs/paths.hpp"
 #include "config/text/path_text.hpp"
@@ -22,10 +23,10 @@ namespace {
 
 constexpr size_t max_mounts_file_bytes = 4 << 20; // beyond it, the entries that changed longest ago are forgotten
 
-// These come and go with containers and chroots, and hold nothing to back up.
-constexpr std::array<std::string_view, 12> passing_mount_types{"binfmt_misc", "cgroup",   "cgroup2",   "debugfs",
-                                                               "devpts",      "devtmpfs", "hugetlbfs", "mqueue",
-                                                               "nsfs",        "overlay",  "proc",      "sysfs"};
+// These come and go with containers, chroots and snaps, and hold nothing to back up.
+constexpr std::array<std::string_view, 13> passing_mount_types{
+  "binfmt_misc", "cgroup", "cgroup2", "debugfs", "devpts",   "devtmpfs", "hugetlbfs",
+  "mqueue",      "nsfs",   "overlay", "proc",    "squashfs", "sysfs"};
 
 struct stored_expectation {
   std::string destination;
@@ -87,7 +88,7 @@ expected_mounts::expected_mounts(std::string file, std::string destination, cons
       auto& expected = expected_[x.source];
       expected.insert(x.points.begin(), x.points.end());
       for (const auto& point : accepted)
-        expected.erase(point.substr(0, point.find_last_not_of('/') + 1));
+        expected.erase(normal_path(point));
       std::for_each(expected.begin(), expected.end(), can_enter);
     }
   mounts_ = read_mounts();
@@ -115,15 +116,23 @@ expected_mounts::points expected_mounts::mount_of(const std::string& path) const
   return {};
 }
 
+bool expected_mounts::is_known(const std::string& source) const { return expected_.count(source) > 0; }
+
+void expected_mounts::expect(const std::string& source, const std::string& point,
+                             const std::vector<std::string>& accepted) {
+  if (std::none_of(accepted.begin(), accepted.end(), [&](const auto& x) { return normal_path(x) == point; }))
+    expected_[source].insert(point);
+}
+
 void expected_mounts::check_destination() const {
   if (const auto found = expected_.find({}); found != expected_.end())
     for (const auto& point : found->second)
       if (!is_mounted(point))
-        throw backup_failed{"nothing is mounted at '" + path_to_text(point) +
-                            "', which held the destination in the last backup. " + fix_for_lost_mount(point)};
+        throw backup_failed{"nothing is mounted at '" + path_to_text(point) + "', which should hold the destination. " +
+                            fix_for_lost_mount(point)};
 }
 
-// Whoever mounts a removable disk or a container's files also removes the mount point. That is an ordinary deletion.
+// A mount point that is gone proves no intent: udisks removes it whenever a disk is unmounted or unplugged.
 std::vector<std::string> expected_mounts::check_source(const std::string& name, const std::vector<std::string>& paths,
                                                        const std::function<bool(const std::string&)>& is_skipped) {
   auto& seen = seen_[name];
@@ -137,9 +146,9 @@ std::vector<std::string> expected_mounts::check_source(const std::string& name, 
   }
   std::vector<std::string> lost;
   for (const auto& point : expected_[name])
-    if (is_skipped(point) && !is_gone(point)) // a later run without the exclusion needs it again
+    if (is_skipped(point)) // a later run without the exclusion needs it again
       seen.insert(point);
-    else if (!is_mounted(point) && !is_gone(point))
+    else if (!is_mounted(point))
       lost.push_back(point);
   return lost;
 }
@@ -158,13 +167,12 @@ std::string expected_mounts::save(bool is_complete) const {
     const auto found = std::find_if(all.begin(), all.end(), [&](const auto& x) {
       return x.destination == next.destination && x.source == next.source;
     });
-    if (found == all.end() ? wanted.empty() : found->points == next.points)
+    if (found != all.end() && found->points == next.points)
       continue;
     has_changed = true;
     if (found != all.end())
       all.erase(found);
-    if (!wanted.empty())
-      all.push_back(std::move(next));
+    all.push_back(std::move(next)); // also without points, so that the source is known
   }
   while (encode(stored).size() > max_mounts_file_bytes)
     all.erase(all.begin());

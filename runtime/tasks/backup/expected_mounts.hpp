@@ -24,6 +24,12 @@ public:
   expected_mounts(std::string file, std::string destination, const std::vector<std::string>& accepted,
                   const std::function<mount_table()>& read_mounts = read_own_mounts);
 
+  /// Whether the file has a record of the source, as it was given. The destination has the empty name.
+  bool is_known(const std::string& source) const;
+
+  /// Expects a mount that the file does not list, unless it is among `accepted`.
+  void expect(const std::string& source, const std::string& point, const std::vector<std::string>& accepted);
+
   /// Throws `backup_failed` if the destination's mount is gone.
   void check_destination() const;
 

@@ -7,8 +7,8 @@
 #include "messages/codec.hpp"
 #include "runtime/tasks/backup/backup_request.hpp"
 #include "runtime/tasks/backup/backup_results.hpp"
-#include "runtime/tasks/backup/expected_mounts.hpp"
 #include "runtime/tasks/backup/failure.hpp"
+#include "runtime/tasks/backup/inferred_mounts.hpp"
 #include "runtime/tasks/backup/retention.hpp"
 #include "runtime/handlers/json_text.hpp"
 #include "runtime/storage/rocks_store.hpp"
@@ -152,8 +152,7 @@ public:
     result_ = {{"action", request_.action}, {"source", "node"}, {"destination", path}};
     if (request_.action == "list")
       return list();
-    const expected_mounts mounts{expected_mounts_file(config_.node.data_dir), path, request_.accept_unmounted};
-    mounts.check_destination();
+    const auto mounts = check_mount();
     if (request_.action == "create")
       return create(mounts);
     if (request_.action == "verify")
@@ -163,6 +162,14 @@ public:
   }
 
 private:
+  expected_mounts check_mount() const {
+    expected_mounts mounts{expected_mounts_file(config_.node.data_dir), request_.destination,
+                           request_.accept_unmounted};
+    infer_destination_mount(mounts, request_.destination, request_.accept_unmounted);
+    mounts.check_destination();
+    return mounts;
+  }
+
   backup_watch watch(double from, double to, const char* what) const {
     return {[this] { return ctx_.stopping(); },
             [this, from, to, what](double share) { ctx_.progress(from + (to - from) * share, what); }};
@@ -232,7 +239,10 @@ private:
   }
 
   outcome list() {
-    auto all = require(list_store_backups(request_.destination));
+    auto found = list_store_backups(request_.destination);
+    if (!found)
+      check_mount();
+    const auto all = require(std::move(found));
     json::array shown;
     for (auto i = all.rbegin(); i != all.rend() && shown.size() < max_listed_backups; ++i)
       shown.push_back(to_json(*i));

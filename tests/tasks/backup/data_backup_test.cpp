@@ -57,6 +57,20 @@ protected:
   attempt_report::content content;
 };
 
+TEST_F(DataBackupTest, ListNamesALostMountUnlessTheRepositoryIsThere) {
+  const auto remember_mount = [&] {
+    const auto mounted = [&] {
+      return expected_mounts::mount_table{{"8:1", "/", destination(), "ext4", {}, {}, false}};
+    };
+    return expected_mounts{expected_mounts_file(at.path()), destination(), {}, mounted}.save(true);
+  };
+  ASSERT_EQ(create_one().kind, violation::none);
+  ASSERT_EQ(remember_mount(), "");
+  EXPECT_EQ(run(on_destination("list")).kind, violation::none);
+  test::remove_all(destination());
+  EXPECT_NE(refusal(on_destination("list")).find("nothing is mounted at '" + destination()), std::string::npos);
+}
+
 TEST_F(DataBackupTest, AnUnreadableFileFailsTheTaskNamesTheFixAndRemovesNothing) {
   const test::ordinary_permissions permissions;
   write_file(tree("/key"), "key");

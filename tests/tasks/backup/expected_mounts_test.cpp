@@ -1,8 +1,11 @@
 #include "runtime/tasks/backup/expected_mounts.hpp"
 
+#include "runtime/tasks/backup/inferred_mounts.hpp"
 #include "tests/tasks/backup/backup_fixture.hpp"
 
 #include <gmock/gmock.h>
+
+#include <filesystem>
 
 namespace overwatch::backup {
 
@@ -19,6 +22,7 @@ protected:
     make_directory(tree());
     make_directory(tree("/nas"));
     options.sources = {tree()};
+    options.host = "here";
     options.check_space = false;
   }
 
@@ -31,8 +35,10 @@ protected:
     write_file(tree("/file"), "content");
     try {
       expected_mounts mounts{at.path() + "/mounts", destination(), accepted, [this] { return table; }};
+      infer_destination_mount(mounts, destination(), accepted, at.path() + "/fstab");
       mounts.check_destination();
       options.mounts = &mounts;
+      infer_source_mounts(open(), options, accepted);
       const auto made = create();
       options.mounts = nullptr;
       EXPECT_EQ(mounts.save(made.counts.unreadable == 0), "");
@@ -71,17 +77,44 @@ TEST_F(ExpectedMountsTest, AMountAtOrBelowASourceIsMissedInEveryRunUntilItIsBack
   }
 }
 
-TEST_F(ExpectedMountsTest, AMountThatIsExcludedOrRemovedWithItsDirectoryIsNotMissed) {
-  make_directory(tree("/stick"));
+TEST_F(ExpectedMountsTest, AMountIsMissedAlsoWithoutItsDirectoryUnlessItIsExcluded) {
   mount(tree("/nas"));
-  mount(tree("/stick"));
   EXPECT_EQ(back_up(), "");
-  table.resize(1);
-  test::remove_all(tree("/stick"));
+  table.pop_back();
+  test::remove_all(tree("/nas"));
   options.excludes = {"nas/"};
   EXPECT_EQ(back_up(), "");
   options.excludes.clear();
   EXPECT_EQ(back_up(), "unreadable " + tree("/nas") + ": no longer mounted\n");
+  EXPECT_EQ(back_up({tree("/nas")}), "");
+  EXPECT_EQ(back_up(), "");
+}
+
+TEST_F(ExpectedMountsTest, WithoutARecordAnOlderDirectoryRevealsALostMount) {
+  write_file(tree("/nas/data"), "data");
+  auto last = create(); // as an earlier release would
+  make_directory(at.path() + "/bare");
+  test::remove_all(tree("/nas"));
+  std::filesystem::rename(at.path() + "/bare", tree("/nas"));
+  options.sources = {tree("/nas")};
+  EXPECT_THAT(back_up(), testing::Not(HasSubstr("mounted"))) << "it was replaced after the backup";
+
+  options.sources = {tree()};
+  last.started += std::chrono::hours{1}; // now the directory was there before the backup
+  last.id = new_backup_id(last.started);
+  open().write_backup(last);
+  for (int run = 0; run < 2; ++run)
+    EXPECT_EQ(back_up(), "unreadable " + tree("/nas") + ": no longer mounted\n");
+  EXPECT_EQ(back_up({tree("/nas")}), "");
+  EXPECT_EQ(back_up(), "");
+}
+
+TEST_F(ExpectedMountsTest, WithoutARecordFstabRevealsALostDestination) {
+  write_file(at.path() + "/fstab", "/dev/a / ext4 defaults 0 1\n/dev/b " + at.path() + "/ ext4 noauto 0 2\n");
+  EXPECT_THAT(back_up(), HasSubstr("nothing is mounted at '" + at.path() + "'"));
+  EXPECT_FALSE(exists(destination()));
+  EXPECT_EQ(back_up({at.path()}), "");
+  EXPECT_EQ(back_up(), "");
 }
 
 TEST_F(ExpectedMountsTest, ANewDestinationOnALostMountIsRefused) {

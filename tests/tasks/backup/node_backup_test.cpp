@@ -93,7 +93,7 @@ TEST_F(NodeBackupTest, ADestinationThatHasLostItsMountIsRefusedUntilThatIsAccept
   const auto point = (path_ / "backups").string();
   const auto mounted = [&] { return backup::expected_mounts::mount_table{{"8:1", "/", point, "ext4", {}, {}, false}}; };
   ASSERT_EQ(backup::expected_mounts(backup::expected_mounts_file(path_.string()), point, {}, mounted).save(true), "");
-  for (const auto* action : {"create", "verify"})
+  for (const auto* action : {"create", "verify", "list"})
     EXPECT_THAT(run({{"action", action}}).message, HasSubstr("--accept-unmounted"));
   EXPECT_FALSE(fs::exists(point));
   json::object accepting;
