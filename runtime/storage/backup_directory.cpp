@@ -7,6 +7,7 @@
 #include <fcntl.h>
 #include <sys/file.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
@@ -77,6 +78,10 @@ caf::expected<std::unique_ptr<backup_directory>> backup_directory::open(const st
   if (why == purpose::write)
     if (auto error = prepare(path))
       return error;
+  if (::access((path / mark_name).c_str(), R_OK) != 0 && errno != ENOENT)
+    return unusable_backup(path, std::generic_category().message(errno));
+  if (::access(path.c_str(), F_OK) != 0)
+    return unusable_backup(path, "it does not exist. Check the path, and whether its disk is mounted");
   if (content_of(path / mark_name) != std::string{mark_text})
     return unusable_backup(path,
                            std::string{"it contains no node backups, or a newer version of Overwatch wrote them ("} +

@@ -375,7 +375,8 @@ TEST_F(StoreBackupTest, AStrangeDirectoryIsRefused) {
   auto made = create_store_backup(*x, backups(), "a node", {});
   ASSERT_FALSE(made);
   EXPECT_THAT(describe(made.error()).message, HasSubstr("not an Overwatch backup directory"));
-  EXPECT_FALSE(list_store_backups(directory_.inside("absent")));
+  EXPECT_THAT(describe(list_store_backups(directory_.inside("absent")).error()).message, HasSubstr("does not exist"));
+  EXPECT_THAT(describe(list_store_backups(backups()).error()).message, HasSubstr("contains no node backups"));
 }
 
 } // namespace overwatch::test
