@@ -55,6 +55,24 @@ TEST(SilenceTest, RemoveNamesWho) {
   EXPECT_THAT(node.last("DELETE /silences/nightly").target, HasSubstr("?by="));
 }
 
+TEST(SilenceTest, ATagSelectsMonitorsAndSchedulesAsForAReceiver) {
+  stub_node node;
+  node.on("GET /monitors",
+          {200, R"({"monitors":[{"name":"pg","options":{"tags":"db, eu"}},{"name":"web","options":{}}]})"});
+  node.on("GET /schedules",
+          {200, R"({"schedules":[{"name":"dump","task":{"tags":["db"]}},{"name":"mail","task":{}}]})"});
+  node.on("POST /silences", {200, on_sundays});
+  const auto add = [&](const char* tag) {
+    return run_command({"silence", "add", "--tag", tag, "--for", "2h", "--reason", "move", "--url", node.url()});
+  };
+  const auto run = add("d*");
+  EXPECT_EQ(std::count(run.out.begin(), run.out.end(), '\n'), 2) << run.err;
+  EXPECT_THAT(node.last("POST /silences").body, HasSubstr(R"("resource_type":"schedule","resource_id":"dump")"));
+  add("eu");
+  EXPECT_THAT(node.last("POST /silences").body, HasSubstr(R"("monitor":"pg")"));
+  EXPECT_THAT(add("us").err, HasSubstr("no monitor or schedule has the tag us"));
+}
+
 TEST(SilenceTest, ANameThatNoMonitorHasSelectsItsSchedule) {
   stub_node node;
   node.on("PUT /silences/draft?dry_run=true", {200, R"({"matches":{"count":0,"first":[]}})"});

@@ -7,6 +7,7 @@
 #include "runtime/cli/render/table.hpp"
 #include "runtime/cli/render/text.hpp"
 #include "runtime/cli/views/window_text.hpp"
+#include "config/text/alert_selectors.hpp"
 #include "config/text/duration_text.hpp"
 #include "config/text/json.hpp"
 
@@ -74,7 +75,7 @@ exit_code list_silences(const command_context& context) {
 
 struct silence_options {
   std::string monitor, schedule, name, type, resource, metric, node, starts, lasting, until, time_zone;
-  std::vector<std::string> hours;
+  std::vector<std::string> hours, tags;
   account who;
 };
 
@@ -148,8 +149,27 @@ silence_options with_resolved_name(const command_context& context, const silence
   return given;
 }
 
-exit_code add_silence(const command_context& context, const silence_options& given) {
-  const auto options = with_resolved_name(context, given);
+/// The monitors and schedules that a receiver with these tags selects now.
+std::vector<alert_source> tagged_sources(const command_context& context, const std::vector<std::string>& tags) {
+  const struct { std::vector<std::string> monitors, schedules, tags; } receiver{{}, {}, tags};
+  std::vector<alert_source> result;
+  for (const std::string kind : {"monitors", "schedules"}) {
+    const auto content = content_of(context.client().request("GET", "/" + kind));
+    for (const auto& record : list_of(content, kind)) {
+      alert_source x{kind == "schedules", text_of(record, "name")};
+      if (const auto* options = find_field(record, "options"))
+        x.tags = tags_in(text_of(*options, "tags"));
+      else if (const auto* task = find_field(record, "task"))
+        for (const auto& tag : list_of(*task, "tags"))
+          x.tags.push_back(text_of(tag));
+      if (selects_source(receiver, x))
+        result.push_back(std::move(x));
+    }
+  }
+  return result;
+}
+
+exit_code store_silence(const command_context& context, const silence_options& options) {
   const auto path = options.name.empty() ? "/silences" : "/silences/" + percent_encode(options.name);
   const auto reply = context.client().request(options.name.empty() ? "POST" : "PUT", path, json_of(body_of(options)));
   return answer(context, reply, [&](const json::value& silence) {
@@ -158,11 +178,30 @@ exit_code add_silence(const command_context& context, const silence_options& giv
   });
 }
 
-exit_code remove_silence(const command_context& context, const std::string& name) {
-  const auto path = "/silences/" + percent_encode(name) + query_of(account{});
-  return answer(context, context.client().request("DELETE", path), [&](const json::value&) {
-    context.console.out << printable(name) << "  removed: notifications resume\n";
-  });
+exit_code add_silence(const command_context& context, const silence_options& given) {
+  if (given.tags.empty())
+    return store_silence(context, with_resolved_name(context, given));
+  const auto sources = tagged_sources(context, given.tags);
+  if (sources.empty())
+    throw command_failure{exit_code::failed, "--tag: no monitor or schedule has the tag " +
+                                               strings::join(given.tags, " or ") + ", so nothing was silenced"};
+  for (const auto& x : sources)
+    if (x.name.find_first_of("*?") != std::string::npos)
+      throw usage_failure("--tag: the name " + printable(x.name) +
+                          " has a wildcard, so its silence could match others: silence each by name");
+  for (const auto& x : sources) {
+    auto one = given;
+    (x.is_schedule ? one.schedule : one.monitor) = x.name;
+    store_silence(context, one);
+  }
+  return exit_code::good;
+}
+
+exit_code remove_silences(const command_context& context, const std::vector<std::string>& names) {
+  for (const auto& name : names)
+    answer(context, context.client().request("DELETE", "/silences/" + percent_encode(name) + query_of(account{})),
+           [&](const json::value&) { context.console.out << printable(name) << "  removed: notifications resume\n"; });
+  return exit_code::good;
 }
 
 void add_add_command(CLI::App* silences, command_context& context) {
@@ -174,10 +213,16 @@ void add_add_command(CLI::App* silences, command_context& context) {
                   ->type_name("PATTERN");
   auto* schedule =
     add->add_option("--schedule", options->schedule, "Schedule to silence")->type_name("PATTERN")->excludes(named);
-  add->add_option("--type", options->type, "Match only this resource type")->type_name("PATTERN")->excludes(schedule);
+  auto* tags =
+    add_list_option(add, "--tag", options->tags,
+                    "Add a silence for each monitor and schedule that has this tag now; repeatable", "PATTERN")
+      ->excludes(named, schedule);
+  add->add_option("--type", options->type, "Match only this resource type")
+    ->type_name("PATTERN")
+    ->excludes(schedule, tags);
   add->add_option("--resource", options->resource, "Match only these resources")
     ->type_name("PATTERN")
-    ->excludes(schedule);
+    ->excludes(schedule, tags);
   add->add_option("--metric", options->metric, "Match only this metric")->type_name("PATTERN");
   add->add_option("--node", options->node, "Match only alerts from this node")->type_name("PATTERN");
   auto* lasting = add->add_option("--for", options->lasting, "Duration of the silence")->type_name("DURATION");
@@ -186,7 +231,8 @@ void add_add_command(CLI::App* silences, command_context& context) {
   add_list_option(add, "--hours", options->hours, "Apply only in this recurring window; repeatable", "[DAYS] FROM-TO");
   add->add_option("--time-zone", options->time_zone, "Time zone of --hours [UTC]")->type_name("ZONE");
   add->add_option("--name", options->name, "Silence name; replaces an existing silence of that name [generated]")
-    ->type_name("NAME");
+    ->type_name("NAME")
+    ->excludes(tags);
   add_account_options(add, options->who, true);
   add->footer("Examples:\n"
               "  overwatch silence add web --for 2h --reason \"upgrade\"\n"
@@ -208,11 +254,11 @@ void add_silence_commands(CLI::App& app, command_context& context) {
   auto* all = silences->add_subcommand("list", "List silences");
   all->footer("Example:\n  overwatch silence list");
   runs(all, context, list);
-  auto name = std::make_shared<std::string>();
-  auto* remove = silences->add_subcommand("remove", "Remove a silence");
-  remove->add_option("NAME", *name, "Silence name")->required();
+  auto names = std::make_shared<std::vector<std::string>>();
+  auto* remove = silences->add_subcommand("remove", "Remove silences");
+  remove->add_option("NAME", *names, "Silence names")->required();
   remove->footer("Example:\n  overwatch silence remove nightly");
-  runs(remove, context, [&context, name] { return remove_silence(context, *name); });
+  runs(remove, context, [&context, names] { return remove_silences(context, *names); });
 }
 
 } // namespace overwatch::cli
