@@ -14,6 +14,25 @@ founding_decision wait_for(std::string reason) {
   return x;
 }
 
+founding_decision join_unless_replaced(const founding_view& view, const founding_view::peer& member) {
+  if (!view.unchecked.empty())
+    return wait_for(strings::join(view.unchecked, ", ") +
+                    ": a new node first checks cluster.nodes for another cluster");
+  const auto is_counted_on = [&](const std::string& name) {
+    const auto is_it = [&](const auto& peer) { return peer.node == name; };
+    return name != view.node && std::none_of(view.up.begin(), view.up.end(), is_it) &&
+           std::count(member.roster.begin(), member.roster.end(), name) > 0;
+  };
+  const auto away = std::count_if(view.nodes.begin(), view.nodes.end(), is_counted_on);
+  const auto members = std::count_if(view.up.begin(), view.up.end(), [](const auto& x) { return x.cluster != 0; });
+  if (away >= members && is_counted_on(view.nodes.front()))
+    return wait_for(view.nodes.front() +
+                    ", the first entry of cluster.nodes: it may have been restored as a new cluster, and too few other "
+                    "members are up. Start " +
+                    view.nodes.front() + ", or take it out of cluster.nodes");
+  return {founding_decision::kind::join, member.cluster, member.partitions, {}};
+}
+
 } // namespace
 
 founding_decision decide_founding(const founding_view& view) {
@@ -24,11 +43,12 @@ founding_decision decide_founding(const founding_view& view) {
       continue;
     if (member && member->cluster != peer.cluster)
       return wait_for(member->node + " and " + peer.node +
-                      " to be in the same cluster: they belong to different clusters, so this node cannot join either");
+                      " to be in the same cluster: they belong to different clusters, so this node cannot join either. "
+                      "Stop the one whose data you do not want");
     member = &peer;
   }
   if (member)
-    return {kind::join, member->cluster, member->partitions, {}};
+    return join_unless_replaced(view, *member);
   if (view.nodes.empty())
     return {kind::found, 0, 0, {}};
   if (view.nodes.front() != view.node)

@@ -76,9 +76,7 @@ void membership_state::greet(const std::string& node, uint64_t number, const caf
   self_->request(caf::actor_cast<membership_actor>(there), options_.hello_timeout, own_hello(*x, session))
     .then([=](hello& theirs) { answered(node, number, session, theirs); },
           [=](const caf::error& error) {
-            auto why = describe(error);
-            why.message = reword_refusal(std::move(why.message), node, view_of(node));
-            dial_failed(node, number, why);
+            dial_failed(node, number, upgrade_refusal(describe(error), node, view_of(node)));
           });
 }
 
@@ -88,13 +86,15 @@ void membership_state::answered(const std::string& node, uint64_t number, uint64
     return;
   if (succeeds(theirs.cluster, identity_.cluster))
     options_.on_replaced(theirs.node);
-  auto refusal = theirs.node != node ? "the node at " + x->address + " is \"" + theirs.node + "\", not \"" + node +
-                                         "\": check cluster.nodes"
-                                     : judge(theirs);
-  if (refusal.empty())
-    begin_session(*x, std::move(theirs), session);
+  auto refusal = judge(theirs);
+  if (theirs.node != node)
+    refusal = {ec::conflict,
+               {},
+               "the node at " + x->address + " is \"" + theirs.node + "\", not \"" + node + "\": check cluster.nodes"};
+  if (refusal)
+    dial_failed(node, number, refusal);
   else
-    dial_failed(node, number, {ec::conflict, {}, refusal});
+    begin_session(*x, std::move(theirs), session);
 }
 
 void membership_state::dial_failed(const std::string& node, uint64_t number, const failure& why) {
@@ -102,13 +102,16 @@ void membership_state::dial_failed(const std::string& node, uint64_t number, con
   if (!x)
     return;
   ++x->failures;
-  if (why.code != ec::overloaded)
-    note_cluster(node, names_different_clusters(why.message) ? peer_cluster::other : peer_cluster::unknown);
+  if (why.code != ec::overloaded) {
+    x->has_removed_this_node = why.field == refused_name && removed_.count(node) == 0; // else it is the peer's name
+    note_cluster(node, why.field == refused_cluster ? peer_cluster::other : peer_cluster::unknown);
+  }
   // Once per reason: a node may be away for days. `overloaded`: it dials this node at the same moment.
   if (why.code != ec::overloaded && std::exchange(x->problem, why.message) != why.message)
     log_line(why.code == ec::conflict ? severity::error : severity::warning, "membership", "cannot connect to peer",
              {{"peer", node}, {"address", x->address}, {"reason", why.message}});
   schedule_dial(node, redial_delay(x->failures, std::generate_canonical<double, 32>(random_)));
+  settle();
 }
 
 // -- hello ---------------------------------------------------------------------
@@ -149,19 +152,19 @@ hello_view membership_state::view_of(const std::string& node) const {
   return view;
 }
 
-std::string membership_state::judge(const hello& theirs) const { return why_refused(theirs, view_of(theirs.node)); }
+failure membership_state::judge(const hello& theirs) const { return why_refused(theirs, view_of(theirs.node)); }
 
 caf::result<hello> membership_state::greeted(hello& x) {
   if (succeeds(x.cluster, identity_.cluster))
     options_.on_replaced(x.node);
   if (succeeds(identity_.cluster, x.cluster))
     return own_hello({}, 0); // There is no session, but the old member learns that its cluster was replaced.
-  if (auto refusal = judge(x); !refusal.empty()) {
-    if (names_different_clusters(refusal))
+  if (const auto refusal = judge(x)) {
+    if (refusal.field == refused_cluster)
       note_cluster(x.node, peer_cluster::other);
-    if (refusals_.size() < max_refusals && refusals_.insert(refusal).second)
-      log_line(severity::error, "membership", "rejected peer", {{"peer", x.node}, {"reason", refusal}});
-    return make_error(ec::conflict, refusal);
+    if (refusals_.size() < max_refusals && refusals_.insert(refusal.message).second)
+      log_line(severity::error, "membership", "rejected peer", {{"peer", x.node}, {"reason", refusal.message}});
+    return make_error(refusal);
   }
   if (x.session == 0 || !x.link || !x.membership)
     return make_error(ec::invalid, "the handshake has no session, link or membership");
@@ -182,9 +185,9 @@ caf::result<hello> membership_state::news(hello& x) {
     return make_error(ec::not_found, "the session has ended");
   auto node = x.node;
   auto session = x.session;
-  if (auto refusal = judge(x); !refusal.empty()) {
-    end_session(node, refusal);
-    return make_error(ec::conflict, refusal);
+  if (const auto refusal = judge(x)) {
+    end_session(node, refusal.message);
+    return make_error(refusal);
   }
   i->second.told = revision_;
   take_news(i->second, std::move(x));
@@ -232,6 +235,7 @@ void membership_state::take_news(peer& x, hello theirs) {
 void membership_state::begin_session(peer& x, hello theirs, uint64_t session) {
   ++x.dial_number; // whatever else was tried is not wanted any more
   x.greeting = false;
+  x.has_removed_this_node = false;
   x.session = session;
   self_->send(x.link, link_session{session, theirs.link});
   x.theirs = std::move(theirs);
@@ -337,6 +341,8 @@ peers_reply membership_state::status() const {
         return found->second;
     return {};
   };
+  if (auto removed = why_removed_node_waits(); !removed.empty())
+    result.waiting_for = std::move(removed);
   result.problem = options_.store_problem();
   if (result.problem.empty())
     result.problem = problem_of(options_.node);

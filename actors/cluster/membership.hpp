@@ -61,6 +61,7 @@ private:
     timestamp since;
     std::string problem;
     link_stats stats;
+    bool has_removed_this_node = false; ///< it has refused the last dial for that reason
     /// It counts as a member of another cluster until so many dials have not reached it. None: no dial has ended yet.
     std::optional<uint32_t> foreign_for_dials;
   };
@@ -75,7 +76,7 @@ private:
   void answered(const std::string& node, uint64_t number, uint64_t session, hello& theirs);
   void dial_failed(const std::string& node, uint64_t number, const failure& why);
   hello_view view_of(const std::string& node) const;
-  std::string judge(const hello& theirs) const;
+  failure judge(const hello& theirs) const;
   void begin_session(peer& x, hello theirs, uint64_t session);
   void end_session(const std::string& node, const std::string& reason);
   void session_ended(const std::string& node, const std::string& reason);
@@ -89,6 +90,7 @@ private:
   void wait_for(const std::string& reason);
   void forget(const std::string& node);
   void note_cluster(const std::string& node, peer_cluster found);
+  std::string why_removed_node_waits() const;  ///< empty unless a peer refuses this node as removed
   std::string why_restored_node_waits() const; ///< empty if it may be ready, or was not restored
 
   pointer self_ = nullptr;

@@ -20,8 +20,13 @@ void membership_state::settle() {
   for (const auto& entry : options_.nodes)
     view.nodes.push_back(entry.node);
   for (const auto& [node, x] : peers_)
-    if (x.up)
+    if (x.up) {
       view.up.push_back({node, x.theirs.cluster, x.theirs.partitions});
+      for (const auto& entry : x.theirs.roster)
+        view.up.back().roster.push_back(entry.node);
+    } else if (x.known_by == source::configuration && (x.session != 0 || !x.foreign_for_dials)) {
+      view.unchecked.push_back(node);
+    }
   auto decision = decide_founding(view);
   auto next = identity_;
   switch (decision.what) {

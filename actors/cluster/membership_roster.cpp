@@ -68,7 +68,7 @@ void membership_state::change_roster(const node_roster& x) {
     if (removed_.count(node) > 0)
       end_session(node, "the peer was removed from the cluster");
     else if (peer.session != 0 && peer.theirs.format < format_)
-      end_session(node, judge(peer.theirs)); // it came while the others agreed on it
+      end_session(node, judge(peer.theirs).message); // it came while the others agreed on it
     else if (before.count(node) > 0)
       schedule_dial(node, milliseconds{0});
     if (removed_.count(node) != before.count(node))
@@ -85,7 +85,16 @@ void membership_state::forget(const std::string& node) {
   x.since = options_.clock();
   x.problem.clear();
   x.stats = {};
+  x.has_removed_this_node = false;
   note_cluster(node, peer_cluster::own);
+}
+
+// A node that was down during its removal learns of it only from a refusal.
+std::string membership_state::why_removed_node_waits() const {
+  if (std::none_of(peers_.begin(), peers_.end(), [](const auto& x) { return x.second.has_removed_this_node; }))
+    return {};
+  return "an operator: this node was removed from the cluster. Stop it, or run `overwatch cluster add " +
+         options_.node + " " + options_.address + "` on a member";
 }
 
 } // namespace overwatch

@@ -13,7 +13,6 @@ constexpr milliseconds first_redial{100};
 constexpr milliseconds last_redial{2'000};
 constexpr double redial_jitter = 0.2;
 constexpr milliseconds patience{2'000};
-constexpr const char* different_clusters_phrase = " belong to different clusters (";
 
 std::string in_quotes(const std::string& x) { return "\"" + x + "\""; }
 
@@ -59,18 +58,14 @@ std::string different_clusters(const named_contents& one, const named_contents& 
     return in_quotes(x.first) + " holds " + (x.second.empty() ? "data that it has not described" : x.second);
   };
   const auto [first, second] = std::minmax(one, other);
-  return in_quotes(first.first) + " and " + in_quotes(second.first) + different_clusters_phrase + holds(first) + "; " +
-         holds(second) +
+  return in_quotes(first.first) + " and " + in_quotes(second.first) + " belong to different clusters (" + holds(first) +
+         "; " + holds(second) +
          "): keep the one whose data you want, and restart the other after moving its data directory aside";
 }
 
-std::string other_cluster(const hello& theirs, const hello_view& view) {
+std::string partitions_differ(const hello& theirs, const hello_view& view) {
   const auto& own = view.identity;
-  if (!own.settled() || theirs.cluster == 0)
-    return {};
-  if (theirs.cluster != own.cluster)
-    return different_clusters({theirs.node, theirs.contents}, {view.node, view.contents});
-  if (theirs.partitions != own.partitions)
+  if (own.settled() && theirs.cluster == own.cluster && theirs.partitions != own.partitions)
     return in_quotes(theirs.node) + " has " + std::to_string(theirs.partitions) + " partitions, " +
            in_quotes(view.node) + " " + std::to_string(own.partitions) +
            ", in the same cluster: one of their data directories is corrupt";
@@ -92,28 +87,38 @@ std::string same_as_another(const hello& theirs, const hello_view& view) {
 
 } // namespace
 
-std::string why_refused(const hello& theirs, const hello_view& view) {
-  for (auto* rule : {versions_differ, too_old_for_the_log, same_as_this, other_cluster})
+failure why_refused(const hello& theirs, const hello_view& view) {
+  for (auto* rule : {versions_differ, too_old_for_the_log, same_as_this, partitions_differ})
     if (auto reason = rule(theirs, view); !reason.empty())
-      return reason;
+      return {ec::conflict, {}, std::move(reason)};
+  const auto both_are_members = view.identity.settled() && theirs.cluster != 0;
+  if (both_are_members && theirs.cluster != view.identity.cluster)
+    return {ec::conflict, refused_cluster,
+            different_clusters({theirs.node, theirs.contents}, {view.node, view.contents})};
+  const auto add = "run `overwatch cluster add " + theirs.node + " " + theirs.address + "`";
   if (view.removed)
-    return in_quotes(theirs.node) + " was removed from the cluster: run `overwatch cluster add " + theirs.node + " " +
-           theirs.address + "` to add it again";
+    return {ec::conflict, refused_name,
+            in_quotes(theirs.node) + " was removed from the cluster: " + add + " to add it again"};
   // One of its cluster was let in by somebody; this node may be behind, and need just that one to be told so.
-  auto of_own_cluster = view.identity.settled() && theirs.cluster == view.identity.cluster;
-  if (!view.known && !of_own_cluster)
-    return in_quotes(theirs.node) + " is not in cluster.nodes of " + in_quotes(view.node) +
-           " and has not been added: run `overwatch cluster add " + theirs.node + " " + theirs.address + "`";
-  return same_as_another(theirs, view);
+  auto reason = view.known || both_are_members ? same_as_another(theirs, view)
+                                               : in_quotes(theirs.node) + " is not in cluster.nodes of " +
+                                                   in_quotes(view.node) + " and has not been added: " + add;
+  return {reason.empty() ? ec::none : ec::conflict, {}, std::move(reason)};
 }
 
-std::string reword_refusal(std::string refusal, const std::string& peer, const hello_view& view) {
-  const auto released = in_quotes(view.node) + " belongs to a different cluster than " + in_quotes(peer);
-  return refusal.rfind(released, 0) == 0 ? different_clusters({peer, {}}, {view.node, view.contents}) : refusal;
-}
-
-bool names_different_clusters(const std::string& refusal) {
-  return refusal.find(different_clusters_phrase) != std::string::npos;
+failure upgrade_refusal(failure refusal, const std::string& peer, const hello_view& view) {
+  if (refusal.code != ec::conflict || !refusal.field.empty())
+    return refusal;
+  const auto own = in_quotes(view.node);
+  const auto starts_with = [&](const std::string& released) { return refusal.message.rfind(released, 0) == 0; };
+  if (starts_with(own + " belongs to a different cluster than " + in_quotes(peer)))
+    return {ec::conflict, refused_cluster, different_clusters({peer, {}}, {view.node, view.contents})};
+  if (starts_with(in_quotes(std::min(view.node, peer)) + " and " + in_quotes(std::max(view.node, peer)) +
+                  " belong to different clusters"))
+    refusal.field = refused_cluster;
+  else if (starts_with(own + " was removed from the cluster"))
+    refusal.field = refused_name;
+  return refusal;
 }
 
 milliseconds dial_patience(const std::string& own, const std::string& peer) {

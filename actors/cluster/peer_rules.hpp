@@ -2,6 +2,7 @@
 
 #include "actors/cluster/identity.hpp"
 #include "actors/interfaces/wire.hpp"
+#include "messages/error_code.hpp"
 
 namespace overwatch {
 
@@ -23,15 +24,17 @@ struct hello_view {
   std::vector<peer> up;
 };
 
-/// Why that node is refused, in a sentence for both sides; empty: it is welcome.
-std::string why_refused(const hello& theirs, const hello_view& view);
+/// The `field` of a refusal that a node acts on. It points to the member of the `hello` that is at fault.
+inline constexpr const char* refused_cluster = "/cluster"; ///< the nodes belong to different clusters
+inline constexpr const char* refused_name = "/node";       ///< the node was removed
 
-/// The refusal of a peer, as this node shows it. Up to 0.5.0, a peer of another cluster advised emptying whichever node
-/// had dialled it, so that advice is replaced.
-std::string reword_refusal(std::string refusal, const std::string& peer, const hello_view& view);
+/// Why that node is refused, in a sentence for both sides; no failure: it is welcome.
+failure why_refused(const hello& theirs, const hello_view& view);
 
-/// Whether a refusal gives that reason. A peer of any release sends only the sentence.
-bool names_different_clusters(const std::string& refusal);
+/// The refusal of a peer, as this release would give it. Up to 0.6.0, a peer sent only a sentence, so the field is
+/// derived from it. Up to 0.5.0, a peer of another cluster advised emptying whichever node had dialled it, so that
+/// advice is replaced.
+failure upgrade_refusal(failure refusal, const std::string& peer, const hello_view& view);
 
 /// How long a node leaves the dialling to its peer: two that dial each other at once would get in each other's way.
 /// The name that sorts first dials; the other one only when it heard nothing for so long.

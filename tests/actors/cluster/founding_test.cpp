@@ -52,6 +52,22 @@ TEST(FoundingTest, FirstJoinsRatherThanFounds) {
   EXPECT_EQ(decide_founding(view_of("a", {{"b"}, {"c", 77, 8}})).what, founding_kind::join);
 }
 
+TEST(FoundingTest, NobodyJoinsBeforeItHasTriedTheWholeList) {
+  auto view = view_of("b", {{"a", 77, 8}});
+  view.unchecked = {"c"};
+  EXPECT_THAT(decide_founding(view).waiting_for, ::testing::StartsWith("c: "));
+}
+
+TEST(FoundingTest, WhileTheFirstIsAwayOnlyAMajorityIsJoined) {
+  const auto decide = [](std::vector<founding_view::peer> up) {
+    return decide_founding({"d", {"a", "b", "c", "d"}, std::move(up)}).what;
+  };
+  EXPECT_EQ(decide({{"b", 77, 8, {"a", "c"}}}), founding_kind::wait);
+  EXPECT_EQ(decide({{"b", 77, 8, {"a", "c"}}, {"c", 77, 8, {"a", "b"}}}), founding_kind::join);
+  EXPECT_EQ(decide({{"b", 77, 8, {"c"}}}), founding_kind::join) << "the first entry was removed";
+  EXPECT_EQ(decide({{"a", 77, 8, {"b", "c"}}}), founding_kind::join);
+}
+
 TEST(FoundingTest, NobodyChoosesBetweenTwoClusters) {
   auto x = decide_founding(view_of("a", {{"b", 76, 8}, {"c", 77, 8}}));
   EXPECT_EQ(x.what, founding_kind::wait);

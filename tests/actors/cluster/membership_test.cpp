@@ -404,6 +404,23 @@ TEST_F(MembershipTest, RemovedNodeIsNotListedAndReturnsWithoutItsPast) {
   EXPECT_TRUE(added.is_expected_away);
 }
 
+TEST_F(MembershipTest, ANodeThatWasRemovedWhileDownReportsItUntilItIsAddedAgain) {
+  start_all();
+  kill("c");
+  const auto set_removed = [this](const std::vector<std::string>& names) {
+    for (const auto* name : {"a", "b"})
+      caf::anon_send(at(name).handle, node_roster{{}, names});
+    advance(10s);
+  };
+  set_removed({"c"});
+  start("c");
+  advance(10s);
+  EXPECT_THAT(status("c").waiting_for, ::testing::HasSubstr("this node was removed"));
+  EXPECT_EQ(status("a").waiting_for, "");
+  set_removed({});
+  EXPECT_EQ(status("c").waiting_for, "");
+}
+
 // -- a restored node -----------------------------------------------------------
 
 class RestoredMembershipTest : public MembershipTest {
@@ -439,6 +456,23 @@ TEST_F(RestoredMembershipTest, WaitsFromItsStartUntilTheOtherNodesAreEmpty) {
   advance(10s);
   EXPECT_EQ(waits_for("c"), "");
   EXPECT_EQ(at("a").identity().cluster, 99U);
+}
+
+TEST_F(RestoredMembershipTest, AnEmptyNodeDoesNotJoinTheOldCluster) {
+  restore("a");
+  kill("b");
+  wipe("b");
+  advance(10s);
+  start("b");
+  advance(10s);
+  EXPECT_THAT(waits_for("b"), ::testing::StartsWith("a and c to be in the same cluster"));
+  kill("a");
+  advance(30s);
+  EXPECT_THAT(waits_for("b"), ::testing::StartsWith("a, the first entry of cluster.nodes: it may have been restored"));
+  kill("c");
+  start("a");
+  advance(15s);
+  EXPECT_EQ(at("b").identity().cluster, 99U);
 }
 
 TEST_F(RestoredMembershipTest, WaitsOnlyWhileAnOldNodeRuns) {

@@ -31,52 +31,54 @@ hello_view view_of_a() {
   return x;
 }
 
+std::string refusal_text(const hello& theirs, const hello_view& view) { return why_refused(theirs, view).message; }
+
 } // namespace
 
-TEST(PeerRulesTest, MemberOfTheClusterIsWelcome) { EXPECT_EQ(why_refused(hello_of_b(), view_of_a()), ""); }
+TEST(PeerRulesTest, MemberOfTheClusterIsWelcome) { EXPECT_EQ(refusal_text(hello_of_b(), view_of_a()), ""); }
 
 TEST(PeerRulesTest, NodeInNoClusterIsWelcome) {
   auto x = hello_of_b();
   x.cluster = x.partitions = 0;
-  EXPECT_EQ(why_refused(x, view_of_a()), "");
+  EXPECT_EQ(refusal_text(x, view_of_a()), "");
   auto view = view_of_a();
   view.identity = {1, 0, 0, false};
-  EXPECT_EQ(why_refused(x, view), "");
-  EXPECT_EQ(why_refused(hello_of_b(), view), "");
+  EXPECT_EQ(refusal_text(x, view), "");
+  EXPECT_EQ(refusal_text(hello_of_b(), view), "");
 }
 
 TEST(PeerRulesTest, AdjacentVersionsOverlap) {
   auto x = hello_of_b();
   x.protocol = protocol_version + 1;
   x.oldest = protocol_version;
-  EXPECT_EQ(why_refused(x, view_of_a()), "");
+  EXPECT_EQ(refusal_text(x, view_of_a()), "");
   x.oldest = protocol_version + 1;
-  EXPECT_THAT(why_refused(x, view_of_a()),
+  EXPECT_THAT(refusal_text(x, view_of_a()),
               HasSubstr("supports versions " + std::to_string(protocol_version + 1) + " to " +
                         std::to_string(protocol_version + 1) + " of the cluster protocol"));
-  EXPECT_THAT(why_refused(x, view_of_a()), HasSubstr("\"a\" is too old; upgrade it"));
+  EXPECT_THAT(refusal_text(x, view_of_a()), HasSubstr("\"a\" is too old; upgrade it"));
 }
 
 TEST(PeerRulesTest, WhoDoesNotKnowTheFormatOfTheClusterIsRefused) {
   auto x = hello_of_b();
   auto view = view_of_a();
   x.format = first_format;
-  EXPECT_EQ(why_refused(x, view), "");
+  EXPECT_EQ(refusal_text(x, view), "");
   view.format = newest_format;
-  EXPECT_THAT(why_refused(x, view), HasSubstr("upgrade \"b\""));
+  EXPECT_THAT(refusal_text(x, view), HasSubstr("upgrade \"b\""));
   x.format = newest_format + 1;
-  EXPECT_EQ(why_refused(x, view), "");
+  EXPECT_EQ(refusal_text(x, view), "");
 }
 
 TEST(PeerRulesTest, AServerBefore040IsRefusedWithTheFix) {
   auto x = hello_of_b();
   x.oldest = 2;
   x.protocol = 10;
-  EXPECT_EQ(why_refused(x, view_of_a()), "");
+  EXPECT_EQ(refusal_text(x, view_of_a()), "");
   x.version = "0.3.0";
   x.protocol = 9;
   EXPECT_EQ(
-    why_refused(x, view_of_a()),
+    refusal_text(x, view_of_a()),
     "\"b\" (Overwatch 0.3.0) supports versions 2 to 9 of the cluster protocol, \"a\" versions 10 to " +
       std::to_string(protocol_version) +
       ": \"b\" is too old; upgrade it. Only adjacent releases are compatible, so upgrade one release at a time");
@@ -85,7 +87,7 @@ TEST(PeerRulesTest, AServerBefore040IsRefusedWithTheFix) {
 TEST(PeerRulesTest, OtherClusterIsRefused) {
   auto x = hello_of_b();
   x.cluster = 78;
-  EXPECT_THAT(why_refused(x, view_of_a()), HasSubstr("belong to different clusters"));
+  EXPECT_THAT(refusal_text(x, view_of_a()), HasSubstr("belong to different clusters"));
 }
 
 TEST(PeerRulesTest, BothNodesOfDifferentClustersWordTheSameSentence) {
@@ -100,52 +102,62 @@ TEST(PeerRulesTest, BothNodesOfDifferentClustersWordTheSameSentence) {
   from_a.member = at_a.identity.member;
   from_a.contents = at_a.contents;
   const hello_view at_b{"b", "b1", {2, 78, 8, true}, from_b.contents, true, false, first_format, {}};
-  EXPECT_EQ(why_refused(from_b, at_a), why_refused(from_a, at_b));
-  EXPECT_THAT(why_refused(from_b, at_a),
+  EXPECT_EQ(refusal_text(from_b, at_a), refusal_text(from_a, at_b));
+  EXPECT_THAT(refusal_text(from_b, at_a),
               HasSubstr(R"(("a" holds 3 tasks; "b" holds no user data): keep the one whose data you want)"));
 }
 
 TEST(PeerRulesTest, AnOlderPeersAdviceToEmptyThisNodeIsReplaced) {
   const auto* released =
     R"("a" belongs to a different cluster than "b": start it with an empty data directory to join)";
-  EXPECT_THAT(reword_refusal(released, "b", view_of_a()), HasSubstr("keep the one whose data you want"));
-  EXPECT_EQ(reword_refusal("connection refused", "b", view_of_a()), "connection refused");
+  const auto refusal = upgrade_refusal({ec::conflict, {}, released}, "b", view_of_a());
+  EXPECT_THAT(refusal.message, HasSubstr("keep the one whose data you want"));
+  EXPECT_EQ(refusal.field, refused_cluster);
+}
+
+TEST(PeerRulesTest, TheSentencesOf060GetTheirFields) {
+  const auto field_of = [](const char* text) {
+    return upgrade_refusal({ec::conflict, {}, text}, "b", view_of_a()).field;
+  };
+  EXPECT_EQ(field_of(R"("a" and "b" belong to different clusters ("a" holds 3 tasks)"), refused_cluster);
+  EXPECT_EQ(field_of(R"("a" was removed from the cluster: run `overwatch cluster add a a:7000`)"), refused_name);
+  EXPECT_EQ(field_of(R"(two nodes are named "a")"), "");
 }
 
 TEST(PeerRulesTest, OtherNumberOfPartitionsIsRefused) {
   auto x = hello_of_b();
   x.partitions = 1;
-  EXPECT_THAT(why_refused(x, view_of_a()), HasSubstr("1 partitions"));
+  EXPECT_THAT(refusal_text(x, view_of_a()), HasSubstr("1 partitions"));
 }
 
 TEST(PeerRulesTest, NodeItselfIsNoPeer) {
   auto x = hello_of_b();
   x.instance = "a1";
-  EXPECT_THAT(why_refused(x, view_of_a()), HasSubstr("same process"));
+  EXPECT_THAT(refusal_text(x, view_of_a()), HasSubstr("same process"));
 }
 
 TEST(PeerRulesTest, OwnNameElsewhereIsRefused) {
   auto x = hello_of_b();
   x.node = "a";
-  EXPECT_THAT(why_refused(x, view_of_a()), HasSubstr("two nodes are named \"a\""));
+  EXPECT_THAT(refusal_text(x, view_of_a()), HasSubstr("two nodes are named \"a\""));
 }
 
 TEST(PeerRulesTest, CopiedDataDirectoryIsRefused) {
   auto x = hello_of_b();
   x.member = 1;
-  EXPECT_THAT(why_refused(x, view_of_a()), HasSubstr("copy"));
+  EXPECT_THAT(refusal_text(x, view_of_a()), HasSubstr("copy"));
   x.member = 3;
   auto view = view_of_a();
   view.up.push_back({"c", "c1", "c:7000", 3});
-  EXPECT_THAT(why_refused(x, view), HasSubstr("copy"));
+  EXPECT_THAT(refusal_text(x, view), HasSubstr("copy"));
 }
 
 TEST(PeerRulesTest, SecondNodeOfANameIsRefusedWhileTheFirstIsUp) {
   auto view = view_of_a();
   view.up.push_back({"b", "b0", "elsewhere:7000", 2});
-  EXPECT_THAT(why_refused(hello_of_b(), view), HasSubstr("at elsewhere:7000 and b:7000"));
+  EXPECT_THAT(refusal_text(hello_of_b(), view), HasSubstr("at elsewhere:7000 and b:7000"));
   view.up.back().instance = "b1"; // the same one, by a new connection
-  EXPECT_EQ(why_refused(hello_of_b(), view), "");
+  EXPECT_EQ(refusal_text(hello_of_b(), view), "");
 }
 
 TEST(PeerRulesTest, RemovedAndUnknownNamesAreRefusedWithTheWayBack) {
@@ -154,17 +166,17 @@ TEST(PeerRulesTest, RemovedAndUnknownNamesAreRefusedWithTheWayBack) {
   auto new_one = hello_of_b();
   new_one.cluster = 0;
   new_one.partitions = 0;
-  EXPECT_THAT(why_refused(new_one, view), HasSubstr("overwatch cluster add b b:7000"));
+  EXPECT_THAT(refusal_text(new_one, view), HasSubstr("overwatch cluster add b b:7000"));
   view.known = view.removed = true;
-  EXPECT_THAT(why_refused(hello_of_b(), view), HasSubstr("was removed"));
+  EXPECT_THAT(refusal_text(hello_of_b(), view), HasSubstr("was removed"));
 }
 
 TEST(PeerRulesTest, UnknownNodeOfTheOwnClusterIsWelcome) { // somebody let it in, and this node may be behind
   auto view = view_of_a();
   view.known = false;
-  EXPECT_EQ(why_refused(hello_of_b(), view), "");
+  EXPECT_EQ(refusal_text(hello_of_b(), view), "");
   view.identity = {1, 0, 0, false}; // in no cluster itself, it trusts nobody whom it does not know
-  EXPECT_NE(why_refused(hello_of_b(), view), "");
+  EXPECT_NE(refusal_text(hello_of_b(), view), "");
 }
 
 TEST(PeerRulesTest, OneOfTwoDialsFirst) {

@@ -58,6 +58,14 @@ TEST(DoctorClusterTest, SaysWhomANewOneWaitsFor) {
               ElementsAre("problem: this node has not joined a cluster yet and is waiting for b and c"));
 }
 
+TEST(DoctorClusterTest, ANodeThatIsApartFromItsPeersAdvisesNoRemovalOrRecovery) {
+  const auto x = answering({{"/cluster", R"({"node":"c","cluster_id":"7","waiting_for":"an operator","nodes":[
+    {"name":"a","status":"down","problem":"refused"},{"name":"c","status":"up"}],
+    "partitions":[{"partition":0,"leader":null}]})"}});
+  EXPECT_THAT(found_by(check_cluster, x),
+              ElementsAre("problem: this node is not ready and is waiting for an operator", "warning: a: refused"));
+}
+
 TEST(DoctorClusterTest, NamesOverdueEdgeNodesOnly) {
   const auto x =
     answering({{"/cluster", R"({"node":"a","nodes":[]})"},

@@ -37,6 +37,16 @@ void judge_nodes(const json::value& cluster, report& out) {
     out.warn("the nodes run different versions (" + all + "): upgrade all to the newest");
 }
 
+// A new, removed or restored node is apart from its peers, which may be healthy. It must not advise changing them.
+void explain_wait(const json::value& cluster, report& out) {
+  out.fail((text_of(cluster, "cluster_id").empty() ? "this node has not joined a cluster yet and is waiting for "
+                                                   : "this node is not ready and is waiting for ") +
+           text_of(cluster, "waiting_for"));
+  for (const auto& node : list_of(cluster, "nodes"))
+    if (const auto problem = text_of(node, "problem"); !problem.empty())
+      out.warn(text_of(node, "name") + ": " + problem);
+}
+
 void judge_group(const json::value& group, bool is_receiving, report& out) {
   const auto partition = "partition " + text_of(group, "partition");
   if (const auto progress = snapshot_progress_of(group); !progress.empty()) {
@@ -87,10 +97,8 @@ void check_cluster(const subject& x, report& out) {
   const auto& cluster = x.answers.at("/cluster");
   if (cluster.is_null())
     return;
-  if (const auto waits = text_of(cluster, "waiting_for"); !waits.empty())
-    out.fail((text_of(cluster, "cluster_id").empty() ? "this node has not joined a cluster yet and is waiting for "
-                                                     : "this node is not ready and is waiting for ") +
-             waits);
+  if (!text_of(cluster, "waiting_for").empty())
+    return explain_wait(cluster, out);
   judge_nodes(cluster, out);
   for (const auto& group : list_of(cluster, "partitions"))
     judge_group(group, is_receiving_state(cluster), out);
