@@ -12,13 +12,36 @@ namespace {
 
 constexpr double longest_in_seconds = 120;
 constexpr double longest_span = 1e12; // seconds
-constexpr double megabytes_per_gigabyte = 1'024;
+constexpr double size_step = 1'024;
+
+// The web UI has the same list in views/values.js.
+constexpr std::array<std::pair<std::string_view, const char*>, 6> suffix_units{
+  {{"_bytes", "B"}, {"_mb", "MB"}, {"_ms", "ms"}, {"_percent", "%"}, {"_s", "s"}, {"_seconds", "s"}}};
+
+/// The end of the metric's name that is a unit, and that unit. A rate such as `requests_per_s` has none.
+std::pair<std::string_view, const char*> unit_suffix(std::string_view metric) {
+  const auto at = metric.rfind('_');
+  if (at != std::string_view::npos && at > 0 && metric.find("_per_") == std::string_view::npos)
+    for (const auto& x : suffix_units)
+      if (metric.substr(at) == x.first)
+        return x;
+  return {{}, ""};
+}
 
 bool is_long_span(double value, const std::string& unit) {
   return unit == "s" && value >= longest_in_seconds && value < longest_span;
 }
 
-bool is_large_size(double value, const std::string& unit) { return unit == "MB" && value >= megabytes_per_gigabyte; }
+bool is_large_size(double value, const std::string& unit) {
+  return (unit == "MB" || unit == "B") && value >= size_step;
+}
+
+std::string large_size_text(double bytes) {
+  for (const auto* unit : {" kB", " MB"})
+    if ((bytes /= size_step) < size_step)
+      return short_number(bytes) + unit;
+  return short_number(bytes / size_step) + " GB";
+}
 
 /// In its two largest units.
 std::string span_text(int64_t seconds) {
@@ -37,17 +60,17 @@ std::string amount_text(double value, const std::string& unit) {
   if (is_long_span(value, unit))
     return span_text(static_cast<int64_t>(value));
   if (is_large_size(value, unit))
-    return short_number(value / megabytes_per_gigabyte) + " GB";
+    return large_size_text(unit == "MB" ? value * size_step * size_step : value);
   return short_number(value) + (unit.empty() || unit == "bool" ? "" : ' ' + unit);
 }
 
+std::string shown_unit(const metric_reading& x) { return x.unit.empty() ? unit_suffix(x.metric).second : x.unit; }
+
 std::string metric_label(const metric_reading& x) {
-  const auto at = x.metric.rfind('_');
-  const auto suffix = at == std::string::npos || at == 0 ? "" : x.metric.substr(at);
+  const auto [suffix, unit] = unit_suffix(x.metric);
   const auto value = x.value.value_or(0);
-  const auto misleads =
-    (suffix == "_s" && is_long_span(value, x.unit)) || (suffix == "_mb" && is_large_size(value, x.unit));
-  return misleads ? x.metric.substr(0, at) : x.metric;
+  const auto misleads = shown_unit(x) == unit && (is_long_span(value, unit) || is_large_size(value, unit));
+  return misleads ? x.metric.substr(0, x.metric.size() - suffix.size()) : x.metric;
 }
 
 std::string cut(std::string text, size_t bytes) {
@@ -68,12 +91,13 @@ std::string sentence_of(const resource_state& resource, const metric_reading& x)
                : x.status == health_status::degraded ? x.limits.warning
                                                      : std::nullopt;
   auto above = x.limits.side == comparison::above;
+  const auto unit = shown_unit(x);
   std::string beyond;
   if (limit && (above ? *x.value >= *limit : *x.value <= *limit))
-    beyond = (above ? " (threshold " : " (lower threshold ") + amount_text(*limit, x.unit) + ')';
+    beyond = (above ? " (threshold " : " (lower threshold ") + amount_text(*limit, unit) + ')';
   else if (limit) // it came back, and not far enough
-    beyond = " (recovering, but still near the threshold " + amount_text(*limit, x.unit) + ')';
-  return title + ": " + metric_label(x) + " = " + amount_text(*x.value, x.unit) + beyond + note;
+    beyond = " (recovering, but still near the threshold " + amount_text(*limit, unit) + ')';
+  return title + ": " + metric_label(x) + " = " + amount_text(*x.value, unit) + beyond + note;
 }
 
 const alert_entry* data_loss_of(const alert_record& x) {

@@ -30,6 +30,9 @@ std::string take_run_output(resource_state& x);
 /// A value with its unit, in a larger one where that is easier to read: `96.25 %`, `2 d 7 h`, `1.5 GB`.
 std::string amount_text(double value, const std::string& unit);
 
+/// The reading's unit, or else the one that ends the metric's name, as in `size_bytes`. Only for display.
+std::string shown_unit(const metric_reading& x);
+
 /// The metric's name for a sentence with `amount_text`: without a suffix such as `_s` if that shows another unit.
 std::string metric_label(const metric_reading& x);
 

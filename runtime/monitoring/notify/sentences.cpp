@@ -68,10 +68,10 @@ std::string value_line(const alert_record& x) {
     return {};
   auto reading = x.reading;
   reading.metric = x.metric;
-  auto result = one_line(metric_label(reading)) + " is " + quantity(*x.reading.value, x.reading.unit);
+  auto result = one_line(metric_label(reading)) + " is " + quantity(*x.reading.value, shown_unit(reading));
   if (auto limit = limit_of(x); limit && x.reading.unit != "bool")
     result += (x.reading.limits.side == comparison::above ? " (threshold: " : " (minimum: ") +
-              quantity(*limit, x.reading.unit) + ")";
+              quantity(*limit, shown_unit(reading)) + ")";
   return result + "\n";
 }
 

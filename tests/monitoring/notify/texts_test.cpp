@@ -382,4 +382,9 @@ TEST(SentencesTest, LongTimesAndLargeSizesHaveReadableUnits) {
   alert.reading.value = 1'536;
   alert.reading.limits.critical = 500;
   EXPECT_THAT(details_of(alert), HasSubstr("size is 1.5 GB (threshold: 500 MB)"));
+  alert.reading.unit.clear(); // as a push may leave it
+  alert.metric = "size_bytes";
+  EXPECT_THAT(details_of(alert), HasSubstr("size is 1.5 kB (threshold: 500 B)"));
+  alert.metric = "requests_per_s";
+  EXPECT_THAT(details_of(alert), HasSubstr("requests_per_s is 1536 (threshold: 500)"));
 }
