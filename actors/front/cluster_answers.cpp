@@ -131,24 +131,6 @@ caf::result<lag_reply> cluster_answers::lag() {
   return promise;
 }
 
-// The scheduler keeps the drain of a removed node, and lists the node for it.
-caf::result<resources_reply> cluster_answers::resources(const resources_request& x) {
-  auto promise = gateway_.self->make_response_promise<resources_reply>();
-  auto with_resources = [this, promise](resources_reply& all) mutable {
-    auto with_documents = [promise, reply = std::move(all)](const document_page& page) mutable {
-      const auto removed = removed_in(page);
-      const auto has_left = [&](const node_resources& one) {
-        return !one.present && std::count(removed.begin(), removed.end(), one.node) > 0;
-      };
-      reply.nodes.erase(std::remove_if(reply.nodes.begin(), reply.nodes.end(), has_left), reply.nodes.end());
-      promise.deliver(std::move(reply));
-    };
-    gateway_.ask(gateway_.links.replica, node_documents_request(), with_documents, promise);
-  };
-  gateway_.ask(gateway_.links.scheduler, x, with_resources, promise);
-  return promise;
-}
-
 void cluster_answers::store(std::vector<command> commands, caf::typed_response_promise<cluster_status> promise) {
   gateway_.propose(
     std::move(commands),

@@ -10,8 +10,7 @@ public:
   explicit cluster_answers(gateway_context& gateway) : gateway_{gateway} {}
 
   caf::result<cluster_status> status(const cluster_request& x);
-  caf::result<lag_reply> lag();                                       ///< in the partitions that this node leads
-  caf::result<resources_reply> resources(const resources_request& x); ///< without removed nodes that have left
+  caf::result<lag_reply> lag(); ///< in the partitions that this node leads
   caf::result<cluster_status> add(const add_node_request& x);
   caf::result<cluster_status> remove(const remove_node_request& x);
   caf::result<cluster_status> drain(const drain_node_request& x);

@@ -166,7 +166,7 @@ gateway_state::interface::behavior_type gateway(gateway_state::pointer self, gat
       [&context](const paused_tenants_request& x) { return list_paused_tenants(context, x); },
       [&state](const settings_request& x) { return state.settings.settings(x); },
       [&state](const generate_request& x) { return state.generate(x); },
-      [&state](const resources_request& x) { return state.cluster.resources(x); },
+      [&context](const resources_request& x) { return context.forward<resources_reply>(context.links.scheduler, x); },
       [&state](const add_node_request& x) { return state.cluster.add(x); },
       [&state](const remove_node_request& x) { return state.cluster.remove(x); },
       [&state](const drain_node_request& x) { return state.cluster.drain(x); }),

@@ -320,6 +320,12 @@ void fleet::end_drain(const std::string& name) {
   timed_drains_.erase(name);
 }
 
+void fleet::set_server_removed(const std::string& name, bool removed) {
+  auto& x = at(name);
+  if (std::exchange(x.work.is_removed, removed) && !removed && x.pools == 0)
+    update(node_capacity{name});
+}
+
 void fleet::close_gate_on(const std::string& setting, const std::set<std::string>& names) {
   ++changes_;
   for (auto& [name, node] : nodes_)
@@ -641,6 +647,9 @@ resources_reply fleet::resources() const {
   resources_reply reply;
   for (const auto& [name, node] : nodes_) {
     const auto& work = node.work;
+    const auto is_only_a_name = node.pools == 0 && node.cpus == 0 && !work.draining;
+    if (!node.is_edge && work.busy == 0 && (work.is_removed || is_only_a_name))
+      continue;
     node_resources x{name,
                      node.cpus,
                      node.memory_mb,

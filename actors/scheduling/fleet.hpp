@@ -51,7 +51,8 @@ public:
       std::array<uint32_t, 3> busy_by_kind{}; ///< by `pool_kind`
       resource_demand held;                   ///< by what starts and runs there
       std::optional<task_id> reserved_for;
-      bool draining = false; ///< nothing starts here
+      bool draining = false;   ///< nothing starts here
+      bool is_removed = false; ///< see `set_server_removed`
       std::optional<timestamp> drain_until;
       uint32_t content_pools = 0;         ///< of `server_pools`
       int overdue_restores = 0;           ///< nothing starts here before they have run
@@ -200,6 +201,9 @@ public:
   /// `until`: when what still runs there goes back to the queue; none: never.
   void drain(const std::string& name, std::optional<timestamp> until);
   void end_drain(const std::string& name);
+  /// A removed server is not among the `resources`, and returns without its capacity and labels unless it has kept
+  /// running. Its entry stays, because other parts refer to it, and so does its drain, because its pools may stay too.
+  void set_server_removed(const std::string& name, bool removed);
   bool must_drain() const; ///< something runs that goes back to the queue at a time
 
   /// A gate is closed on exactly these nodes. `setting`: its `gate_nodes_setting`.

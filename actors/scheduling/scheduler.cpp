@@ -120,6 +120,7 @@ void scheduler_state::take_role(const role_report& x, replica_actor replica) {
   load_running(x);
   for (const auto& [name, node] : fleet_.nodes())
     lead_->files.collect(name);
+  load_removals();
   load_pages();
   ask_for_parents();
   schedule_send();
@@ -458,6 +459,9 @@ void scheduler_state::applied(const applied_entry& entry) {
   for (const auto& document : entry.documents)
     for (auto& cancel : lead_->running.follow(document))
       lead_->entries.add(std::move(cancel));
+  for (const auto& document : entry.documents)
+    if (document.kind == document_kind::node)
+      use_node_document(document.name, document.value.get());
   lead_->waiting.follow(entry);
   lead_->blockers.follow(entry);
   settle_commands(entry);

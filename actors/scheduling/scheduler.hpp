@@ -109,6 +109,8 @@ private:
   void end_attempt(attempt_outcome x);
   void finish_attempt(const attempt_outcome& x, rollback_status rollback, std::string message);
   void remove_pool(const fleet::address& who);
+  void load_removals(const std::string& after = {});
+  void use_node_document(const std::string& name, const std::string* value);
   void report_demand();
   bool must_watch() const;
   void arm_watch();

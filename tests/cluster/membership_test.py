@@ -35,6 +35,14 @@ def nodes_of(url: str) -> dict[str, Any]:
     return {x["name"]: x for x in call(url, "GET", "/cluster")["nodes"]}
 
 
+def resources_of(url: str) -> dict[str, Any]:
+    return {x["node"]: x for x in call(url, "GET", "/resources")["nodes"]}
+
+
+def doctor(url: str) -> str:
+    return " ".join(run("--url", url, "doctor").stdout.split())
+
+
 def voters(url: str) -> list[str]:
     return sorted(x["node"] for x in call(url, "GET", "/cluster")["partitions"][0]["members"] if x["role"] == "voter")
 
@@ -119,19 +127,22 @@ class MembershipTest(TestCase):
         for step in "drain", "remove":
             self.succeed("--url", a.url, "cluster", step, "c")
         eventually(lambda: voters(a.url) == voters(b.url) == ["a", "b"])
+        eventually(lambda: "this node was removed" in doctor(c.url))
+        self.assertNotRegex(doctor(c.url), "cluster remove|store recover")
+        eventually(lambda: "c" not in resources_of(a.url))
         c.stop()
         for node in a, b:
             eventually(lambda url=node.url: list(nodes_of(url)) == ["a", "b"])
             self.assertEqual(call(node.url, "GET", "/cluster")["removed"], ["c"])
-            eventually(lambda url=node.url: "c" not in [x["node"] for x in call(url, "GET", "/resources")["nodes"]])
             self.assertIn("all 2 nodes are up", run("--url", node.url, "doctor").stdout)
             with urllib.request.urlopen(f"{node.url}/metrics", timeout=WAIT) as response:
                 self.assertNotIn('node="c"', response.read().decode())
 
         shutil.rmtree(self.data / "c")
         self.succeed("--url", b.url, "cluster", "add", "c", self.peers["c"])
+        self.assertNotIn("c", resources_of(a.url), "its capacity and labels must not return before it does")
         c.start()
-        self.assertFalse(nodes_of(c.url)["c"]["draining"])
+        self.succeed("--url", a.url, "backup", "create", "--node", "--on", "c", "--destination", self.data / "by-c")
 
         self.succeed("--url", a.url, "cluster", "drain", "c")
         self.succeed("--url", a.url, "cluster", "add", "c", self.peers["c"])
@@ -157,14 +168,19 @@ class MembershipTest(TestCase):
             return "b, c to leave another cluster" in result.stdout + result.stderr
 
         eventually(names_the_old_nodes)
-        self.assertIn("with empty data directories", " ".join(run("--url", url, "doctor").stdout.split()))
-        for name, node in ("b", b), ("c", c):
-            node.stop()
-            shutil.rmtree(self.data / name)
-        for node in b, c:
-            node.start()
+        advice = doctor(url)
+        self.assertIn("with empty data directories", advice)
+        self.assertNotIn("cluster remove", advice)
+
+        b.stop()
+        shutil.rmtree(self.data / "b")
+        empty = self.start_unready("b")
+        eventually(lambda: "different clusters" in str(call(empty, "GET", "/cluster")["waiting_for"]))
+        c.stop()
+        shutil.rmtree(self.data / "c")
+        c.start()
         eventually(lambda: run("--url", url, "status", "--ready").returncode == 0)
-        self.assertEqual(len({call(x, "GET", "/cluster")["cluster_id"] for x in (url, b.url, c.url)}), 1)
+        self.assertEqual(len({call(x, "GET", "/cluster")["cluster_id"] for x in (url, empty, c.url)}), 1)
 
 
 if __name__ == "__main__":
