@@ -118,7 +118,7 @@ void add_verified(fact_list& facts, const json::value& result) {
                 damaged > 0 ? colour::red : colour::plain);
   }
   if (const auto incomplete = count_of(result, "incomplete_backups"); incomplete > 0)
-    facts.add("incomplete", format_count(incomplete) + " backups lack a whole source or dump", colour::red);
+    facts.add("incomplete", format_count(incomplete) + " backups lack unreadable paths", colour::red);
   if (find_field(result, "bytes") != nullptr)
     facts.add("read", bytes_field(result, "bytes"));
 }
