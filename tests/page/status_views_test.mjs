@@ -116,6 +116,19 @@ test("a monitor has a heartbeat bar in which gaps and critical values are not gr
   await tab.close();
 });
 
+test("a pushed value has the unit that ends its name, also on the axis of its chart", async () => {
+  await site.call("PUT", "monitors/exports", { kind: "custom", target: "exports" });
+  for (const [name, value] of [["size_bytes", 5 * 2 ** 30], ["age_s", 93_600], ["rows_per_s", 7200]]) {
+    await site.call("POST", "monitors/values", { resource_id: "exports", name, value });
+  }
+  await visit("#/health/monitors/exports");
+  const chart = (name) => page.getByRole("figure", { name: new RegExp(`^${name} of `) });
+  await chart("Size").locator("svg").getByText("6 GB", { exact: true }).waitFor();
+  await chart("Age").locator("svg").getByText("30 h", { exact: true }).waitFor();
+  await page.getByRole("row").filter({ hasText: "Rows per s" }).getByText("7,200", { exact: true }).waitFor();
+  await site.call("DELETE", "monitors/exports");
+});
+
 test("the list of alerts shows each outage with its duration", async () => {
   const ago = (minutes) => new Date(Date.now() - minutes * 60_000).toISOString();
   const alert = { id: "a", message: "service shop: HTTP 503", severity: "unhealthy", state: "open", started_at: ago(120), resolved_at: null,

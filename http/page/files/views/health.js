@@ -14,11 +14,11 @@ import {linkWith, NotFound, Parts} from './parts.js';
 import {Range, rangeOf, Series} from './series.js';
 import {SilenceEditor, Silences} from './silences.js';
 import {List} from './tasks.js';
-import {amount, isOfVehicle, rank, ReadingMeter, resourcesOf, useStill, word, worst, worstFirst} from './values.js';
+import {amount, isOfVehicle, rank, ReadingMeter, resourcesOf, unitOf, useStill, word, worst, worstFirst} from './values.js';
 
 const chart = (type, id) => link(['health', 'metrics'], {of: `${type}/${id}`});
 const shownMachines = 7;
-const readingText = (x) => (x.status === 'healthy' ? amount(x.value, x.unit) : html`<${Status} plain value=${x.status} word=${amount(x.value, x.unit)} />`);
+const readingText = (x) => (x.status === 'healthy' ? amount(x.value, unitOf(x)) : html`<${Status} plain value=${x.status} word=${amount(x.value, unitOf(x))} />`);
 
 const Measure = ({name, reading, href}) => html`<dt><a href=${href}>${name}</a></dt>
   ${reading.unit === '%' && reading.bad_when === 'high' && html`<dd><${ReadingMeter} of=${reading} label=${name} /></dd>`}<dd class="number">${readingText(reading)}</dd>`;

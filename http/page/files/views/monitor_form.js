@@ -11,7 +11,7 @@ import {Submit, ZoneField} from './parts.js';
 import {ReceiverNotice} from './receiver_notice.js';
 import {useRouting} from './routing.js';
 import {useCommandNames} from './template.js';
-import {amount, word} from './values.js';
+import {amount, unitOf, word} from './values.js';
 
 /**
  * @import {Option} from './monitor_options.js'
@@ -69,10 +69,11 @@ const byMetric = (resources) => Object.fromEntries(resources.flatMap((x) => x.re
 
 /** @param {{metric: string, reading?: Reading, text: ThresholdText, change: (text: ThresholdText) => void, error: string}} props */
 function ThresholdFields({metric, reading, text, change, error}) {
-  const unit = reading?.unit ? ` (${reading.unit})` : '';
+  const symbol = unitOf({name: metric, unit: reading?.unit});
+  const unit = symbol && ` (${symbol})`;
   const edit = (/** @type {string} */ part) => (/** @type {Edit} */ event) => change({...text, [part]: event.target.value});
   const parts = /** @type {const} */ ([['warning', `Warning${unit}`], ['critical', `Critical${unit}`], ['clear', `Resolve at${unit}`], ['for', 'Sustained for']]);
-  return html`<fieldset class="thresholds"><legend>${word(metric)} ${reading && html`<span class="quiet">now ${amount(reading.value, reading.unit)}</span>`}</legend>
+  return html`<fieldset class="thresholds"><legend>${word(metric)} ${reading && html`<span class="quiet">now ${amount(reading.value, unitOf(reading))}</span>`}</legend>
     <${Field} name="Alert when"><${Select} options=${[['high', 'Above'], ['low', 'Below']]} value=${text.bad_when} onChange=${edit('bad_when')} /></${Field}>
     ${parts.map(([part, title]) => html`<${Field} name=${title}><input name=${`${part} ${metric}`} autocomplete="off" value=${text[part]} onInput=${edit(part)} /></${Field}>`)}
     ${error && html`<p class="problem" role="alert">${error}</p>`}</fieldset>`;

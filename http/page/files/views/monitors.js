@@ -13,7 +13,7 @@ import {Choices, linkWith, matches, Named, Search} from './parts.js';
 import {Notified} from './routing.js';
 import {Range, rangeOf, Series} from './series.js';
 import {HeartbeatBar, mainReadings, periods, Trend, uptimeText} from './uptime.js';
-import {amount, rank, Value, word, worstFirst} from './values.js';
+import {amount, rank, unitOf, Value, word, worstFirst} from './values.js';
 
 const kind = {noun: 'monitor', title: 'Monitors', list: ['health', 'monitors']};
 const statusOf = (x) => (x.paused ? 'paused' : x.status);
@@ -30,8 +30,8 @@ function Readings({resources}) {
       {name: 'Metric', sort: (r) => r.name, of: (r) => word(r.name)},
       ...(several ? [{name: 'Resource', class: 'bare', sort: (r) => r.x.resource_id, of: (r) => r.x.resource_id}] : []),
       {name: 'Value', sort: (r) => r.value, of: (r) => html`<${Value} of=${r} /> <span class="quiet">${r.note}</span>`},
-      {name: 'Warning', class: 'number', of: (r) => (r.warning === null ? '' : amount(r.warning, r.unit))},
-      {name: 'Critical', class: 'number', of: (r) => (r.critical === null ? '' : amount(r.critical, r.unit))},
+      {name: 'Warning', class: 'number', of: (r) => (r.warning === null ? '' : amount(r.warning, unitOf(r)))},
+      {name: 'Critical', class: 'number', of: (r) => (r.critical === null ? '' : amount(r.critical, unitOf(r)))},
       {name: 'Sustained for', class: 'number', of: (r) => (r.for ? exactDuration(r.for) : '')}]} />`;
 }
 

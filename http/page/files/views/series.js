@@ -4,7 +4,7 @@ import {percent} from '../core/format.js';
 import {go, link} from '../core/route.js';
 import {full, useZone} from '../core/time.js';
 import {html, Loaded, Time, useData, useEffect, useMemo, useRef, useState} from '../core/ui.js';
-import {amount, Value, word} from './values.js';
+import {amount, unitOf, Value, word} from './values.js';
 
 const ranges = [['1h', '1h'], ['6h', '6h'], ['1d', '24h'], ['7d', '7d'], ['30d', '30d'], ['365d', '1y']];
 
@@ -47,10 +47,22 @@ function timesOf([begin, end], most, zone) {
   }
 }
 
+/** @type {[string, number][]} multiples of a unit, the largest first */
+const largerUnits = [['B', 2 ** 30], ['B', 2 ** 20], ['B', 2 ** 10], ['MB', 2 ** 10], ['s', 3600], ['s', 60]];
+
+/** A label of the value axis, short enough for its margin. */
+function axisText(value, unit, top) {
+  if (unit === 's') return top >= 7200 ? amount(value / 3600, 'h') : top >= 120 ? amount(value / 60, 'min') : `${value} s`;
+  return unit || top < 1e6 ? amount(value, unit) : value.toLocaleString('en', {notation: 'compact', maximumSignificantDigits: 4});
+}
+
 /** Round values that hold all between `low` and `high`. */
 function valuesOf(low, high, unit) {
   if (unit === 'bool') return [0, 1];
   if (unit === '%' && low >= 0 && high <= 100) return [0, 50, 100];
+  // The steps are round in the unit in which they are shown.
+  const [, scale = 1] = largerUnits.find(([of, size]) => of === unit && high >= 2 * size) ?? [];
+  if (scale > 1) return valuesOf(low / scale, high / scale, '').map((x) => x * scale);
   const bottom = low > 0 && low < high / 2 ? 0 : low;
   const rough = (high - bottom || Math.abs(high) || 1) / 3;
   const size = 10 ** Math.floor(Math.log10(rough));
@@ -74,14 +86,13 @@ function summary(points, name, unit) {
   return `Min ${amount(Math.min(...points.map((p) => p.min)), unit)} · Avg ${amount(average, unit)} · Max ${amount(Math.max(...points.map((p) => p.max)), unit)}`;
 }
 
-function Chart({data, range, reading, zoom, label}) {
+function Chart({data, unit, range, reading, zoom, label}) {
   const zone = useZone();
   const place = useRef();
   const [width, setWidth] = useState(0);
   const [moment, setMoment] = useState(null);
   const [start, setStart] = useState(null); // where the pointer went down
   const [begin, end] = range;
-  const {unit} = data;
   useEffect(() => {
     const fit = new ResizeObserver(([x]) => setWidth(x.contentRect.width));
     fit.observe(place.current);
@@ -101,9 +112,9 @@ function Chart({data, range, reading, zoom, label}) {
     const line = (list, of) => list.map((p) => `${x(p.at).toFixed(1)},${y(of(p)).toFixed(1)}`).join('L');
     const parts = partsOf(points, data.step);
     const limit = (value, look, name) => typeof value === 'number' && value >= values[0] && value <= values.at(-1) &&
-      html`<path class="limit ${look}" d="M${left},${y(value)}h${wide}" /><text class=${look} x=${left + (look === 'bad' ? 4 : 56)} y=${y(value) + 12}>${name}</text>`;
+      html`<path class="limit ${look}" d="M${left},${y(value)}h${wide}" /><text class=${look} x=${left + (look === 'bad' ? 4 : 56)} y=${y(value) + (y(value) + 14 > height - below ? -4 : 12)}>${name}</text>`;
     return html`${values.map((v) => html`<path class="grid" d="M${left},${y(v)}h${wide}" />
-        <text x=${left - 6} y=${y(v) + 4} text-anchor="end">${unit === 's' ? `${v} s` : amount(v, unit)}</text>`)}
+        <text x=${left - 6} y=${y(v) + 4} text-anchor="end">${axisText(v, unit, values.at(-1))}</text>`)}
       ${timesOf(range, wide / 75, zone).map((t) => html`<path class="grid" d="M${x(t.time)},${above}V${height - below}" />
         <text x=${x(t.time)} y=${height - below + 18} text-anchor="middle">${t.text}</text>
         ${t.date && html`<text x=${x(t.time)} y=${height - below + 32} text-anchor="middle">${t.date}</text>`}`)}
@@ -156,12 +167,12 @@ export function Series({resource, name, from, to, reading, detail, path, query})
   const first = all.length ? new Date(all[0].time).getTime() / 1000 : end;
   const begin = seconds(from, end);
   const young = !to && end - first < (end - begin) / 3; // a node that has read for some minutes only shows them, not hours of nothing
-  const unit = x?.unit ?? '';
+  const unit = unitOf({name, unit: x?.unit});
   return html`<figure class="chart" aria-label=${`${word(name)} of ${resource}`}><figcaption><strong title=${name}>${word(name)}${detail && ` · ${detail}`}</strong>
-      ${reading && html`<span><${Value} of=${reading} /></span>`}
+      ${reading && html`<span><${Value} of=${{...reading, name}} /></span>`}
       ${all.length > 0 && html`<span class="quiet small end">${summary(all, name, unit)}</span>`}
       ${x?.partial && html`<span class="warn">▲ Partial data: ${x.unreachable_nodes.join(', ')} unreachable</span>`}
       ${x?.full_at && html`<span class="warn">▲ Expected to be full <${Time} value=${x.full_at} /></span>`}</figcaption>
     <${Loaded} of=${found}>${x && (all.length === 0 ? html`<p class="quiet">No data in this range.</p>` :
-      html`<${Chart} data=${x} range=${[young ? Math.min(first, end - 60) : begin, end]} reading=${reading} zoom=${zoom} label=${word(name)} />`)}</${Loaded}></figure>`;
+      html`<${Chart} data=${x} unit=${unit} range=${[young ? Math.min(first, end - 60) : begin, end]} reading=${reading} zoom=${zoom} label=${word(name)} />`)}</${Loaded}></figure>`;
 }

@@ -91,9 +91,10 @@ export function NewSilence({first = {}, done}) {
   const silence = useSilence(first);
   const form = useForm(async (/** @type {Record<string, string>} */ sent) => {
     /** @type {Silence & {warnings?: string[]}} */
-    const {warnings, matches} = await post('silences', silence.read(sent));
-    if (!warnings) say('Silence created');
-    else say(`Silence created, but ${matches?.count ? 'it leaves out a schedule or resource with a matching name' : 'it matches nothing now'}.`, true);
+    const made = await post('silences', silence.read(sent));
+    const advice = sent.monitor ? ' A schedule needs its name in the Schedule field.' : '';
+    if (!made.warnings) say(scopeText(made) ? 'Silence created' : 'Silence created for all alerts');
+    else say(`Silence created, but ${made.matches?.count ? 'it leaves out a schedule or resource with a matching name' : 'it matches nothing now'}.${advice}`, true);
     done();
   });
   return html`<form class="editor" onSubmit=${form.submit}>${silence.fields(form.wrong)}${form.problem}

@@ -6,7 +6,7 @@ import {percent, plural} from '../core/format.js';
 import {useZone} from '../core/time.js';
 import {html, Time, useData} from '../core/ui.js';
 import {exactDuration, wallTime} from './inputs.js';
-import {amount, word, worstFirst} from './values.js';
+import {amount, unitOf, word, worstFirst} from './values.js';
 
 /**
  * @typedef {{name: string, value: number | null, unit: string, status: string, warning: number | null, critical: number | null,
@@ -108,7 +108,7 @@ function ReadingTrend({monitor, resource, reading, period}) {
   const {data} = useBuckets({resource: `${resource.resource_type}/${resource.resource_id}`, name: reading.name, monitor, period, slots: 24});
   const values = data?.buckets.map((x) => x.mean) ?? [];
   return html`<span class="trend"><${Sparkline} values=${values.slice(Math.max(0, values.findIndex((x) => x !== null)))} label=${`Trend of ${word(reading.name)} on ${resource.resource_id}`} />
-    <span><span class="quiet small">${word(reading.name)}</span> ${amount(reading.value, reading.unit)}</span></span>`;
+    <span><span class="quiet small">${word(reading.name)}</span> ${amount(reading.value, unitOf(reading))}</span></span>`;
 }
 
 /**

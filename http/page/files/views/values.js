@@ -22,15 +22,21 @@ export function amount(value, unit = '') {
   return unit === '%' ? `${text}%` : `${text} ${{C: '°C', deg: '°'}[unit] ?? unit}`.trim();
 }
 
+// The node has the same list for its messages, in alert_text.cpp.
+const suffixUnits = new Map([['bytes', 'B'], ['mb', 'MB'], ['ms', 'ms'], ['percent', '%'], ['s', 's'], ['seconds', 's']]);
+
+/** A reading's unit, or else the one that ends its name, as in `size_bytes`. A rate such as `requests_per_s` has none. */
+export const unitOf = ({name = '', unit}) => unit || (!name.includes('_per_') && suffixUnits.get(/._([a-z]+)$/.exec(name)?.[1] ?? '')) || '';
+
 const titles = new Map([['failure_percent', 'Failure rate'], ['lag_entries', 'Raft log lag']]);
 
 /** `cpu_percent` as `CPU`, because the unit is shown with the value. */
-export const word = (name) => titles.get(name) ?? name.replace(/_(percent|mb|ms|s)$/, '').replaceAll('_', ' ').replace(/\b(cpu|io|rpm|wal|obd|egr)\b/g, (x) => x.toUpperCase())
+export const word = (name) => titles.get(name) ?? (unitOf({name, unit: ''}) ? name.replace(/_[a-z]+$/, '') : name).replaceAll('_', ' ').replace(/\b(cpu|io|rpm|wal|obd|egr)\b/g, (x) => x.toUpperCase())
   .replace(/^./, (x) => x.toUpperCase());
 
 /** A reading, with its status if it has thresholds or is not healthy. */
-export function Value({of: {value, unit, status, warning, critical}, now = ''}) {
-  const text = `${now}${amount(value, unit)}`;
+export function Value({of: {name, value, unit, status, warning, critical}, now = ''}) {
+  const text = `${now}${amount(value, unitOf({name, unit}))}`;
   return status === 'healthy' && warning === null && critical === null ? text : html`<${Status} plain value=${status} word=${text} />`;
 }
 
