@@ -8,6 +8,7 @@ overwatch_library(actors_health
     checks/judged_resource.cpp
     checks/judgement.cpp
     alerts/kept_alert.cpp
+    checks/lateness.cpp
     checks/look_plan.cpp
     checks/looker.cpp
     delivery/message_holds.cpp

@@ -153,9 +153,12 @@ bool look_plan::has_place() const {
   return running_.size() < options_.max_threads && quick_.size() < options_.quick_looks + slow;
 }
 
-void look_plan::start_looks(time_point now, std::vector<look>& looks) {
+void look_plan::mark_slow_looks(time_point now) {
   while (!quick_.empty() && quick_.begin()->first + options_.slow_after <= now)
     quick_.erase(quick_.begin());
+}
+
+void look_plan::start_looks(time_point now, std::vector<look>& looks) {
   for (auto i = waiting_.begin(); i != waiting_.end() && (has_place() || urgent_.count(*i) > 0);) {
     auto& x = monitors_.at(*i);
     if (looked_at_.count(x.what) > 0) {
@@ -176,9 +179,7 @@ void look_plan::start_looks(time_point now, std::vector<look>& looks) {
 std::optional<look_plan::time_point> look_plan::next() const {
   if (times_.empty())
     return std::nullopt;
-  if (waiting_.empty() || quick_.empty())
-    return times_.begin()->first;
-  return std::min(times_.begin()->first, quick_.begin()->first + options_.slow_after);
+  return times_.begin()->first;
 }
 
 } // namespace overwatch

@@ -63,6 +63,10 @@ public:
   };
   step next_step(time_point now);
 
+  /// Lets the looks that have run for `slow_after` leave their places. Call it regularly while looks run, but not while
+  /// the node is late: then all looks seem slow, and more threads would make it later still.
+  void mark_slow_looks(time_point now);
+
   /// When there is something to do, if nothing else happens.
   std::optional<time_point> next() const;
 

@@ -55,6 +55,9 @@ void watcher_state::set_up(pointer self, watcher_options options, gateway_actor 
   options_.services.missed_checks = [count = missed_checks_] { return count->load(); };
   manager_ = std::move(manager);
   history_ = std::move(history);
+  lateness_ = std::make_shared<lateness_meter>([&clock = self_->clock()] { return clock.now(); });
+  if (!options_.make_looker)
+    stalls_.emplace();
   plan_.emplace(options_.node, options_.looking);
   view_.emplace(options_.node);
   auto start = self_->clock().now();
@@ -64,6 +67,8 @@ void watcher_state::set_up(pointer self, watcher_options options, gateway_actor 
 }
 
 look_time watcher_state::time() const { return {options_.clock(), self_->clock().now()}; }
+
+watcher_state::time_point watcher_state::punctual_time() const { return self_->clock().now() - lateness_->total(); }
 
 // -- orders --------------------------------------------------------------------
 
@@ -130,6 +135,11 @@ void watcher_state::start(watched& x) {
   }
   x.complete = false;
   x.early_looks = 0;
+  const auto reports_node = definition.kind == monitor_kind::node;
+  x.filter =
+    reports_node ? nullptr : std::make_shared<lateness_filter>(terms->what, stalls_ ? stalls_->meter() : lateness_);
+  if (x.filter)
+    terms->what = x.filter;
   if (!x.actor && options_.unconfirmed)
     terms->counting = options_.unconfirmed->find(x.record, self_->clock().now());
   if (x.actor)
@@ -140,8 +150,8 @@ void watcher_state::start(watched& x) {
                                                std::move(*terms), monitor_listener{interface{self_}}),
                      {"monitor", x.record.name});
   auto now = self_->clock().now();
-  auto known = plan_->put(x.record.name, thing_of(definition), definition.interval, definition.timeout, now,
-                          definition.kind == monitor_kind::node);
+  auto known =
+    plan_->put(x.record.name, thing_of(definition), definition.interval, definition.timeout, now, reports_node);
   if (known)
     plan_->look_again(x.record.name, now); // its limits may be others
 }
@@ -219,18 +229,15 @@ looker_actor watcher_state::thread(size_t number) {
 
 void watcher_state::look() {
   auto step = plan_->next_step(self_->clock().now());
-  auto actor_of = [this](const std::string& monitor) {
-    auto own = monitors_.find(monitor);
-    return own != monitors_.end() ? own->second.actor : trials_.at(monitor).first.actor;
-  };
-  for (const auto& x : step.looks)
-    self_->send(actor_of(x.monitor), look_permit{thread(x.thread)});
-  // An overload is a problem of this node. Only if no monitor of the node can report it do the others have no data.
   for (auto& x : step.misses)
-    if (x.is_overload && plan_->has_urgent() && trials_.count(x.monitor) == 0)
-      ++*missed_checks_;
-    else
-      self_->send(actor_of(x.monitor), look_missed{std::move(x.problem), x.hangs});
+    take_miss(std::move(x));
+  for (const auto& x : step.looks) {
+    const auto found = monitors_.find(x.monitor);
+    auto& own = found != monitors_.end() ? found->second : trials_.at(x.monitor).first;
+    self_->send(own.actor, look_permit{thread(x.thread)});
+    own.started = punctual_time();
+    checking_[x.thread] = x.monitor;
+  }
   for (const auto number : step.retired)
     if (const auto idle = std::exchange(threads_.at(number), nullptr)) {
       self_->unlink_from(idle.address());
@@ -238,8 +245,47 @@ void watcher_state::look() {
     }
 }
 
+void watcher_state::take_miss(look_plan::miss x) {
+  const auto found = monitors_.find(x.monitor);
+  if (found == monitors_.end()) {
+    self_->send(trials_.at(x.monitor).first.actor, look_missed{std::move(x.problem), x.hangs});
+    return;
+  }
+  auto& own = found->second;
+  if (x.is_overload)
+    report_overload(own, std::move(x.problem));
+  else if (!x.hangs || punctual_time() - own.started >= own.record.definition.timeout)
+    self_->send(own.actor, look_missed{std::move(x.problem), x.hangs});
+  else if (own.filter)
+    note_late_check(own);
+  else
+    self_->send(own.actor, look_missed{"the node is overloaded: " + x.problem, true});
+}
+
+// One short stall of the node only repeats the check.
+void watcher_state::note_late_check(watched& x) {
+  plan_->look_again(x.record.name, self_->clock().now() + further_looks);
+  if (std::exchange(x.was_late, true))
+    report_overload(x, "the node is too overloaded to check it in time");
+}
+
+// An overload is a problem of this node. Only if no monitor of the node can report it do the others have no data.
+void watcher_state::report_overload(const watched& x, std::string problem) {
+  if (plan_->has_urgent())
+    ++*missed_checks_;
+  else
+    self_->send(x.actor, look_missed{std::move(problem), false});
+}
+
 void watcher_state::look_ended(size_t thread) {
   plan_->ended(thread, self_->clock().now());
+  const auto ended = checking_.extract(thread);
+  if (const auto i = ended ? monitors_.find(ended.mapped()) : monitors_.end(); i != monitors_.end()) {
+    if (auto& own = i->second; own.actor && own.filter && own.filter->has_withheld())
+      note_late_check(own);
+    else
+      own.was_late = false;
+  }
   look(); // somebody may wait for it
   wake();
 }
@@ -451,8 +497,12 @@ void watcher_state::write_history() {
 void watcher_state::tick(uint64_t generation) {
   if (generation != generation_)
     return; // an earlier wake-up took its place
-  wakes_at_.reset();
   auto at = time();
+  lateness_->note_timer();
+  if (at.steady - std::exchange(wakes_at_, {}).value_or(at.steady) > options_.looking.slow_after / 2)
+    busy_at_ = at.steady;
+  if (at.steady - busy_at_ >= options_.looking.slow_after)
+    plan_->mark_slow_looks(at.steady);
   look();
   if (write_at_ && *write_at_ <= at.steady)
     write_history();
@@ -465,14 +515,17 @@ void watcher_state::tick(uint64_t generation) {
 }
 
 void watcher_state::wake() {
-  auto next = report_at_;
-  for (const auto& other : {plan_->next(), write_at_})
+  if (stalls_)
+    stalls_->set_active(!checking_.empty());
+  const auto now = self_->clock().now();
+  auto next = checking_.empty() ? std::nullopt : std::optional<time_point>{now + lateness_meter::resolution};
+  for (const auto& other : {report_at_, plan_->next(), write_at_})
     if (other && (!next || *other < *next))
-      next = other;
+      next = std::max(*other, now);
   if (!next || (wakes_at_ && *wakes_at_ <= *next))
     return;
   wakes_at_ = next;
-  auto now = self_->clock().now();
+  lateness_->expect_timer(*next);
   if (*next <= now)
     self_->send(self_, caf::tick_atom::value, ++generation_);
   else

@@ -3,6 +3,7 @@
 #include "actors/health/checks/watcher_options.hpp"
 #include "actors/automation/node_loads.hpp"
 #include "actors/events/resource_metrics.hpp"
+#include "actors/health/checks/lateness.hpp"
 #include "actors/health/checks/look_plan.hpp"
 #include "actors/health/checks/monitor.hpp"
 #include "actors/health/checks/node_view.hpp"
@@ -55,6 +56,10 @@ private:
     monitor_actor actor;    ///< none: it cannot be looked at here
     bool complete = false;  ///< all of its resources are known
     size_t early_looks = 0; ///< until then
+
+    std::shared_ptr<lateness_filter> filter; ///< its probe; none for a trial, and for the monitor of the node
+    time_point started;                      ///< its latest check, in `punctual_time`
+    bool was_late = false;                   ///< the node's lateness has cost it its latest result
   };
 
   caf::expected<monitor_terms> make_terms(const monitor_record& record) const;
@@ -66,6 +71,9 @@ private:
   void stop(watched& x);
   void end_trial(const std::string& name, resources_state_reply reply);
   void look();
+  void take_miss(look_plan::miss x);
+  void note_late_check(watched& x);
+  void report_overload(const watched& x, std::string problem);
   looker_actor thread(size_t number);
   void report_soon();
   void report();
@@ -76,6 +84,7 @@ private:
   void write_history();
   void wake();
   look_time time() const;
+  time_point punctual_time() const; // stands still while the node is late
 
   pointer self_ = nullptr;
   watcher_options options_;
@@ -88,6 +97,9 @@ private:
   std::vector<looker_actor> threads_;                                                               // by number
   std::map<caf::actor_addr, std::map<std::pair<std::string, std::string>, resource_state>> pushed_; // by manager
   std::optional<node_view> view_;
+  std::map<size_t, std::string> checking_;   // the monitor on each busy thread
+  std::shared_ptr<lateness_meter> lateness_; // of this actor
+  std::optional<stall_detector> stalls_;     // for the probe threads; none if they are simulated
   std::shared_ptr<std::atomic<uint64_t>> missed_checks_ = std::make_shared<std::atomic<uint64_t>>(0); // for probes
 
   uint64_t orders_ = 0;                 ///< their version
@@ -102,6 +114,7 @@ private:
   time_point warn_at_; ///< failed writes are not logged before then
 
   std::optional<time_point> wakes_at_;
+  time_point busy_at_;      ///< when the timer last arrived with a delay that makes quick checks seem slow
   uint64_t generation_ = 0; ///< of the running timer
 };
 

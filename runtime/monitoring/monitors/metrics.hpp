@@ -90,7 +90,7 @@ inline constexpr metric all_metrics[]{
   {monitor_kind::node, "clock_offset_ms", "ms", "clock offset from the majority of nodes", above, 500, 5000},
   {monitor_kind::node, "data_free_mb", "MB", "free space for the data directory"},
   {monitor_kind::node, "restarts", "", "component restarts since the previous check", above, 1},
-  {monitor_kind::node, "missed_checks", "", "checks that found no free thread since the previous check", above, 1},
+  {monitor_kind::node, "missed_checks", "", "checks lost to an overload since the previous check", above, 1},
   {monitor_kind::node, "certificate_days", "days", "time until the HTTPS certificate or an intermediate expires", below,
    21, 7},
   {monitor_kind::node, "cluster_certificate_days", "days",

@@ -129,9 +129,11 @@ private:
   probe_finding::value measure_missed_checks() {
     const auto before = std::exchange(missed_checks_, services_.missed_checks());
     return measured(monitor_kind::node, "missed_checks", static_cast<double>(missed_checks_ - before),
-                    missed_checks_ == before ? ""
-                                             : "all probe threads wait for silent targets, so other monitors show "
-                                               "older results: lower the timeouts, or raise the intervals");
+                    missed_checks_ == before
+                      ? ""
+                      : "monitors show older results, because the node lacks CPU time or all of its probe threads wait "
+                        "for silent targets: give it more CPU time, raise its limits on open files and threads to "
+                        "16,384, lower the timeouts, or raise the intervals");
   }
 
   static probe_finding about_lost(const node_summary& x) {

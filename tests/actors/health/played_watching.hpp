@@ -23,6 +23,7 @@ struct played_things {
     bool hangs = false;
     bool throws = false;
     size_t looks = 0;
+    std::function<void()> while_looking;
   };
   std::map<std::string, thing> by_target;
   std::function<uint64_t()> missed_checks; ///< as the watcher offers it to probes
@@ -34,6 +35,8 @@ public:
 
   std::vector<probe_finding> look(milliseconds) override {
     ++thing_.looks;
+    if (thing_.while_looking)
+      thing_.while_looking();
     if (thing_.throws)
       throw std::runtime_error{"no such thing"};
     return thing_.findings;
@@ -53,7 +56,8 @@ inline caf::behavior played_thread(caf::stateful_actor<played_thread_state>* sel
   auto real = self->spawn<caf::linked>(looker, number, owner);
   return {
     [=](const look_order& x) {
-      if (dynamic_cast<const played_probe&>(*x.what).hangs())
+      const auto* filter = dynamic_cast<const lateness_filter*>(x.what.get());
+      if (dynamic_cast<const played_probe&>(filter != nullptr ? filter->inner() : *x.what).hangs())
         self->state.held = x;
       else
         self->send(real, x);
@@ -162,6 +166,7 @@ protected:
     watcher_options options;
     options.node = "here";
     options.probes = probes;
+    options.looking = looking;
     options.clock = [this] { return time(); };
     options.make_looker = [this](size_t number, const look_keeper& owner) {
       threads.push_back(keep(system_.spawn(played_thread, number, owner)));
@@ -219,6 +224,7 @@ protected:
       std::count_if(manager.reports.begin(), manager.reports.end(), [](const auto& x) { return x.second.all; }));
   }
 
+  look_plan_options looking;
   played_things things;
   played_manager_state manager;
   std::shared_ptr<memory_series> series = std::make_shared<memory_series>();

@@ -20,6 +20,7 @@ protected:
   /// Lets time pass. Looks end at once, but those at what hangs.
   void advance(milliseconds duration) {
     for (auto end = now + duration;;) {
+      plan.mark_slow_looks(now);
       auto step = plan.next_step(now);
       for (const auto& x : step.looks) {
         looks[x.monitor].push_back(now);
@@ -33,6 +34,8 @@ protected:
       if (!step.looks.empty())
         continue; // somebody may have waited for the thread
       auto next = plan.next();
+      if (next && !hanging.empty())
+        next = std::min(*next, now + 250ms); // as the watcher does while looks run
       if (!next || *next > end) {
         now = end;
         return;

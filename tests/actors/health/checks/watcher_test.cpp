@@ -60,6 +60,98 @@ TEST_F(WatcherTest, AnOverloadIsLeftToTheMonitorOfTheNodeIfThereIsOne) {
   EXPECT_EQ(known("/srv")->status, health_status::no_data);
 }
 
+class LateWatcherTest : public watching {
+protected:
+  void SetUp() override {
+    manager.monitors = {filesystem("/srv"), filesystem("node")};
+    manager.monitors.back().definition.kind = monitor_kind::node;
+    set("/srv", 50);
+    set("node", 50);
+    looking.max_threads = 1'000;
+    start();
+    advance(20s);
+  }
+
+  /// Time passes while no actor runs.
+  void freeze(caf::timespan duration) { coordinator_.clock().advance_time(duration); }
+
+  void await_check() {
+    for (const auto before = service.looks; service.looks == before;)
+      advance(100ms);
+  }
+
+  bool was_ever_unhealthy() const {
+    for (const auto& [when, report] : manager.reports)
+      for (const auto& x : report.resources)
+        if (x.resource_id == "/srv" && x.status != health_status::healthy)
+          return true;
+    return false;
+  }
+
+  played_things::thing& service = things.by_target["/srv"];
+};
+
+TEST_F(LateWatcherTest, ATimeoutWhileTheNodeIsLateIsMissedByTheNode) {
+  service.findings = {{"/srv", {}, "timed out after 4500 ms"}};
+  service.while_looking = [this] { freeze(5s); };
+  await_check();
+  EXPECT_EQ(things.missed_checks(), 0U) << "one stall only repeats the check";
+  await_check();
+  await_check();
+  advance(1s);
+  EXPECT_EQ(things.missed_checks(), 2U);
+  EXPECT_FALSE(was_ever_unhealthy());
+  service.while_looking = nullptr;
+  advance(11s);
+  EXPECT_EQ(known("/srv")->problem, "timed out after 4500 ms");
+  EXPECT_EQ(things.missed_checks(), 2U);
+}
+
+TEST_F(LateWatcherTest, OnlyValuesThatDoNotDependOnTimeCountWhileTheNodeIsLate) {
+  service.while_looking = [this] { freeze(2s); };
+  service.findings = {{"/srv", {{"latency_ms", 2'000, "ms", {}}}, {}}, used("/full", 99)};
+  advance(30s);
+  EXPECT_EQ(known("/srv")->readings.at(0).metric, "used_percent");
+  EXPECT_EQ(known("/full")->status, health_status::critical);
+}
+
+TEST_F(LateWatcherTest, ACheckHangsOnlyForTheTimeInWhichTheNodeWasPunctual) {
+  service.hangs = things.by_target["node"].hangs = true;
+  for (auto i = 0; i < 10; ++i) {
+    freeze(4s);
+    settle();
+  }
+  advance(1s);
+  EXPECT_FALSE(was_ever_unhealthy());
+  EXPECT_GT(things.missed_checks(), 0U);
+  EXPECT_EQ(known("node")->problem.rfind("the node is overloaded", 0), 0U) << known("node")->problem;
+  advance(20s);
+  EXPECT_EQ(known("/srv")->status, health_status::unhealthy);
+}
+
+TEST_F(LateWatcherTest, ThreadsAreAddedOnlyWhileTheNodeIsPunctual) {
+  auto all = manager.monitors;
+  for (auto i = 0; i < 200; ++i) {
+    all.push_back(filesystem("/mnt" + std::to_string(i)));
+    things.by_target[all.back().definition.target].hangs = true;
+  }
+  manager.order(all);
+  advance(20s, 400ms);
+  EXPECT_LE(threads.size(), looking.quick_looks + 1);
+  EXPECT_GT(things.missed_checks(), 0U);
+  advance(2s);
+  EXPECT_GE(threads.size(), 200U);
+}
+
+TEST_F(LateWatcherTest, WithoutAMonitorOfTheNodeALastingOverloadLeavesNoData) {
+  manager.order({manager.monitors.front()});
+  advance(3s);
+  service.findings = {{"/srv", {}, "timed out after 4500 ms"}};
+  service.while_looking = [this] { freeze(5s); };
+  advance(1min);
+  EXPECT_EQ(known("/srv")->status, health_status::no_data);
+}
+
 TEST_F(WatcherTest, ValueAtTheEdgeIsOneChange) {
   manager.monitors = {filesystem("/srv")};
   set("/srv", 79);
