@@ -22,7 +22,7 @@ inline bool is_receiving_state(const cluster_status& cluster, timestamp now) {
 
 inline std::string describe_receiving(partition_id partition, const std::string& sender, double bytes) {
   return "this node is receiving partition " + std::to_string(partition) + " as a Raft snapshot from node " + sender +
-         " (" + std::to_string(static_cast<uint64_t>(std::max(0.0, bytes)) >> 20U) + " MiB so far)";
+         " (at least " + std::to_string(static_cast<uint64_t>(std::max(0.0, bytes)) >> 20U) + " MiB so far)";
 }
 
 } // namespace overwatch

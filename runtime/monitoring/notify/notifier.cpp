@@ -154,7 +154,8 @@ caf::result<test_receiver_reply> notifier_state::test_receiver(const test_receiv
   });
 }
 
-// The end of what a receiver was not told of is no news to it, nor is what comes again within the quiet time.
+// The end of what a receiver was not told of is no news to it, nor is a repetition within the quiet time. An alert that
+// returns is news at once, because the receiver has an all-clear. If it keeps returning, it is sent less often.
 bool notifier_state::is_news(const std::string& receiver, const alert_record& x, milliseconds quiet) {
   auto time = options_.clock();
   auto key = receiver + '\n' + key_of(x);
@@ -165,9 +166,13 @@ bool notifier_state::is_news(const std::string& receiver, const alert_record& x,
     found->second.over = true;
     return true;
   }
-  if (found != told_.end() && time - found->second.fired_at < quiet)
+  constexpr milliseconds flapping_pause = std::chrono::minutes{5};
+  const auto is_recurrence = found != told_.end() && found->second.over;
+  if (is_recurrence)
+    quiet = found->second.is_recurrence ? std::min(quiet, flapping_pause) : milliseconds{0};
+  if (found != told_.end() && quiet.count() > 0 && time - found->second.fired_at < quiet)
     return false;
-  told_[key] = {time, false};
+  told_[key] = {time, false, is_recurrence};
   return true;
 }
 

@@ -19,7 +19,7 @@ struct notifier_options {
   courier_options receivers;
   std::string node;
   uint64_t seed = 1;               ///< of the ids of messages
-  milliseconds quiet{3'600'000};   ///< an alert is said once in this time, however often it comes
+  milliseconds quiet{3'600'000};   ///< an alert that stays open is sent once in this time
   milliseconds first_pause{5'000}; ///< before a message is tried again; doubled each time
   milliseconds longest_pause{300'000};
   size_t max_trials = 8;    ///< that wait for an answer; above it more are refused
@@ -58,6 +58,7 @@ private:
   struct told_alert {
     timestamp fired_at;
     bool over = false;
+    bool is_recurrence = false; ///< it fired after the receiver had been told of an end
   };
 
   template <class Reply, class Answer>

@@ -92,16 +92,35 @@ TEST_F(NotifierTest, UrgentAlertIsToldOnceAnHourAndWhenItIsOver) {
   say(full_disk());
   say(full_disk());
   EXPECT_EQ(server.told(2).size(), 2u) << "it was tried again";
-  say(with_end(full_disk(), night + 60));
-  say(with_end(full_disk(), night + 60));
-  server.told(3);
   seconds_ += 3'599;
   say(full_disk());
-  say(with_end(full_disk(), night + 3'600)); // nobody was told that it was back
+  try_receiver("ops");
+  EXPECT_EQ(server.told(3).size(), 3U);
+  seconds_ += 1;
+  say(full_disk());
+  server.told(4);
+  say(with_end(full_disk(), night + 3'600));
+  say(with_end(full_disk(), night + 3'600));
+  EXPECT_THAT(statuses(server.told(5)), testing::ElementsAre("firing", "firing", "firing", "firing", "resolved"));
+}
+
+TEST_F(NotifierTest, UrgentAlertThatReturnsIsToldAtOnceAndThenEveryFiveMinutes) {
+  outside server{{"web"}};
+  start(server.url());
+  for (size_t round = 0; round < 2; ++round) {
+    say(full_disk());
+    server.told(2 * round + 1);
+    say(with_end(full_disk(), night));
+    server.told(2 * round + 2);
+  }
+  seconds_ += 299;
+  say(full_disk());
+  say(with_end(full_disk(), night + 299)); // nobody was told that it was back
   try_receiver("ops");
   seconds_ += 1;
   say(full_disk());
-  EXPECT_THAT(statuses(server.told(5)), testing::ElementsAre("firing", "firing", "resolved", "firing", "firing"));
+  EXPECT_THAT(statuses(server.told(6)),
+              testing::ElementsAre("firing", "resolved", "firing", "resolved", "firing", "firing"));
 }
 
 TEST_F(NotifierTest, AlertmanagerGetsEveryRepetitionOfAnUrgentAlert) {
@@ -232,7 +251,7 @@ TEST(NodeAlarmsTest, ANodeThatReceivesTheStatePagesOnlyWithoutProgress) {
   auto found = alarms.judge({}, cluster, time_of(530));
   ASSERT_EQ(found.size(), 1U);
   EXPECT_EQ(found[0].metric, "snapshot_stalled");
-  EXPECT_THAT(found[0].message, HasSubstr("from node db1 (5 MiB so far)"));
+  EXPECT_THAT(found[0].message, HasSubstr("from node db1 (at least 5 MiB so far)"));
   cluster.nodes[0].up = false;
   found = alarms.judge({}, cluster, time_of(540));
   ASSERT_EQ(found.size(), 2U);
