@@ -85,9 +85,10 @@ bool router_state::is_leaderless(partition_id partition) const {
   return i != leaderless_since_.end() && self_->clock().now() - i->second >= options_.leader_patience;
 }
 
+// Without its sender, a transfer is no sign of a healthy cluster. The node's alarms follow the same rule.
 std::string router_state::describe_snapshot_wait() const {
   for (const auto& [partition, x] : leaders_)
-    if (!x.receiving_from.empty())
+    if (const auto sender = peers_.find(x.receiving_from); sender != peers_.end() && sender->second.up)
       return describe_receiving(partition, x.receiving_from, x.received_bytes) +
              ". It serves requests when it has the whole state; use another node until then";
   return {};
@@ -95,7 +96,7 @@ std::string router_state::describe_snapshot_wait() const {
 
 caf::error router_state::no_leader(partition_id partition) const {
   if (auto wait = describe_snapshot_wait(); !wait.empty())
-    return make_error(ec::unavailable, std::move(wait));
+    return make_error(ec::unavailable, wait + ". `overwatch cluster status` there shows whether the transfer stalls");
   std::string up = options_.node;
   std::string down;
   for (const auto& [node, peer] : peers_)

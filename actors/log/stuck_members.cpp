@@ -22,9 +22,11 @@ typename Inspector::result_type inspect(Inspector& f, stuck_notice& x) {
 std::string_view reason_for(stuck_cause cause) {
   switch (cause) {
   case stuck_cause::silent:
-    return "it is connected but does not respond to the leader. Check whether its disk hangs";
+    return "it is connected but does not respond to the leader. Check whether its network link is saturated, or its "
+           "disk hangs";
   case stuck_cause::no_acknowledgement:
-    return "it does not acknowledge new entries. Check whether its disk hangs or is full";
+    return "it does not acknowledge new entries. Check whether its network link is saturated, or its disk hangs or is "
+           "full";
   case stuck_cause::no_snapshot_progress:
     return "it needs a Raft snapshot and does not receive it. Check its disk and network";
   case stuck_cause::too_slow:

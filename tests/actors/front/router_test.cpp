@@ -283,6 +283,21 @@ TEST_F(RouterTest, LongWithoutLeaderIsSaid) {
   EXPECT_NE(fault.message.find("unreachable: there"), std::string::npos) << fault.message;
 }
 
+TEST_F(RouterTest, ASnapshotExplainsAMissingLeaderOnlyWhileItsSenderIsUp) {
+  leader_report report;
+  report.receiving_from = "there";
+  caf::anon_send(router_, report);
+  for (const auto is_up : {true, false}) {
+    peer("there", is_up, {});
+    auto stored = send<submit_reply>(one_task());
+    advance(7s, 100ms);
+    ASSERT_TRUE(*stored && !**stored);
+    const auto message = describe((**stored).error()).message;
+    EXPECT_NE(message.find(is_up ? "Raft snapshot from node there" : "unreachable: there"), std::string::npos)
+      << message;
+  }
+}
+
 TEST_F(RouterTest, ReadsAreRepeatedWhenTheConnectionIsLost) {
   auto id = submit("task").id;
   peer("mute", true, keep(play_silent_gateway(system_)));

@@ -103,7 +103,8 @@ void print_partitions(const command_context& context, const json::value& cluster
   groups.print(context.console);
   for (const auto& group : list_of(cluster, "partitions"))
     if (const auto progress = snapshot_progress_of(group); !progress.empty())
-      context.console.out << "partition " << text_of(group, "partition") << " is " << printable(progress) << '\n';
+      context.console.out << "partition " << text_of(group, "partition") << " is " << printable(progress)
+                          << (is_receiving_state(cluster) ? "" : ", but the transfer has stalled") << '\n';
   if (const auto indexing = joined_field(cluster, "indexing"); !indexing.empty())
     context.console.out << "this node is " << printable(indexing) << '\n';
   if (const auto note = note_on_unknown_lag(cluster); !note.empty())
