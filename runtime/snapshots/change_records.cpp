@@ -53,11 +53,11 @@ change_records::change_records(const std::string& store) : directory_{store + "/
 }
 
 void change_records::add_snapshot(const std::string& name, timestamp started, std::vector<std::string> scopes,
-                                  std::vector<std::string> linked, bool is_open) {
+                                  bool is_open) {
   if (snapshots_.count(name) > 0)
     return;
   latest_ = std::max(started, latest_ + std::chrono::microseconds{1});
-  snapshots_.emplace(name, paths_since{latest_, std::move(scopes), is_open, std::move(linked)});
+  snapshots_.emplace(name, paths_since{latest_, std::move(scopes), is_open});
 }
 
 // Pruning compares each record with the snapshots, so it waits for as many drops as there are records.
@@ -92,18 +92,19 @@ bool change_records::needs_record(const std::string& name) const {
   });
 }
 
-std::map<std::string, timestamp> change_records::linked_places(const std::string& name) const {
-  if (!is_open(name) || snapshots_.at(name).linked.empty())
+std::map<std::string, timestamp> change_records::linked_places(const std::string& name,
+                                                               const std::vector<std::string>& targets) const {
+  if (!is_open(name) || targets.empty())
     return {};
-  const auto& own = snapshots_.at(name);
+  const auto started = snapshots_.at(name).started;
   std::map<std::string, timestamp> scopes;
   for (const auto& [other, x] : snapshots_)
     if (other != name)
       for (const auto& scope : x.paths)
-        scopes[scope] = std::max({scopes[scope], own.started, x.is_open ? now() : x.closed});
+        scopes[scope] = std::max({scopes[scope], started, x.is_open ? now() : x.closed});
   std::map<std::string, timestamp> result;
   for (const auto& [scope, since] : scopes)
-    for (const auto& target : own.linked)
+    for (const auto& target : targets)
       if (is_either_within(scope, target)) {
         auto& time = result[is_within(target, scope) ? target : scope];
         time = std::max(time, since);
@@ -112,12 +113,13 @@ std::map<std::string, timestamp> change_records::linked_places(const std::string
 }
 
 // No lock orders a change through a link, so it also concerns the snapshots that were captured during the attempt.
-void change_records::close(const std::string& name, const std::vector<std::string>& paths) {
+void change_records::close(const std::string& name, std::vector<std::string> paths,
+                           const std::vector<std::string>& linked) {
   if (const auto own = snapshots_.find(name); own != snapshots_.end()) {
-    const auto time = own->second.linked.empty() ? own->second.started : latest_ += std::chrono::microseconds{1};
     mark_closed(own->second);
-    write_record(name, time, paths);
-    own->second.linked = {};
+    paths.insert(paths.end(), linked.begin(), linked.end());
+    const auto time = linked.empty() ? own->second.started : latest_ += std::chrono::microseconds{1};
+    write_record(name, time, paths, !linked.empty());
   }
 }
 
@@ -130,14 +132,15 @@ bool change_records::has_later_snapshot(const std::string& name) const {
 void change_records::add_restore(const std::string& name, const std::vector<std::string>& paths) {
   if (const auto own = snapshots_.find(name); own != snapshots_.end())
     mark_closed(own->second);
-  write_record(name, latest_ += std::chrono::microseconds{1}, paths);
+  write_record(name, latest_ += std::chrono::microseconds{1}, paths, false);
 }
 
 // One path for each scope of an older snapshot is enough.
-void change_records::write_record(const std::string& name, timestamp time, const std::vector<std::string>& paths) {
+void change_records::write_record(const std::string& name, timestamp time, const std::vector<std::string>& paths,
+                                  bool is_linked) {
   std::set<std::string> scopes;
   for (const auto& [other, x] : snapshots_)
-    if (!paths.empty() && other != name && x.started < time && (overlaps(name, x.paths) || links_to(name, x.paths)))
+    if (!paths.empty() && other != name && x.started < time && (is_linked || overlaps(name, x.paths)))
       scopes.insert(x.paths.begin(), x.paths.end());
   paths_since record{time, {}};
   for (const auto& scope : scopes) {
@@ -161,12 +164,12 @@ void change_records::erase_record(const std::string& name) {
     ::unlink((directory_ + '/' + name).c_str());
 }
 
-std::vector<std::string> change_records::open_after(const std::string& name) const {
-  std::vector<std::string> result;
+std::map<std::string, bool> change_records::open_beside(const std::string& name) const {
+  std::map<std::string, bool> result;
   if (const auto own = snapshots_.find(name); own != snapshots_.end())
     for (const auto& [other, x] : snapshots_)
-      if (x.is_open && (follows(x, own->second) || (other != name && links_to(other, own->second.paths))))
-        result.push_back(other);
+      if (x.is_open && other != name)
+        result.emplace(other, follows(x, own->second));
   return result;
 }
 
@@ -177,11 +180,6 @@ std::vector<std::string> change_records::recorded_after(const std::string& name)
       if (other != name && follows(x, own->second))
         result.push_back(other);
   return result;
-}
-
-bool change_records::links_to(const std::string& name, const std::vector<std::string>& paths) const {
-  const auto own = snapshots_.find(name);
-  return own != snapshots_.end() && have_common_files(own->second.linked, paths);
 }
 
 bool change_records::overlaps(const std::string& name, const std::vector<std::string>& paths) const {

@@ -26,20 +26,21 @@ public:
   explicit change_records(const std::string& store);
 
   /// Snapshots are ordered as they are added, even if the clock was set back. After a start, add the oldest first.
-  /// `linked` are the places outside the scopes that the attempt can change through links inside them.
-  void add_snapshot(const std::string& name, timestamp started, std::vector<std::string> scopes,
-                    std::vector<std::string> linked, bool is_open);
+  void add_snapshot(const std::string& name, timestamp started, std::vector<std::string> scopes, bool is_open);
   void remove_snapshot(const std::string& name);
 
   /// True if the snapshot is open, and an older one needs to know what its attempt has changed.
   bool needs_record(const std::string& name) const;
 
-  /// The parts of other snapshots' scopes that the open snapshot's attempt can change through links. Each has the time
-  /// after which a change there is not that of another snapshot's own attempt.
-  std::map<std::string, timestamp> linked_places(const std::string& name) const;
+  bool has_other_snapshot(const std::string& name) const { return snapshots_.size() > snapshots_.count(name); }
 
-  /// Closes the snapshot, and records the paths that its attempt has changed.
-  void close(const std::string& name, const std::vector<std::string>& paths);
+  /// The parts of other snapshots' scopes that the open snapshot's attempt can change through links to `targets`. Each
+  /// has the time after which a change there is not that of another snapshot's own attempt.
+  std::map<std::string, timestamp> linked_places(const std::string& name,
+                                                 const std::vector<std::string>& targets) const;
+
+  /// Closes the snapshot, and records the paths that its attempt has changed, in its scopes and through links.
+  void close(const std::string& name, std::vector<std::string> paths, const std::vector<std::string>& linked);
   bool is_open(const std::string& name) const;
 
   /// The snapshot was restored, which has changed these paths. That replaces the changes of its attempt. The paths
@@ -47,8 +48,8 @@ public:
   void add_restore(const std::string& name, const std::vector<std::string>& paths);
   bool has_later_snapshot(const std::string& name) const;
 
-  /// The open snapshots that were captured after this one and overlap with it, or that have links into its scopes.
-  std::vector<std::string> open_after(const std::string& name) const;
+  /// The other open snapshots, each with whether it was captured after this one and overlaps with it.
+  std::map<std::string, bool> open_beside(const std::string& name) const;
 
   /// The snapshots whose attempts or restores have changed something in the scopes of this one since it was captured.
   std::vector<std::string> recorded_after(const std::string& name) const;
@@ -61,13 +62,11 @@ public:
     timestamp started;
     std::vector<std::string> paths;
     bool is_open = false;
-    std::vector<std::string> linked = {}; ///< of an open snapshot
-    timestamp closed = {};                ///< zero before the last start
+    timestamp closed = {}; ///< zero if that was before the last start
   };
 
 private:
-  bool links_to(const std::string& name, const std::vector<std::string>& paths) const;
-  void write_record(const std::string& name, timestamp time, const std::vector<std::string>& paths);
+  void write_record(const std::string& name, timestamp time, const std::vector<std::string>& paths, bool is_linked);
   void erase_record(const std::string& name);
 
   std::string directory_;

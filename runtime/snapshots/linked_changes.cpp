@@ -19,21 +19,43 @@ timestamp to_timestamp(int64_t whole_seconds, int64_t fraction_ns) {
   return timestamp{std::chrono::seconds{whole_seconds}} + std::chrono::microseconds{fraction_ns / 1'000};
 }
 
-} // namespace
-
-std::vector<std::string> outside_targets_of(const manifest& x) {
+std::vector<std::string> link_targets_of(const manifest& x) {
   namespace fs = std::filesystem;
-  std::set<std::string> targets;
+  std::vector<std::string> result;
   for (uint32_t i = 0; i < x.entries.size(); ++i) {
     if (x.entries[i].kind != captured_kind::symlink)
       continue;
     std::error_code failed;
-    auto target = fs::weakly_canonical(fs::path{directory_of(x.path_of(i))} / x.entries[i].target, failed).string();
-    const auto contains_target = [&](const saved_scope& scope) { return is_within(target, scope.path); };
-    if (!failed && std::none_of(x.scopes.begin(), x.scopes.end(), contains_target))
-      targets.insert(std::move(target));
+    const auto target = fs::weakly_canonical(fs::path{directory_of(x.path_of(i))} / x.entries[i].target, failed);
+    if (!failed)
+      result.push_back(target.string());
   }
-  return {targets.begin(), targets.end()};
+  return result;
+}
+
+} // namespace
+
+std::vector<std::string> reachable_targets(const manifest& captured, const path_scanner& scan, uint64_t max_entries) {
+  std::set<std::string> known;
+  std::vector<std::string> result;
+  const auto add_targets = [&](const manifest& x) {
+    for (auto& target : link_targets_of(x)) {
+      const auto contains_target = [&](const saved_scope& scope) { return is_within(target, scope.path); };
+      if (std::none_of(captured.scopes.begin(), captured.scopes.end(), contains_target) && known.insert(target).second)
+        result.push_back(std::move(target));
+    }
+  };
+  add_targets(captured);
+  for (const auto& scope : captured.scopes)
+    if (const auto current = scan(scope.path))
+      add_targets(*current);
+  uint64_t entries = 0;
+  for (size_t i = 0; i < result.size() && entries < max_entries; ++i)
+    if (const auto behind = scan(result[i])) {
+      entries += behind->entries.size();
+      add_targets(*behind);
+    }
+  return result;
 }
 
 std::vector<std::string> paths_changed_after(const manifest& scanned, timestamp since) {

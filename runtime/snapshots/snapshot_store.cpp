@@ -165,20 +165,15 @@ snapshot_records snapshot_store::records_of(const std::string& name) {
 
 // A damaged snapshot is left out: its own operations report it.
 void snapshot_store::load_changes() {
-  std::multimap<timestamp, std::pair<std::string, change_records::paths_since>> found;
+  std::multimap<timestamp, std::pair<stored_snapshot, std::vector<std::string>>> found;
   for (const auto& snapshot : list({}))
     guarded([&] {
-      const auto x = records_of(snapshot.name).read_manifest();
-      if (!x)
-        return;
-      change_records::paths_since paths{x->started, scope_paths_of(*x), !snapshot.keep_until};
-      if (paths.is_open)
-        paths.linked = outside_targets_of(*x);
-      found.insert({x->started, {snapshot.name, std::move(paths)}});
+      if (const auto x = records_of(snapshot.name).read_manifest())
+        found.insert({x->started, {snapshot, scope_paths_of(*x)}});
     });
   auto& changes = changes_.emplace(options_.directory);
   for (auto& [started, x] : found)
-    changes.add_snapshot(x.first, started, std::move(x.second.paths), std::move(x.second.linked), x.second.is_open);
+    changes.add_snapshot(x.first.name, started, std::move(x.second), !x.first.keep_until);
 }
 
 template <class Use>
@@ -207,17 +202,24 @@ std::vector<std::string> snapshot_store::changes_since_capture(const std::string
 
 // A place that cannot be scanned counts as changed.
 std::vector<std::string> snapshot_store::changes_through_links(const std::string& name) {
+  const auto has_other = with_changes([&](change_records& x) { return x.has_other_snapshot(name); });
+  const auto before = has_other ? records_of(name).read_manifest() : std::nullopt;
+  if (!before)
+    return {};
+  std::string store;
+  open_store(store);
+  const auto scan_path = [&](const std::string& path) {
+    std::optional<manifest> found;
+    guarded([&] { found = scan(roots_, {path}, options_.limits, store, [] { return false; }); });
+    return found;
+  };
+  const auto targets = reachable_targets(*before, scan_path, options_.limits.max_entries);
   std::vector<std::string> result;
-  for (const auto& place : with_changes([&](change_records& x) { return x.linked_places(name); })) {
-    std::vector<std::string> paths{place.first};
-    guarded([&] {
-      std::string path;
-      open_store(path);
-      paths = paths_changed_after(scan(roots_, paths, options_.limits, path, [] { return false; }), place.second);
-    });
-    // The scan of a link includes its target, which is a place with a time of its own.
-    std::copy_if(paths.begin(), paths.end(), std::back_inserter(result),
-                 [&](const std::string& path) { return is_within(path, place.first); });
+  for (const auto& [place, since] : with_changes([&](change_records& x) { return x.linked_places(name, targets); })) {
+    const auto scanned = scan_path(place);
+    for (auto& path : scanned ? paths_changed_after(*scanned, since) : std::vector{place})
+      if (is_within(path, place)) // the scan of a link includes its target, which has a time of its own
+        result.push_back(std::move(path));
   }
   return result;
 }
@@ -228,10 +230,9 @@ void snapshot_store::record_changes(const std::string& name) {
     if (!with_changes([&](change_records& x) { return x.is_open(name); }))
       return;
     const auto is_needed = with_changes([&](change_records& x) { return x.needs_record(name); });
-    auto paths = is_needed ? changes_since_capture(name) : std::vector<std::string>{};
-    for (auto& path : changes_through_links(name))
-      paths.push_back(std::move(path));
-    with_changes([&](change_records& x) { x.close(name, paths); });
+    const auto paths = is_needed ? changes_since_capture(name) : std::vector<std::string>{};
+    const auto linked = changes_through_links(name);
+    with_changes([&](change_records& x) { x.close(name, paths, linked); });
   });
 }
 
@@ -239,13 +240,17 @@ void snapshot_store::record_changes(const std::string& name) {
 failure snapshot_store::list_later_changes(const std::string& name, std::vector<std::string>& names) {
   return guarded([&] {
     std::set<std::string> found;
-    for (const auto& other : with_changes([&](change_records& x) { return x.open_after(name); })) {
-      const auto is_in_scope = [&](const std::vector<std::string>& paths) {
-        return with_changes([&](change_records& x) { return x.overlaps(name, paths); });
-      };
-      auto has_changed = true; // if that cannot be determined
-      guarded(
-        [&] { has_changed = is_in_scope(changes_since_capture(other)) || is_in_scope(changes_through_links(other)); });
+    const auto is_in_scope = [&](const std::vector<std::string>& paths) {
+      return with_changes([&](change_records& x) { return x.overlaps(name, paths); });
+    };
+    for (const auto& entry : with_changes([&](change_records& x) { return x.open_beside(name); })) {
+      const auto& other = entry.first;
+      const auto shares_scope = entry.second;
+      auto has_changed = shares_scope; // if that cannot be determined
+      guarded([&] {
+        has_changed =
+          (shares_scope && is_in_scope(changes_since_capture(other))) || is_in_scope(changes_through_links(other));
+      });
       if (has_changed)
         found.insert(other);
     }
@@ -304,12 +309,8 @@ void snapshot_store::capture_once(const std::string& name, const capture_scope& 
     files.keep(); // a commit that fails may still take effect; if not, the next start removes them
   }
   database_.commit(staged);
-  guarded([&] {
-    const auto linked = outside_targets_of(x);
-    with_changes([&](change_records& y) { y.add_snapshot(name, x.started, scope_paths_of(x), linked, true); });
-    if (!linked.empty())
-      wait_for_file_clock(x.started);
-  });
+  guarded([&] { with_changes([&](change_records& y) { y.add_snapshot(name, x.started, scope_paths_of(x), true); }); });
+  wait_for_file_clock(x.started);
   answer(x);
 }
 

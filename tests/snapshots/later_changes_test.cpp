@@ -148,6 +148,27 @@ TEST_P(LinkedChangesTest, AConcurrentAttemptOwnsItsChangesUntilItEnds) {
   EXPECT_EQ(later_changes("second"), names{"writer"});
 }
 
+TEST_F(LaterChangesTest, AWriteThroughNewAndChainedLinksCounts) {
+  make_directory(tree("/site"));
+  make_directory(tree("/shared"));
+  std::filesystem::create_directory_symlink("../app", tree("/shared/uploads"));
+  capture("second", {tree("/site")});
+  std::filesystem::create_directory_symlink("../shared", tree("/site/shared"));
+  std::ofstream{tree("/site/shared/uploads/picture")} << "new";
+  EXPECT_FALSE(store->drop("second"));
+  EXPECT_EQ(later_changes(), names{"second"});
+}
+
+TEST_F(LaterChangesTest, AWriteThroughARedirectedLinkCounts) {
+  std::filesystem::create_directory_symlink("old", tree("/next"));
+  capture("second", {tree("/next")});
+  std::filesystem::remove(tree("/next"));
+  std::filesystem::create_directory_symlink("app", tree("/next"));
+  std::ofstream{tree("/next/upload")} << "new";
+  EXPECT_FALSE(store->drop("second"));
+  EXPECT_EQ(later_changes(), names{"second"});
+}
+
 TEST_F(LaterChangesTest, RecordsEndWithTheLastSnapshotThatNeedsThem) {
   complete("second", "/app", "/app/version");
   EXPECT_FALSE(std::filesystem::is_empty(at.store() + "/changes.d"));
