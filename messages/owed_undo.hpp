@@ -19,6 +19,7 @@ struct owed_undo {
     open,        ///< it has failed, or it waits for something else than the node
     awaits_node, ///< the files are restored as soon as the node is there, and no other task gets them until then
     given_up,
+    awaits_turn, ///< a restore behind an overdue undo or a busy scope; only compensating tasks get its files until then
   };
 
   bool is_compensation = false;

@@ -5,6 +5,7 @@
 #include "actors/state/keys.hpp"
 #include "actors/state/stored_gate.hpp"
 #include "messages/codec.hpp"
+#include "messages/compensation.hpp"
 #include "messages/owed_undo.hpp"
 #include "messages/task_rank.hpp"
 
@@ -290,9 +291,8 @@ wait_reason admission_control::blocked_outside_limits(const task_entry& x) {
       return {wait_cause::gate, *gate};
   if (auto reason = blocked_by_tenant(x))
     return reason;
-  if (has_snapshot_scope(spec) && !scopes_.empty())
-    if (const auto* other = held_scope_among(scopes_for(spec, spec.placement.node)))
-      return {wait_cause::snapshot, *other};
+  if (const auto* other = scope_in_the_way(spec, spec.placement.node))
+    return {wait_cause::snapshot, *other};
   return {};
 }
 
@@ -308,7 +308,7 @@ wait_reason admission_control::blocked_by(const task_entry& x) {
 wait_reason admission_control::blocked_from_start(const task_entry& x, const std::string& node) {
   if (auto reason = blocked_by(x))
     return reason;
-  if (const auto* other = has_snapshot_scope(*x.spec) ? held_scope_among(scopes_for(*x.spec, node)) : nullptr)
+  if (const auto* other = scope_in_the_way(*x.spec, node))
     return {wait_cause::snapshot, *other};
   const auto is_direct = context_.format >= direct_start_format && x.created_in == context_.totals.applied;
   return is_direct && queues_.has(*x.spec) ? wait_reason::from_text(queues_.contested_limit(*x.spec)) : wait_reason{};
@@ -380,6 +380,40 @@ const std::string* admission_control::held_scope_among(const std::vector<std::st
     if (const auto* other = scopes_.overlap(scope))
       return other;
   return nullptr;
+}
+
+// The restore waits for its workflow's compensating tasks, so those must not wait for it.
+const std::string* admission_control::scope_in_the_way(const task_spec& spec, const std::string& node) const {
+  if (!has_snapshot_scope(spec) || (scopes_.empty() && reserved_files_.empty()))
+    return nullptr;
+  const auto scopes = scopes_for(spec, node);
+  if (const auto* held = held_scope_among(scopes); held != nullptr || spec.further.get(compensates))
+    return held;
+  for (const auto& scope : scopes) {
+    if (const auto below = reserved_files_.lower_bound(scope);
+        below != reserved_files_.end() && below->first.compare(0, scope.size(), scope) == 0)
+      return &below->first;
+    for (auto slash = scope.find('/'); slash != std::string::npos; slash = scope.find('/', slash + 1))
+      if (const auto above = reserved_files_.find(scope.substr(0, slash + 1)); above != reserved_files_.end())
+        return &above->first;
+  }
+  return nullptr;
+}
+
+void admission_control::reserve_files(const task_spec& x) {
+  if (const auto owed = owed_undo_of(x); owed && owed->stage == owed_undo::phase::awaits_turn)
+    for (const auto& scope : file_scopes_on(x, owed->node))
+      reserved_files_[scope].insert(x.id);
+}
+
+void admission_control::end_reservation(const task_spec& x, applied_entry& out) {
+  if (const auto owed = owed_undo_of(x); owed && owed->stage == owed_undo::phase::awaits_turn)
+    return;
+  for (auto i = reserved_files_.begin(); i != reserved_files_.end();) {
+    if (i->second.erase(x.id) > 0)
+      free_reason({wait_cause::snapshot, i->first}, out);
+    i = i->second.empty() ? reserved_files_.erase(i) : std::next(i);
+  }
 }
 
 void admission_control::load_scopes() {

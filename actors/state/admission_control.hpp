@@ -93,6 +93,10 @@ public:
   void hold_scopes(const task_entry& x);
   void release_scopes(const task_entry& x, applied_entry& out);
 
+  /// The files of a restore that `awaits_turn` are reserved. Each does nothing unless the task's phase calls for it.
+  void reserve_files(const task_spec& x);
+  void end_reservation(const task_spec& x, applied_entry& out);
+
   /// `value` is the gate's document; null if it was removed.
   void set_gate(const std::string& name, const std::string* value, applied_entry& out);
   void set_tenant(const std::string& fairness_key, bool paused, applied_entry& out);
@@ -107,6 +111,7 @@ public:
   void flushed(uint64_t number) { parked_order_.flushed(number); }
 
 private:
+  const std::string* scope_in_the_way(const task_spec& spec, const std::string& node) const;
   std::vector<std::string> scopes_of_finished(const task_entry& x) const;
   void release_scopes(const std::vector<std::string>& scopes, applied_entry& out);
   uint64_t next_place(const task_spec& spec);
@@ -136,7 +141,8 @@ private:
   std::set<std::string> paused_tenants_;
   std::set<std::string> resuming_tenants_; // a task had to wait behind their parked ones; empty between log entries
   scope_set scopes_;
-  std::set<task_id> rolling_back_; // the finished tasks that hold scopes
+  std::map<std::string, std::set<task_id>> reserved_files_; // by scope; these may overlap
+  std::set<task_id> rolling_back_;                          // the finished tasks that hold scopes
 };
 
 } // namespace overwatch

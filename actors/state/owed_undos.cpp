@@ -37,8 +37,10 @@ owed_undos::owed_undos(partition_context& context, task_table& tasks, admission_
                        workflow_table& workflows, task_lifecycle& lifecycle)
   : context_{context}, tasks_{tasks}, admission_{admission}, workflows_{workflows}, lifecycle_{lifecycle} {
   for (const auto& id : context.ids_with(owing_prefix(context.partition)))
-    if (const auto task = tasks.peek(id))
+    if (const auto task = tasks.peek(id)) {
       owing_[task->spec->task_type].insert(id);
+      admission_.reserve_files(*task->spec);
+    }
 }
 
 // -- what is owed --------------------------------------------------------------
@@ -57,6 +59,7 @@ void owed_undos::owe(task_entry& x, const std::optional<owed_undo>& what) {
 void owed_undos::list(const task_spec& x) {
   auto key = owing_prefix(context_.partition) + row_name(x.id);
   auto& ids = owing_[x.task_type];
+  admission_.reserve_files(x);
   if (!owed_undo_of(x) && ids.erase(x.id) > 0)
     context_.unwritten.erase(key_space::state, std::move(key));
   else if (owed_undo_of(x) && ids.insert(x.id).second)
@@ -124,6 +127,7 @@ bool owed_undos::keeps_snapshot(const task_entry& x) const {
 }
 
 command_result owed_undos::report(task_entry& task, rollback_status status, std::string message, applied_entry& out) {
+  admission_.end_reservation(*task.spec, out);
   task.state.rollback = status;
   task.state.rollback_message = std::move(message);
   tasks_.touch(task);
@@ -226,7 +230,7 @@ command_result owed_undos::run(const overdue_undo_command& x, task_entry& task, 
   if (has_compensating_task(*task.spec))
     owe_compensation(task);
   else if (!task.spec->further.get(undo_owed))
-    owe(task, restore_of(task, owed_phase::open));
+    owe(task, restore_of(task, owed_phase::awaits_turn));
   task.state.rollback_message = x.message;
   tasks_.touch(task);
   return accepted(x.id, state.status);

@@ -280,10 +280,14 @@ class UndoTest(unittest.TestCase):
         self.reject(tasks)
         eventually(lambda: owed(cluster.task(tasks["deploy"])) == [("restore", "s1")])
         self.assertIn(tasks["register"], cluster.get(f"tasks/{tasks['deploy']}/why")["sentence"])
+        successor = cluster.submit(cluster.command(f"cp {self.version} {self.app}/seen", "s1", self.app))
+        eventually(lambda: cluster.get(f"tasks/{successor}/why")["kind"] == "snapshot")
+        cluster.servers[0].kill()  # the reservation of the files must outlast a restart
         cluster.revive()
         self.assertEqual(self.ended(workflow)["compensation"], "done")
         self.settled(tasks["deploy"])
-        self.assertEqual(cluster.read("s1", self.version), "old")
+        self.assert_completes(successor)
+        self.assertEqual([cluster.read("s1", path) for path in (self.version, f"{self.app}/seen")], ["old", "old"])
 
     def test_only_a_rollback_by_hand_erases_a_later_change(self) -> None:
         cluster, barrier = self.cluster, self.cluster.barrier()
