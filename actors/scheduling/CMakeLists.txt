@@ -28,5 +28,6 @@ overwatch_library(actors_scheduling LOOPS
     attempts_workers.cpp
     scheduler_edges.cpp
     scheduler_removals.cpp
+    scheduler_renames.cpp
   LINK overwatch::actors_seams overwatch::actors_state overwatch::actors_interfaces overwatch::actors_events
        overwatch::messages overwatch::config)

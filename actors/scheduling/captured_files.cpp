@@ -53,12 +53,25 @@ void captured_files::restore(const task_id& id, attempt of, done then) {
   forget(id);
   const auto give_up_at = of.is_overdue ? time_point::max() : options_.steady_clock() + options_.restore_limit;
   auto& x = restoring_[id] = {std::move(of), std::move(then), give_up_at};
-  if (links_.is_there(x.node)) {
+  follow_rename(x);
+  if (!links_.is_there(x.node) || (x.started_at && !x.has_completed))
+    hold_node(x);
+  if (links_.is_there(x.node))
     ask(id, x);
-  } else if (x.is_overdue) {
-    x.holds_node = true;
+}
+
+void captured_files::hold_node(restoration& x) {
+  if (!std::exchange(x.holds_node, true))
     links_.count_holds(x.node, 1);
+}
+
+void captured_files::follow_rename(restoration& x) {
+  auto name = links_.current_name(x.node, x.started_at);
+  if (x.holds_node && name != x.node) {
+    links_.count_holds(x.node, -1);
+    links_.count_holds(name, 1);
   }
+  x.node = std::move(name);
 }
 
 void captured_files::forget(const task_id& id) {
@@ -166,18 +179,24 @@ void captured_files::end(const task_id& id, uint64_t request, result how, std::s
 
 void captured_files::put_off(const std::string& node) {
   for (auto& [id, x] : restoring_)
-    if (x.node == node)
+    if (x.node == node) {
       x.request = 0;
+      hold_node(x);
+    }
 }
 
 void captured_files::look() {
   auto time = options_.steady_clock();
   std::vector<task_id> late;
-  for (auto& [id, x] : restoring_)
-    if (x.request == 0 && links_.is_there(x.node))
+  for (auto& [id, x] : restoring_) {
+    if (x.request != 0)
+      continue;
+    follow_rename(x);
+    if (links_.is_there(x.node))
       ask(id, x);
-    else if (x.request == 0 && x.give_up_at <= time)
+    else if (x.give_up_at <= time)
       late.push_back(id);
+  }
   for (const auto& id : late)
     end(id, 0, result::overdue,
         "node " + restoring_.at(id).node + ", which has the snapshot, did not reconnect within " +
@@ -192,8 +211,8 @@ const captured_files::restoration* captured_files::find(const task_id& id) const
 // -- keeping and dropping ------------------------------------------------------
 
 void captured_files::release(const task_spec& spec, const task_state& state) {
-  if (links_.is_there(state.node))
-    links_.release(state.node, {spec.id, kept_until(spec, state, clock_, options_.clock())});
+  if (const auto node = links_.current_name(state.node, state.started_at); links_.is_there(node))
+    links_.release(node, {spec.id, kept_until(spec, state, clock_, options_.clock())});
 }
 
 void captured_files::drop(const std::string& node, const task_id& id) {

@@ -35,9 +35,9 @@ public:
     std::string node;
     std::optional<timestamp> started_at{}; ///< none: a missing snapshot is never taken as lost
     bool has_begun = false;                ///< its handler is known to have run, so it had a snapshot
-    bool is_overdue = false;    ///< no limit applies, and a node that returns starts no task before the restore
-    bool has_completed = false; ///< other tasks may have changed its files since
-    bool is_automatic = false;  ///< it fails instead of erasing such changes
+    bool is_overdue = false;               ///< no limit applies
+    bool has_completed = false;            ///< other tasks may have changed its files since
+    bool is_automatic = false;             ///< it fails instead of erasing such changes
     task_id workflow{};
   };
 
@@ -64,6 +64,9 @@ public:
     std::function<void(const std::string& node, const task_id&,
                        std::function<void(caf::expected<later_changes_reply>)>)>
       later_changes;
+    /// The node that started an attempt may have been renamed since.
+    std::function<std::string(const std::string& node, const std::optional<timestamp>& started_at)> current_name =
+      [](const std::string& node, const std::optional<timestamp>&) { return node; };
   };
 
   /// Something that is being put back.
@@ -78,7 +81,8 @@ public:
   captured_files(options x, const clock_record& clock, links to)
     : options_{std::move(x)}, clock_{clock}, links_{std::move(to)} {}
 
-  /// Puts the files of a task back on the node that ran it, once that is there.
+  /// Puts the files of a task back on the node that ran it, once that is there. If the node is away, or has lost the
+  /// attempt, it gets no task until then.
   void restore(const task_id& id, attempt of, done then);
 
   /// Ends a restore without calling back.
@@ -104,6 +108,8 @@ public:
   void collect(const std::string& node);
 
 private:
+  void hold_node(restoration& x);
+  void follow_rename(restoration& x);
   void ask(const task_id& id, restoration& x);
   void check_later_changes(const task_id& id, uint64_t request, std::vector<task_id> unchecked,
                            std::vector<task_id> found);

@@ -55,7 +55,7 @@ public:
       bool is_removed = false; ///< see `set_server_removed`
       std::optional<timestamp> drain_until;
       uint32_t content_pools = 0;         ///< of `server_pools`
-      int overdue_restores = 0;           ///< nothing starts here before they have run
+      int awaited_restores = 0;           ///< nothing starts here before they have run
       std::set<std::string> closed_gates; ///< by `gate_nodes_setting`
       aged_share aged;
     } work;

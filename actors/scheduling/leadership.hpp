@@ -54,6 +54,7 @@ struct leadership {
   captured_files files;
   rollbacks undone;
   remote_parents parents;
+  bool knows_server_name = false; ///< `only_server_setting` is up to date, or is being updated
   size_t deadline_lookups = 0;    ///< tasks past their deadline that the replica is being asked for
   std::vector<task_id> due_tasks; ///< their timers wait for those lookups
   alarm<timestamp> next_time;     ///< of what waits

@@ -1,5 +1,7 @@
 #include "actors/scheduling/scheduler.hpp"
 
+#include "actors/state/rename_setting.hpp"
+#include "messages/compensation.hpp"
 #include "actors/state/worker_keys.hpp"
 #include "actors/events/task_log.hpp"
 #include "actors/scheduling/explanation.hpp"
@@ -117,6 +119,8 @@ void scheduler_state::take_role(const role_report& x, replica_actor replica) {
   lead_->blockers.expect(x, self_->clock().now());
   if (x.has_work_left)
     lead_->entries.add(continue_command{});
+  if (settings_.count(std::string{only_server_setting}) > 0)
+    follow_server_name();
   load_running(x);
   for (const auto& [name, node] : fleet_.nodes())
     lead_->files.collect(name);
@@ -174,8 +178,11 @@ leadership::links scheduler_state::make_links() {
         snapshotter_of(node), restore_timeout, later_changes_request{id},
         [then](later_changes_reply& x) { then(std::move(x)); }, [then](const caf::error& x) { then(x); });
   };
+  to.files.current_name = [this](const std::string& node, const std::optional<timestamp>& started_at) {
+    return current_node_name(settings_, node, started_at);
+  };
   to.files.count_holds = [this](const std::string& node, int change) {
-    auto& holds = fleet_.at(node).work.overdue_restores;
+    auto& holds = fleet_.at(node).work.awaited_restores;
     holds = std::max(0, holds + change); // a removed edge node is forgotten with its count
   };
   to.files.release = [=](const std::string& node, const release_snapshot& x) { self_->send(snapshotter_of(node), x); };
@@ -491,6 +498,8 @@ void scheduler_state::react(const task_change& change, uint64_t index) {
     release_parked(reason.name); // it may have come back meanwhile
   lead_->driven.watch(change.spec, change.state);
   lead_->undone.follow(change);
+  if (!lead_->knows_server_name && (!change.spec->snapshot.files.empty() || has_compensating_task(*change.spec)))
+    follow_server_name();
   end_attempts(lead_->running.follow(change, format_));
   if (change.kind == change_kind::ended && change.before == task_status::running && fleet_.captures(*change.spec))
     lead_->files.release(*change.spec, change.state);

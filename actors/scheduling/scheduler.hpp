@@ -111,6 +111,7 @@ private:
   void remove_pool(const fleet::address& who);
   void load_removals(const std::string& after = {});
   void use_node_document(const std::string& name, const std::string* value);
+  void follow_server_name();
   void report_demand();
   bool must_watch() const;
   void arm_watch();

@@ -1,5 +1,6 @@
 #include "actors/state/command_replies.hpp"
 #include "actors/state/partition_state.hpp"
+#include "actors/state/rename_setting.hpp"
 #include "actors/state/task_template.hpp"
 #include "messages/compensation.hpp"
 #include "messages/worker.hpp"
@@ -95,7 +96,7 @@ command_result partition_state::run(const compensate_command& x, task_entry& ste
   // A worker only happens to be attached to a node, so its effects are not there.
   const auto ran_on_node = !is_driven(step.state) && !failover_terms_of(step.state.worker);
   if (x.runs_on_node && ran_on_node && spec->placement.node.empty() && spec->placement.labels.empty())
-    spec->placement.node = step.state.node;
+    spec->placement.node = current_node_name(settings_, step.state.node, step.state.started_at);
   spec->further.set(compensates, x.id);
   auto result = lifecycle_.add_task({std::move(spec), undo->payload}, false, out);
   workflows_.begin_compensation(x.id, result.id);

@@ -115,6 +115,34 @@ class HomeTest(unittest.TestCase):
 
             wait_for(lambda x=name: places() == [(x, x, str(node.home))])
 
+    def test_undos_follow_their_server_through_each_renaming(self):
+        node = Node(self)
+        site, undone = node.home / "site", node.home / "undone"
+        site.mkdir()
+        configure(
+            node,
+            f"""snapshots {{ roots = ["{site}"] }}
+            commands {{ deploy {{ argv = ["/bin/touch", "{site}/new"] }}, undo {{ argv = ["/bin/touch", "{undone}"] }} }}
+            """,
+        )
+        deploy = {"payload": {"command": "deploy"}}
+        tasks = [
+            {"name": "files", **deploy, "snapshot": {"files": [str(site)]}},
+            {"name": "effect", **deploy, "depends_on": ["files"], "compensation": {"payload": {"command": "undo"}}},
+            {"name": "soak", "task_type": "noop", "depends_on": ["effect"], "scheduled_at": "+1d"},
+        ]
+        for name in "first", "second", "third":
+            node.arguments = ["--node-drain-timeout=0s", f"--name={name}"]
+            node.start()
+            if name == "first":
+                release = json.dumps({"name": "release", "compensate": True, "tasks": tasks})
+                workflow = node.json("workflow", "submit", "-", text=release)["id"]
+                wait_for(lambda x=workflow: node.json("workflow", "show", x)["tasks"][1]["status"] == "completed")
+            node.run("create-task", "probe", "--type=noop", "--wait")
+        node.run("workflow", "cancel", workflow)
+        wait_for(lambda: node.json("workflow", "show", workflow)["compensation"] == "done")
+        self.assertEqual((list(site.iterdir()), undone.exists()), ([], True))
+
 
 class DeliveryTest(unittest.TestCase):
     def test_reloads_do_not_restart_the_lasting_time(self):

@@ -148,6 +148,20 @@ TEST_F(CapturedFilesTest, OverdueRestoreHasNoLimitAndHoldsItsNodeUntilItEnds) {
   EXPECT_EQ(holds, 0);
 }
 
+TEST_F(CapturedFilesTest, NodeThatWasAwayOrHasLostTheAttemptIsHeldBeforeTheLimitToo) {
+  restore();
+  EXPECT_EQ(holds, 0) << "an attempt that merely fails holds up no other";
+  subject.put_off("far");
+  EXPECT_EQ(holds, 1);
+  restore({"far", now});
+  EXPECT_EQ(holds, 1);
+  asked.back()(restored());
+  EXPECT_EQ(holds, 0);
+  there.clear();
+  restore();
+  EXPECT_EQ(holds, 1);
+}
+
 TEST_F(CapturedFilesTest, MissingSnapshotIsLostOnlyIfTheNodeLostItsSnapshotsAfterTheStart) {
   for (const auto& [since, expected] : {std::pair{now - 1s, result::not_captured}, {now + 1s, result::failed}}) {
     has_snapshots_since = since;
