@@ -10,6 +10,7 @@
 #include "actors/state/edge_documents.hpp"
 #include "actors/state/keys.hpp"
 #include "actors/state/partition_state.hpp"
+#include "actors/state/rename_setting.hpp"
 #include "actors/state/server_document.hpp"
 #include "messages/codec.hpp"
 
@@ -85,8 +86,8 @@ void keep_edge_nodes(const partition_state& machine, timestamp time, std::set<st
     }
 }
 
-// Left running, they would wait for their nodes, and those with file snapshots would fail for lack of them. The state
-// must be flushed.
+// Left running, they would wait for their nodes. A backup has no file snapshots, so a server's task that needs one
+// fails instead of running again on half-changed files. The state must be flushed.
 void interrupt_running(const store& db, partition_id partition, partition_state& machine, timestamp time,
                        std::vector<command>& out) {
   std::set<std::string> types;
@@ -102,6 +103,7 @@ void interrupt_running(const store& db, partition_id partition, partition_state&
       facts.message = "the task was running on node " + task->state.node + " in the cluster that this one replaces";
       facts.excused = true;
       facts.on_edge = offline_allowance_of(task->state.worker).has_value();
+      facts.rollback_failed = !facts.on_edge && !task->spec.snapshot.files.empty();
       auto verdict = decide_attempt(task->spec, task->state, facts, time, 0, 0);
       finish_command finish;
       finish.requeue = verdict.next == attempt_verdict::action::requeue;
@@ -110,6 +112,10 @@ void interrupt_running(const store& db, partition_id partition, partition_state&
       finish.id = task->spec.id;
       finish.fence = task->state.fence;
       finish.kind = verdict.error.kind;
+      if (facts.rollback_failed) {
+        finish.rollback = rollback_status::failed;
+        finish.rollback_message = "its files were not restored before the cluster was replaced";
+      }
       finish.message = std::move(verdict.error.message);
       out.emplace_back(std::move(finish));
     }
@@ -138,6 +144,8 @@ caf::error refound_partition(store& db, partition_id partition, const node_ident
   keep_edge_nodes(machine, options.time, edges, of_edges);
   auto changes = forget_servers(machine, edges, options.time);
   changes.commands.insert(changes.commands.end(), of_edges.begin(), of_edges.end());
+  if (log->members.size() > 1 && machine.settings().count(std::string{only_server_setting}) > 0)
+    changes.commands.emplace_back(setting_command{std::string{only_server_setting}, {}}); // it has grown since
   interrupt_running(db, partition, machine, options.time, changes.commands);
   if (options.forget_more)
     for (auto& x : options.forget_more(machine.documents(), options.time))

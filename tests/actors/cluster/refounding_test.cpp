@@ -4,8 +4,10 @@
 #include "actors/seams/log_codec.hpp"
 #include "actors/state/attempt_verdict.hpp"
 #include "actors/state/edge_documents.hpp"
+#include "actors/state/format.hpp"
 #include "actors/state/keys.hpp"
 #include "actors/state/node_document.hpp"
+#include "messages/owed_undo.hpp"
 #include "tests/actors/state/played_partition.hpp"
 
 #include <gmock/gmock.h>
@@ -112,6 +114,17 @@ TEST_F(RefoundingTest, AnEdgeNodeKeepsItsDrainAndNoCommandOfARolloutStartsAgain)
   EXPECT_EQ(now.find(id_of(2))->state.status, task_status::running) << "its outcome may be in the node's outbox";
   ASSERT_TRUE(decode(*now.documents().find(document_kind::edge, "node/van")->value, van));
   EXPECT_EQ(van.remembers_since, beginning);
+}
+
+TEST_F(RefoundingTest, ATaskWithFilesOwesTheirRestoreInsteadOfRunningAgain) {
+  log({setting_command{std::string{format_setting}, std::to_string(owed_undo_format)}});
+  log({submit(1, [](task_spec& x) { x.snapshot.files = {"/srv/app"}; }), submit(2),
+       start_command{id_of(1), "b", "noop"}, start_command{id_of(2), "b", "noop"}});
+  ASSERT_TRUE(refound());
+  const partition_state now{old_.db, here};
+  EXPECT_EQ(now.find(id_of(1))->state.status, task_status::failed);
+  EXPECT_TRUE(owed_undo_of(now.find(id_of(1))->spec));
+  EXPECT_EQ(now.find(id_of(2))->state.status, task_status::queued);
 }
 
 TEST_F(RefoundingTest, CopyOfAMemberIsRefusedUnlessItIsMeant) {
