@@ -11,6 +11,7 @@
 #include "actors/state/log_level_setting.hpp"
 #include "actors/state/paused_types.hpp"
 #include "actors/state/rename_setting.hpp"
+#include "actors/state/restore_setting.hpp"
 #include "actors/state/tenant_setting.hpp"
 #include "config/log/log.hpp"
 #include "messages/guarded_name.hpp"
@@ -113,7 +114,8 @@ settings_reply setting_answers::in_force(const scheduler_status& status) const {
   settings_reply reply{gateway_.options.settings};
   for (const auto& [key, value] : status.settings)
     if (key != "dispatch" && key != cancel_running_setting && key != format_setting && key != access_setting &&
-        !gate_of_setting(key) && !removed_edge(key) && !tenant_of_setting(key) && !is_rename_setting(key))
+        !gate_of_setting(key) && !removed_edge(key) && !tenant_of_setting(key) && !is_rename_setting(key) &&
+        !restoring_node(key))
       reply.values[key] = value;
   return reply;
 }

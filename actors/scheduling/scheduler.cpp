@@ -1,6 +1,7 @@
 #include "actors/scheduling/scheduler.hpp"
 
 #include "actors/state/rename_setting.hpp"
+#include "actors/state/restore_setting.hpp"
 #include "messages/compensation.hpp"
 #include "actors/state/worker_keys.hpp"
 #include "actors/events/task_log.hpp"
@@ -184,6 +185,9 @@ leadership::links scheduler_state::make_links() {
   to.files.count_holds = [this](const std::string& node, int change) {
     auto& holds = fleet_.at(node).work.awaited_restores;
     holds = std::max(0, holds + change); // a removed edge node is forgotten with its count
+    const auto is_shared = options_.partition == control_partition && lead_->partitions > 1;
+    if (is_shared && format_ >= owed_undo_format && holds == (change > 0 ? 1 : 0))
+      lead_->entries.add(setting_command{restoring_setting(node), holds > 0 ? "1" : ""});
   };
   to.files.release = [=](const std::string& node, const release_snapshot& x) { self_->send(snapshotter_of(node), x); };
   to.files.list = [=](const std::string& node, const auto& then) {
@@ -218,6 +222,10 @@ void scheduler_state::load_running(const role_report& x) {
     for (const auto& [name, node] : fleet_.nodes())
       if (node.shared)
         lead_->demands.answer(node);
+    if (options_.partition == control_partition) // an earlier leader may have ended a restore, but not its setting
+      for (const auto& [key, value] : settings_)
+        if (const auto node = restoring_node(key); node && fleet_.at(*node).work.awaited_restores == 0)
+          lead_->entries.add(setting_command{key, {}});
     arm_watch();
     schedule_send();
   };
@@ -343,6 +351,7 @@ void scheduler_state::answer_settled() {
 // -- settings ------------------------------------------------------------------
 
 void scheduler_state::use_setting(const std::string& key, const std::string& value) {
+  const auto was_set = settings_.count(key) > 0;
   if (value.empty())
     settings_.erase(key);
   else
@@ -373,6 +382,11 @@ void scheduler_state::use_setting(const std::string& key, const std::string& val
         lead_->entries.add(std::move(cancel));
   } else if (auto edge = removed_edge(key)) {
     set_removed(*edge, !value.empty());
+  } else if (auto held = restoring_node(key)) {
+    if (options_.partition != control_partition && was_set == value.empty()) {
+      auto& holds = fleet_.at(*held).work.awaited_restores;
+      holds = std::max(0, holds + (was_set ? -1 : 1));
+    }
   } else if (auto node = drained_node(key)) {
     if (value.empty())
       fleet_.end_drain(*node);

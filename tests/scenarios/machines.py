@@ -42,7 +42,7 @@ class Barrier:
 class Machines:
     """Each node has a mount namespace in which `root` is its own directory `files`. Scripts start in `root`."""
 
-    def __init__(self, binary: str, restore_limit: str, edge_allowance: str) -> None:
+    def __init__(self, binary: str, restore_limit: str, edge_allowance: str, partitions: int = 1) -> None:
         warnings.simplefilter("ignore", ResourceWarning)  # processes end with the namespace
         self.home = Path(tempfile.mkdtemp(prefix="overwatch-undo-")).resolve()
         self.root, self.shared = self.home / "root", self.home / "shared"
@@ -56,7 +56,7 @@ class Machines:
             commands {{ script {{ argv = ["sh", "{self.shared}/run"], directory = "{self.root}" }} }}
         """
         server = f"""{common}
-            cluster {{ nodes = {MEMBERS} }}
+            cluster {{ nodes = {MEMBERS}, partitions = {partitions} }}
             tasks {{ generation-interval = 0s, max-lost = 100 }}
         """
         self.servers = [Server(binary, self.home / f"s{n}", server, n) for n in (1, 2, 3)]

@@ -327,6 +327,24 @@ class UndoTest(unittest.TestCase):
         self.assertIn("only servers run tests", refusal.exception.__notes__[0])
 
 
+class PartitionsTest(unittest.TestCase):
+    def test_no_partition_starts_a_task_before_an_owed_restore(self) -> None:
+        cluster = Machines(OVERWATCH, restore_limit="2s", edge_allowance="1h", partitions=4)
+        self.addCleanup(cluster.remove)
+        cluster.start()
+        node, barrier = cluster.followers()[0], cluster.barrier()
+        for name in range(300):  # the restore takes longer than a start
+            cluster.write(node, f"app/{name}", "old")
+        deploy = cluster.submit(cluster.command(f"rm app/*; {barrier.script}", node, "app"))
+        eventually(barrier.arrivals)
+        cluster.nodes[node].kill()
+        self.assertEqual(owed(cluster.outcome(deploy)), [("restore", node)])
+        reader = cluster.command("test $(cat app/* | wc -l) = 300", node, name="reader", retry={"max_attempts": 1})
+        readers = [cluster.call("POST", "tasks", reader)["id"] for _ in range(8)]  # ids of the node's choice are spread
+        cluster.revive()
+        self.assertEqual([cluster.outcome(task)["status"] for task in readers], ["completed"] * 8)
+
+
 if __name__ == "__main__":
     isolate()
     unittest.main(argv=[sys.argv[0], *sys.argv[2:]])
