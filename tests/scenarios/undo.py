@@ -332,6 +332,8 @@ class PartitionsTest(unittest.TestCase):
         cluster = Machines(OVERWATCH, restore_limit="2s", edge_allowance="1h", partitions=4)
         self.addCleanup(cluster.remove)
         cluster.start()
+        for each in cluster.nodes.values():
+            self.addCleanup(each.kill)  # the other cases use the same addresses
         node, barrier = cluster.followers()[0], cluster.barrier()
         for name in range(300):  # the restore takes longer than a start
             cluster.write(node, f"app/{name}", "old")
