@@ -122,7 +122,10 @@ class HomeTest(unittest.TestCase):
         configure(
             node,
             f"""snapshots {{ roots = ["{site}"] }}
-            commands {{ deploy {{ argv = ["/bin/touch", "{site}/new"] }}, undo {{ argv = ["/bin/touch", "{undone}"] }} }}
+            commands {{
+              deploy {{ argv = ["/bin/touch", "{site}/new"] }}
+              undo {{ argv = ["/bin/touch", "{undone}"] }}
+            }}
             """,
         )
         deploy = {"payload": {"command": "deploy"}}

@@ -47,7 +47,8 @@ std::vector<std::string> former_mount_points(const repository& to, const manifes
       if (is_root_inode(before.inode) || (exists && is_outermost && was_hidden(before, st, last.started)))
         result.push_back(before.path);
     }
-  } catch (const repository_damaged&) { // verify reports it, and it must not prevent a new backup
+  } catch (const repository_damaged&) {
+    return result; // verify reports the damage, and it must not prevent a new backup
   }
   return result;
 }

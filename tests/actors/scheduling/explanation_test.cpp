@@ -15,6 +15,7 @@ protected:
   static captured_files::links no_nodes() {
     captured_files::links x;
     x.is_there = [](const std::string&) { return false; };
+    x.count_holds = [](const std::string&, int) {};
     return x;
   }
 
