@@ -27,8 +27,7 @@ namespace overwatch {
 
 namespace {
 
-constexpr auto page_timeout = std::chrono::seconds{60}; // of what replicas and snapshotters read
-constexpr auto page_pause = std::chrono::seconds{1};    // after one that did not come
+constexpr auto page_pause = std::chrono::seconds{1}; // after one that did not come
 constexpr auto confirm_timeout = std::chrono::seconds{1};
 constexpr auto parents_timeout = std::chrono::seconds{10};
 constexpr auto task_timeout = std::chrono::seconds{10}; // of an answer to why

@@ -64,6 +64,8 @@ public:
   void watch();
 
 private:
+  static constexpr std::chrono::seconds page_timeout{60}; // of what replicas and snapshotters read
+
   using propose_promise = caf::typed_response_promise<propose_reply>;
 
   /// Asks; the answer is heard while this leadership lasts.

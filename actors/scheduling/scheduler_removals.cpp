@@ -10,7 +10,7 @@ namespace overwatch {
 void scheduler_state::load_removals(const std::string& after) {
   if (options_.partition != control_partition || options_.node.empty())
     return;
-  self_->request(lead_->replica, caf::infinite, documents_request{document_kind::node, {}, after})
+  self_->request(lead_->replica, page_timeout, documents_request{document_kind::node, {}, after})
     .then(
       [this, number = lead_->number](const document_page& page) {
         if (!lead_ || lead_->number != number)

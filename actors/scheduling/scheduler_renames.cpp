@@ -31,7 +31,7 @@ void scheduler_state::follow_server_name() {
     changes.commands.emplace_back(setting_command{key, only});
     lead_->entries.add(std::move(changes), [](const caf::expected<propose_reply>&) {}); // else the next leader does it
   };
-  self_->request(lead_->replica, caf::infinite, group_request{})
+  self_->request(lead_->replica, page_timeout, group_request{})
     .then(
       [this, record, number = lead_->number](const group_status& group) {
         if (lead_ && lead_->number == number)

@@ -74,7 +74,7 @@ std::string task_resumption::why_not_resumable(const task_id& id, bool force) {
   if (!force && context_.format < entity_format && steps_.has_cleaned_up_kept_step(id))
     return "a cleanup of task " + to_string(id) + " has run, and may have removed what its earlier steps created: " +
            "retry that task with `fresh` to start over, or with `force` to keep those steps";
-  if (steps_.is_partly_undone(id) && !(context_.format >= step_keys_format && owes_nothing(tasks_, steps_, id))) {
+  if (steps_.is_partly_undone(id) && (context_.format < step_keys_format || !owes_nothing(tasks_, steps_, id))) {
     const auto& all = *steps_.summary(id);
     const auto& child = all.settlement.awaited_child;
     return "the rollback of task " + to_string(id) + " has not undone " + steps_.owed_names(id) + ": retry " +

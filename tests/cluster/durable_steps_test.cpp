@@ -296,7 +296,7 @@ protected:
         step.duration = milliseconds{1};
       if (!is_killed) {
         const auto times = writes_[{x.id, step.kind, step.name, step.operation}]++;
-        const auto page = times > 0 ? cluster_->request(x) : step_page{};
+        auto page = times > 0 ? cluster_->request(x) : step_page{};
         if (times > 1)
           return page;
       }
