@@ -41,7 +41,8 @@ std::string fix_for_unreadable(const std::string& path, int error) {
   std::string pattern;
   for (const auto c : path_to_text(path))
     pattern += std::string_view{"*?[{"}.find(c) != std::string_view::npos ? std::string{'\\', c} : std::string{c};
-  const auto exclusion = "--exclude " + strings::shell_quoted(pattern);
+  const auto exclusion =
+    "--exclude " + strings::shell_quoted(pattern) + " (for a schedule: exclude in its payload, or backup.exclude)";
   if (error != EACCES && error != EPERM)
     return "Repair it, or add " + exclusion;
   return "Add " + exclusion + ", or let the node read it: " + how_to_grant_reading;

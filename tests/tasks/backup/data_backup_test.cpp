@@ -79,8 +79,9 @@ TEST_F(DataBackupTest, AnUnreadableFileFailsTheTaskNamesTheFixAndRemovesNothing)
   ASSERT_EQ(run(nightly).kind, violation::none);
   ASSERT_EQ(::chmod(tree("/key").c_str(), 0), 0);
   const auto error = refusal(nightly);
-  for (const auto& part : {"INCOMPLETE: 1 path could not be read (" + tree("/key") + ": Permission denied)",
-                           "--exclude '" + tree("/key") + "'", std::string{"CAP_DAC_READ_SEARCH"}})
+  for (const auto& part :
+       {"INCOMPLETE: 1 path could not be read (" + tree("/key") + ": Permission denied)",
+        "--exclude '" + tree("/key") + "'", std::string{"exclude in its payload"}, std::string{"CAP_DAC_READ_SEARCH"}})
     EXPECT_NE(error.find(part), std::string::npos) << error;
   EXPECT_FALSE(result.at("complete").as_bool());
   EXPECT_NE(error.find(result.at("fix").as_string().c_str()), std::string::npos);
