@@ -29,7 +29,7 @@ caf::error unreadable(partition_id partition, const char* what);
 /// Calls `visit` with all entries from `first` on, in their order, until it answers with an error.
 template <class Visit>
 caf::error each_entry(const store& db, partition_id partition, uint64_t first, Visit visit) {
-  constexpr size_t read_bytes = 4ULL << 20; // at once
+  constexpr size_t read_bytes = 256ULL << 10; // at once; the allocator keeps this much afterwards
   auto read = make_entry_reader(db, partition);
   for (;;) {
     auto some = read(first, UINT64_MAX - 1, read_bytes);

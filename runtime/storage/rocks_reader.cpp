@@ -39,6 +39,7 @@ public:
       return;                                            // an empty range needs no iterator
     rocksdb::SetPerfLevel(rocksdb::PerfLevel::kDisable); // of this thread; the counters cost a tenth of a scan
     auto options = read_options(snapshot);
+    options.fill_cache = space != key_space::log; // entries are read once, and would displace the state's blocks
     options.iterate_lower_bound = &first_slice_;
     options.iterate_upper_bound = &last_slice_;
     iterator_.reset(database.db->NewIterator(options, database.family(space)));
