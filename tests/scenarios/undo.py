@@ -15,6 +15,19 @@ from waiting import eventually
 OVERWATCH = os.path.abspath(sys.argv[1])
 
 
+def move_leadership(cluster: Machines) -> None:
+    """Makes the only live follower the leader of the control partition."""
+    [successor] = cluster.followers()
+
+    def has_moved() -> bool:
+        if cluster.leader() == successor:
+            return True
+        cluster.is_refused("POST", "cluster/partitions/0/transfer", {"node": successor})  # until it has caught up
+        return False
+
+    eventually(has_moved)
+
+
 class UndoTest(unittest.TestCase):
     """The cases share one cluster. Each has its own directory `app`, and leaves nothing owed."""
 
@@ -155,7 +168,7 @@ class UndoTest(unittest.TestCase):
         self.assertEqual((owed(record), record["rollback"]), ([], "failed"))
         self.assertIn("repaired by hand", record["rollback_message"])
 
-        self.move_leadership()
+        move_leadership(cluster)
         self.assert_owes(task, "restore", node)
         self.assert_first_users_see(node, "old")
         self.assertEqual(self.settled(task)["rollback"], "done")
@@ -163,17 +176,6 @@ class UndoTest(unittest.TestCase):
         self.assertEqual(cluster.read(node, spare), "repaired")
         self.assertTrue(cluster.is_refused("POST", f"tasks/{abandoned}/rollback", {}))
         eventually(lambda: not cluster.has_alert())
-
-    def move_leadership(self) -> None:
-        cluster, [successor] = self.cluster, self.cluster.followers()
-
-        def has_moved() -> bool:
-            if cluster.leader() == successor:
-                return True
-            cluster.is_refused("POST", "cluster/partitions/0/transfer", {"node": successor})  # until it has caught up
-            return False
-
-        eventually(has_moved)
 
     def test_a_lost_snapshot_fails_its_task(self) -> None:
         cluster, node = self.cluster, self.cluster.followers()[0]
@@ -343,6 +345,7 @@ class PartitionsTest(unittest.TestCase):
         self.assertEqual(owed(cluster.outcome(deploy)), [("restore", node)])
         reader = cluster.command("test $(cat app/* | wc -l) = 300", node, name="reader", retry={"max_attempts": 1})
         readers = [cluster.call("POST", "tasks", reader)["id"] for _ in range(8)]  # ids of the node's choice are spread
+        move_leadership(cluster)  # the next leader must keep the node waiting, and release it
         cluster.revive()
         self.assertEqual([cluster.outcome(task)["status"] for task in readers], ["completed"] * 8)
 
