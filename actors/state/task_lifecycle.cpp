@@ -285,6 +285,10 @@ command_result task_lifecycle::run(const finish_command& x, task_entry& task, ap
     remember_attempt(task, status_after(x, state.cancel_requested), {x.kind, x.message}, x.log_lines);
   settle_rollback(task, x, out);
   const auto keeps = context_.format >= settlement_format && (keeps_locks(*task.spec) || (wait && wait->keeps_locks));
+  if (keeps && context_.format >= lock_order_format && !task.spec->further.get(has_kept_locks))
+    for (const auto& id : steps_.open_children(x.id)) // they may now pass the tasks that wait for its locks
+      if (const auto* child = tasks_.lookup(id); child != nullptr && !locks_of(*child->spec).empty())
+        admission_.recheck(*child);
   if (keeps)
     admission_.begin_keeping(task);
   admission_.release(task, out);

@@ -100,6 +100,22 @@ TEST_F(KeptLocksTest, OnlyTheChildPassesTheTasksThatWaitForItsParent) {
   EXPECT_THAT(run_all(), ElementsAre(4, 1, 2, 3));
 }
 
+TEST_F(KeptLocksTest, ChildPassesWithoutATimerWhenItsParentSuspends) {
+  use_format(lock_order_format);
+  add(1, "a", true);
+  add(2, "a", true);
+  add(3, "ab");
+  for (const uint64_t parent : {1, 2}) {
+    start(parent);
+    await_child(parent, parent + 3, "b");
+    ASSERT_EQ(waits_for(parent + 3), "");
+    for (const auto n : {parent + 3, parent}) {
+      start(n);
+      end(n);
+    }
+  }
+}
+
 TEST_F(KeptLocksTest, GrandchildPassesATaskThatWaitsBehindAnother) {
   use_format(lock_order_format);
   add(1, "a", true);
