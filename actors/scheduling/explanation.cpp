@@ -460,20 +460,23 @@ void explain_starvation(const task_record& record, const scheduler_view& by, why
             by.nodes.competes(spec.task_type, key, *other.pool, other.demand.takes_resources()));
   };
   const auto running = by.running.ids();
-  // The tasks that have used up a rate may have ended.
-  const auto may_be_overtaken = spec.importance < priority::normal && limits.size() > 1 && limits.back().is_rate() &&
-                                by.now - *record.state.queued_at >= long_wait;
+  const auto has_waited = by.now - *record.state.queued_at >= long_wait;
+  const auto locks = locks_of(spec).size();
   if (std::any_of(running.begin(), running.end(), has_overtaken))
     reply.sentence += " Tasks of lower priority keep taking its limits or slots";
-  else if (may_be_overtaken)
-    reply.sentence += " Tasks of lower priority can take its limits";
+  else if (has_waited && spec.importance < priority::normal && limits.size() > 1 && limits.back().is_rate())
+    reply.sentence += " Tasks of lower priority can take its limits"; // those that have used up the rate may have ended
+  else if (has_waited && locks > 0 && limits.size() > locks + 1)
+    reply.sentence += " It holds up the younger tasks under its lock, and other tasks can take its limits";
   else
     return;
   reply.sentence += ", because it needs all of them at once and none is kept free for it.";
   auto has_number = [](const shared_limit& x) { return record_of_limit(x.reason).kind != limit_kind::exclusive; };
   if (const auto own = std::find_if(limits.begin(), limits.end(), has_number); own != limits.end())
     reply.sentence += " Submit such tasks with a larger number as the limit of " + own->reason + '.';
-  if (reply.kind == wait_kind::slot || std::none_of(limits.begin(), limits.end(), has_number))
+  else if (limits.size() > 1)
+    reply.sentence += " With the priority of those tasks, it would start in arrival order.";
+  if (reply.kind == wait_kind::slot || (limits.size() == 1 && !has_number(limits.front())))
     reply.sentence += " Workers of its own would help.";
 }
 

@@ -207,6 +207,34 @@ TEST_F(LockOrderTest, WhyExplainsAnUrgentTaskThatLowerPrioritiesOvertake) {
   EXPECT_THAT(sentence(), testing::AllOf(HasSubstr("lower priority keep taking"), HasSubstr("larger number")));
 }
 
+TEST_F(LockOrderTest, WhyAdvisesNoWorkersForATaskThatStarvesOnTwoLocks) {
+  const auto pool = offer("noop", 9);
+  for (const auto* name : {"account", "ledger"})
+    submit_many(3, [=](task_spec& x, size_t) { x.resources.exclusive = {name}; });
+  advance(1s);
+  const auto urgent = submit("transfer", [](task_spec& x) {
+    x.importance = priority::critical;
+    x.resources.exclusive = {"account", "ledger"};
+  });
+  advance(1s);
+  finish(take_assigned(pool).at(0));
+  EXPECT_THAT(ask<why_reply>(gateway_handle, why_request{urgent.id}).sentence,
+              testing::AllOf(HasSubstr("With the priority of those tasks"), testing::Not(HasSubstr("Workers"))));
+}
+
+TEST_F(LockOrderTest, WhyExplainsAFrontThatNeedsTwoBusyLimits) {
+  offer("noop", 9);
+  submit_many(9, keyed("db", 2));
+  submit_many(9, [](task_spec& x, size_t) { x.rate = {"mail", 1, 1h}; });
+  const auto front = submit("receipt", with_lock("noop", [](task_spec& x) {
+                              x.concurrency = {"db", 2};
+                              x.rate = {"mail", 1, 1h};
+                            }));
+  wait(6s);
+  EXPECT_THAT(ask<why_reply>(gateway_handle, why_request{front.id}).sentence,
+              testing::AllOf(HasSubstr("holds up the younger tasks"), HasSubstr("larger number")));
+}
+
 // There are more tasks than one log entry converts, and the node restarts in between.
 TEST(LockUpgradeTest, TasksOfTheEarlierFormatGetTheirOrderAndShareOneQueue) {
   constexpr uint64_t accounts = 600;
