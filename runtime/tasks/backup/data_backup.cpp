@@ -219,19 +219,26 @@ private:
     options.progress = progress(1, 99);
     options.stop = stop();
     auto which = from.read_backup(request_.backup);
-    auto counts = restore_backup(from, which, options, problems);
+    const auto warning = incompleteness_warning(from, which);
+    if (!warning.empty()) // first, because only the first problems are shown
+      problems.add(problem_kind::incomplete, "backup " + which.id, warning);
+    const auto suffix = warning.empty() ? "" : "; " + warning;
+    backup::restore_counts counts;
+    try {
+      counts = restore_backup(from, which, options, problems);
+    } catch (const backup_failed& error) { // a path may be missing because the backup could not read it
+      if (suffix.empty())
+        throw;
+      throw backup_failed{error.what() + suffix, error.retryable()};
+    }
     auto result = result_on(from);
     result["backup"] = which.id;
+    result["complete"] = warning.empty();
     result["target"] = printable_path(options.target);
     result["dry_run"] = request_.dry_run;
     add(result, counts);
     auto failed = problems.count(problem_kind::damaged) + problems.count(problem_kind::failed);
-    auto summary = summary_of(counts, problems, request_.dry_run);
-    if (const auto warning = incompleteness_warning(from, which); !warning.empty()) {
-      problems.add(problem_kind::incomplete, "backup " + which.id, warning);
-      summary += "; " + warning;
-    }
-    return finish(std::move(result), summary, problems, failed == 0);
+    return finish(std::move(result), summary_of(counts, problems, request_.dry_run) + suffix, problems, failed == 0);
   }
 
   /// Empty if the backup is complete.

@@ -223,6 +223,10 @@ TEST_F(DataBackupTest, ARunWithoutASourceFailsRemovesNothingAndIsMarked) {
   restoring_latest["target"] = target();
   ASSERT_EQ(run(restoring_latest).kind, violation::none);
   EXPECT_NE(result.at("summary").as_string().find("the newest complete backup is " + complete), std::string::npos);
+  EXPECT_FALSE(result.at("complete").as_bool());
+  EXPECT_EQ(result.at("problems").at("first").at(0).at("kind").as_string(), "incomplete");
+  restoring_latest["paths"] = json::array{uploads + "/photo"};
+  EXPECT_NE(refusal(restoring_latest).find("the newest complete backup is " + complete), std::string::npos);
 }
 
 TEST_F(DataBackupTest, ABusyRepositoryIsTriedAgainLater) {
