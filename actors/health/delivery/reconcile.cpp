@@ -300,7 +300,10 @@ void plan_notifications(const receiver_rule& to, const std::vector<const deliver
   for (auto& [group, members] : group_entries(to, ripe_entries(verdicts, now), now)) {
     auto rank = [&](const notice_entry& x) { return std::tuple{x.wish.due > now, x.wish.why, x.alert->record.id}; };
     std::sort(members.begin(), members.end(), [&](const auto& x, const auto& y) { return rank(x) < rank(y); });
-    members.resize(std::min({members.size(), to.most_alerts, budget})); // the others follow in the next pass
+    members.resize(std::min(members.size(), to.most_alerts));  // the others follow in the next pass
+    if (members.size() > budget && !out.notifications.empty()) // each part would open an incident of its own
+      return;
+    members.resize(std::min(members.size(), budget));
     budget -= members.size();
     if (members.empty())
       return;

@@ -48,6 +48,19 @@ TEST_F(MessagePlanTest, EverythingThatWaitsGoesIntoOneNotification) {
   EXPECT_EQ(contents(), texts{"mail cluster: d -a -old"});
 }
 
+TEST_F(MessagePlanTest, ManyReceiversEachGetALargeOutageInOneNotification) {
+  receivers.clear();
+  for (int i = 0; i < 12; ++i)
+    receivers.push_back({"pager" + std::to_string(i)});
+  lead();
+  for (int i = 0; i < 90; ++i) // more than 1,000 alerts in all notifications, which takes two passes
+    set("shop" + std::to_string(i), health_status::unhealthy);
+  advance(1min);
+  EXPECT_THAT(told, testing::SizeIs(receivers.size()));
+  for (const auto& x : told)
+    EXPECT_EQ(x.alerts.size(), 90U) << x.receiver;
+}
+
 TEST_F(MessagePlanTest, WebhookGetsAnAlertInTheGroupInWhichItFired) {
   receivers[0].tracks_groups = true;
   lead();
