@@ -166,7 +166,7 @@ std::string count_line(const alert_message& x) {
       name.front() = static_cast<char>(name.front() - 'A' + 'a');
       result += (result.empty() ? "" : ", ") + std::to_string(found->second) + " " + name;
     }
-  return x.left_out == 0 ? result : result + ", " + std::to_string(x.left_out) + " more";
+  return x.left_out == 0 ? result : std::to_string(x.alerts.size() + x.left_out) + " alerts, including " + result;
 }
 
 std::string place_of(const alert_record& x) {
@@ -218,31 +218,34 @@ std::string more_line(uint64_t count) { return std::to_string(count) + " more: o
 
 /// `reason` is added beyond `max_bytes`.
 std::string names_and_details(const alert_message& x, size_t max_bytes, const std::string& reason) {
-  const auto total = x.alerts.size() + x.left_out;
+  const auto listed = x.alerts.size();
+  const auto total = listed + x.left_out;
   auto names = names_of(x.alerts, true, max_bytes / 2);
-  if (names.count < total)
+  if (names.count < listed)
     names = names_of(x.alerts, false, max_bytes);
-  if (names.count < total) {
+  if (x.left_out > 0)
+    names.lines += more_line(x.left_out);
+  if (names.count < listed || names.lines.size() > max_bytes) {
     names = names_of(x.alerts, false, max_bytes - std::min(max_bytes, more_line(total).size()));
     return names.lines + reason + more_line(total - names.count);
   }
   const std::string details_of_rest = "Details of ";
   const auto room = max_bytes - std::min(max_bytes, details_of_rest.size() + more_line(total).size());
   auto result = names.lines + "\n";
-  auto rest = total;
+  auto rest = listed;
   for (const auto& alert : x.alerts) {
     auto block = headline_of(alert) + "\n" + details_of(alert, x.web_ui, x.context_of(alert)) + "\n";
     if (constexpr size_t shortest_block = 100;
-        rest == total && result.size() + shortest_block <= room && result.size() + block.size() > room)
+        rest == listed && result.size() + shortest_block <= room && result.size() + block.size() > room)
       block = shortened(block, room - result.size() - 1) + "\n";
     if (result.size() + block.size() > room)
       break;
     result += block;
     --rest;
   }
-  if (rest == total)
+  if (rest == listed)
     return names.lines + reason + (names.lines.size() <= room ? "Details: overwatch alerts\n" : "");
-  return result + reason + (rest == 0 ? "" : details_of_rest + more_line(rest));
+  return result + reason + (rest == 0 ? "" : details_of_rest + more_line(rest + x.left_out));
 }
 
 } // namespace

@@ -68,7 +68,9 @@ TEST(NotificationTest, PayloadIsBounded) {
             "");
   EXPECT_EQ(read.alerts.size(), max_told_alerts);
   EXPECT_EQ(read.left_out, 50u);
-  EXPECT_THAT(text_of(read, 4'000), HasSubstr("more: overwatch alerts"));
+  EXPECT_THAT(title_of(read), HasSubstr("150 alerts, including 100 critical"));
+  EXPECT_THAT(text_of(read, 4'000), HasSubstr("\n50 more: overwatch alerts"));
+  EXPECT_THAT(text_of(read, 4'000), HasSubstr("The disk")) << "there is room for the first causes";
 }
 
 TEST(NotificationTest, OtherPayloadsAreRefused) {
