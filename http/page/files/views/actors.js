@@ -7,6 +7,8 @@ import {Action, html, Loaded, Status, Table, useData} from '../core/ui.js';
 
 /** @typedef {{kind: string, depth: number, count: number, restarts: number, wait: number, unanswered: number, busy: number, serves: string[]}} Actor */
 
+const mostServed = 16; // the API names no more
+
 /** @type {{name: string, class?: string, of: (x: Actor) => unknown}[]} */
 const columns = [
   {name: 'Actor', of: (x) => html`<span class="tight">${Array.from({length: x.depth}, () => html`<span class="branch" />`)}${x.kind}</span>`},
@@ -15,7 +17,7 @@ const columns = [
   {name: 'Mailbox wait', class: 'number', of: (x) => `${(x.wait * 1000).toFixed(1)} ms`},
   {name: 'State', class: 'bare', of: (x) => (x.unanswered ? html`<${Status} value="unhealthy" word=${`${x.unanswered} not answering`} />`
     : x.busy ? html`<${Status} value="running" word=${`${x.busy} busy`} />` : html`<${Status} value="healthy" word="ok" />`)},
-  {name: 'Serves', class: 'wide', of: (x) => x.serves.join(', ')},
+  {name: 'Serves', class: 'wide', of: (x) => x.serves.join(', ') + (x.serves.length === mostServed && x.count > mostServed ? ', …' : '')},
 ];
 
 /** @param {{node: string}} props */

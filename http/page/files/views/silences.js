@@ -127,13 +127,17 @@ export function Silences() {
     say('Silence deleted');
     found.reload();
   };
+  const dateAndTime = (/** @type {string} */ time) => { // a narrow column breaks only between the two
+    const text = wallTime(time, zone);
+    return html`<time>${text.slice(0, 10)}</time>${text.slice(10, 16)}`;
+  };
   /** @type {import('../core/table.js').Column<Silence>[]} */
   const columns = [
     {name: 'Matches', of: (x) => html`${scopeText(x) || 'All alerts'} ${x.matches?.count === 0 && !hasExpired(x) && html`<${Status} value="warning" word="matches nothing" />`}`},
     {name: 'State', class: 'bare', sort: (x) => stateOf(x)[1], of: (x) => html`<${Status} value=${stateOf(x)[0]} word=${stateOf(x)[1]} />`},
     {name: 'Repeats', of: (x) => (x.hours.length ? windowsText(x.hours, x.time_zone) : '')},
-    {name: 'Starts', class: 'tight', sort: (x) => x.starts_at, of: (x) => wallTime(x.starts_at, zone).slice(0, 16)},
-    {name: 'Ends', class: 'tight', sort: (x) => x.ends_at, of: (x) => (x.ends_at ? wallTime(x.ends_at, zone).slice(0, 16) : 'Never')},
+    {name: 'Starts', class: 'tight', sort: (x) => x.starts_at, of: (x) => dateAndTime(x.starts_at)},
+    {name: 'Ends', class: 'tight', sort: (x) => x.ends_at, of: (x) => (x.ends_at ? dateAndTime(x.ends_at) : 'Never')},
     {name: 'Reason', class: 'wide', of: (x) => `${x.reason}${x.by ? ` (${x.by})` : ''}`},
   ];
   if (may) columns.push({name: 'Actions', class: 'actions', of: (x) => html`<span class="row"><a class="button" href=${link([...kind.list, x.name])}>Edit</a>
