@@ -251,22 +251,21 @@ failure partition_state::check_not_needed(const task_entry& x) {
   if (context_.format < kept_parents_format)
     return {};
   const auto& spec = *x.spec;
-  auto subject = "task " + to_string(spec.id);
+  auto refusal = [&](const std::string& why) -> failure {
+    return {ec::conflict, "/id", "task " + to_string(spec.id) + ' ' + why};
+  };
   if (const auto* workflow = workflows_.lookup(spec.workflow); workflow && !workflow->record.finished_at)
-    return {ec::conflict, "/id",
-            subject + " is part of the unfinished workflow " + to_string(spec.workflow) +
-              ": delete it after the workflow has ended, or cancel the workflow"};
+    return refusal("is part of the unfinished workflow " + to_string(spec.workflow) +
+                   ": delete it after the workflow has ended, or cancel the workflow");
   if (is_owed_compensation(tasks_, spec))
-    return {ec::conflict, "/id",
-            subject + " is a compensation that is still owed: retry it, or give the undo up with `overwatch rollback " +
-              to_string(*spec.further.get(compensates)) + " --give-up`"};
+    return refusal("is a compensation that is still owed: retry it, or give the undo up with `overwatch rollback " +
+                   to_string(*spec.further.get(compensates)) + " --give-up`");
   if (dependencies_.is_needed(spec.id))
-    return {ec::conflict, "/id",
-            subject + " has a result that unfinished tasks depend on: delete it after they have ended, or cancel them"};
+    return refusal("has a result that unfinished tasks depend on: delete it after they have ended, or cancel them");
   if (step_commands_.resumption().is_linked(spec.id))
-    return {ec::conflict, "/id", subject + " is being resumed by a retry of its parent: delete it afterwards"};
+    return refusal("is being resumed by a retry of its parent: delete it afterwards");
   if (is_held_by_rollout(documents_, spec.id))
-    return {ec::conflict, "/id", subject + " has a result that its rollout has yet to record: try again in a moment"};
+    return refusal("has a result that its rollout has yet to record: try again in a moment");
   return {};
 }
 

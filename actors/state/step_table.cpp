@@ -457,7 +457,9 @@ std::string step_table::owed_names(const task_id& id) {
 }
 
 void step_table::erase(const task_id& id) {
-  if (context_.format >= settlement_format && summary(id) != nullptr && successor_payload(id) != nullptr)
+  if (summary(id) == nullptr)
+    return;
+  if (context_.format >= settlement_format && successor_payload(id) != nullptr)
     successor_payloads_.erase(row_name(id));
   erase_messages(id);
   erase_steps(id);

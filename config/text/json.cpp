@@ -101,6 +101,9 @@ std::optional<int64_t> integer_of(const json::value& value) {
 }
 
 void append_quoted(std::string& out, std::string_view text) {
+  constexpr size_t closing_bytes = 16; // or the quote after a long text would double the buffer once more
+  if (const auto needed = out.size() + text.size(); needed > out.capacity())
+    out.reserve(needed + closing_bytes);
   out += '"';
   size_t start = 0;
   for (size_t i = 0; i < text.size(); ++i) {

@@ -129,10 +129,16 @@ uint64_t sync_record::total_wal_bytes() const {
 }
 
 void sync_record::write() const {
-  auto text = ' ' + std::to_string(sizes_.manifest_number) + ' ' + std::to_string(sizes_.manifest_bytes);
+  constexpr size_t usual_bytes = 128;
+  std::string line;
+  line.reserve(usual_bytes);
+  auto add = [&](uint64_t number, uint64_t bytes) {
+    line.append(1, ' ').append(std::to_string(number)).append(1, ' ').append(std::to_string(bytes));
+  };
+  add(sizes_.manifest_number, sizes_.manifest_bytes);
   for (const auto& [number, bytes] : sizes_.wal_bytes)
-    text += ' ' + std::to_string(number) + ' ' + std::to_string(bytes);
-  auto line = line_checksum(text) + text + '\n';
+    add(number, bytes);
+  line.insert(0, line_checksum(line)) += '\n';
   [[maybe_unused]] auto written = ::pwrite(file_.get(), line.data(), line.size(), 0);
 }
 
