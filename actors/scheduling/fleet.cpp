@@ -470,7 +470,7 @@ bool fleet::program::can_take(bool ahead, uint32_t prefetch) const {
 
 bool fleet::is_open(const pool& x, bool ahead) const {
   return x.work.agreed && x.live && x.can_take(ahead) && !is_at_node_limit(x) && !x.host->work.draining &&
-         x.host->work.awaited_restores == 0;
+         x.host->work.awaited_restores == 0 && !x.host->work.awaits_parked;
 }
 
 // Of those that can take the task, the one with the largest part of its slots free, on the node with the largest part

@@ -56,6 +56,7 @@ public:
       std::optional<timestamp> drain_until;
       uint32_t content_pools = 0;         ///< of `server_pools`
       int awaited_restores = 0;           ///< nothing starts here before they have run
+      bool awaits_parked = false;         ///< nothing starts here before its first parked tasks are ready again
       std::set<std::string> closed_gates; ///< by `gate_nodes_setting`
       aged_share aged;
     } work;

@@ -106,6 +106,11 @@ void parked_tasks::page_failed(const std::string& reason) {
     i->second.tasks.page_failed();
 }
 
+bool parked_tasks::awaits_page(const std::string& reason) const {
+  const auto i = queues_.find(reason);
+  return i != queues_.end() && i->second.tasks.empty() && i->second.tasks.incomplete();
+}
+
 void parked_tasks::drop_when_done(const std::string& reason) {
   if (auto i = queues_.find(reason); i->second.tasks.empty() && !i->second.tasks.incomplete())
     queues_.erase(i);

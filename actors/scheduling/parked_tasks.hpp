@@ -43,6 +43,10 @@ public:
   void page_failed(const std::string& reason);
 
   bool waits_for(const std::string& reason) const { return queues_.count(reason) > 0; }
+
+  /// True if tasks may wait for this reason, but none of them is in memory.
+  bool awaits_page(const std::string& reason) const;
+
   size_t reasons() const { return queues_.size(); }
 
 private:

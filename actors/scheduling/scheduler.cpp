@@ -571,8 +571,18 @@ void scheduler_state::load_pages() {
 }
 
 void scheduler_state::let_go() {
+  auto returned = take_returned_nodes();
+  propose_request promotions;
   for (const auto& id : lead_->waiting.let_go(options_.clock()))
-    lead_->entries.add(promote_command{id});
+    promotions.commands.emplace_back(promote_command{id});
+  if (promotions.commands.empty() && returned.empty())
+    return;
+  lead_->entries.add(std::move(promotions), [this, nodes = std::move(returned)](const caf::expected<propose_reply>&) {
+    for (const auto& node : nodes)
+      fleet_.at(node).work.awaits_parked = false;
+    if (!nodes.empty())
+      schedule_send();
+  });
 }
 
 // Each applied entry calls it again, so a backlog of any size passes through a short queue.
@@ -789,6 +799,7 @@ void scheduler_state::agree(fleet::pool& pool, const pool_offer& x) {
   auto had_agreed = pool.work.agreed;
   end_attempts(lead_->running.agree(pool, x));
   if (pool.work.agreed && !had_agreed) {
+    await_parked(pool.host->name);
     release_parked(pool.host->name);
     let_go();
   }

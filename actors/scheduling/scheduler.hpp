@@ -128,6 +128,8 @@ private:
   void park_stranded();
   void park_paused();
   void release_parked(const std::string& node);
+  void await_parked(const std::string& node);
+  std::vector<std::string> take_returned_nodes();
 
   // The clock.
   void look_at_clock();

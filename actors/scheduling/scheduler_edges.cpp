@@ -100,4 +100,25 @@ void scheduler_state::release_parked(const std::string& node) {
     lead_->waiting.release(wait_reason{wait_cause::node, node}.text());
 }
 
+// Otherwise tasks that can run anywhere would take the node's slots, even from more urgent ones that have waited for
+// it.
+void scheduler_state::await_parked(const std::string& node) {
+  if (!lead_->waiting.parked().waits_for(wait_reason{wait_cause::node, node}.text()))
+    return;
+  fleet_.at(node).work.awaits_parked = true;
+  lead_->returned_nodes.insert(node);
+}
+
+// Those whose first parked tasks can be let go now, or that have none.
+std::vector<std::string> scheduler_state::take_returned_nodes() {
+  std::vector<std::string> result;
+  auto& all = lead_->returned_nodes;
+  for (auto i = all.begin(); i != all.end();)
+    if (lead_->waiting.parked().awaits_page(wait_reason{wait_cause::node, *i}.text()))
+      ++i;
+    else
+      result.push_back(std::move(all.extract(i++).value()));
+  return result;
+}
+
 } // namespace overwatch

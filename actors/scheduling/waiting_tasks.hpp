@@ -67,6 +67,8 @@ public:
   ready_queue& ready() { return ready_; }
   const ready_queue& ready() const { return ready_; }
 
+  const parked_tasks& parked() const { return parked_; }
+
   paused_tenants& paused() { return paused_; }
   const paused_tenants& paused() const { return paused_; }
 
