@@ -25,6 +25,7 @@ GROWTH = 10
 ALLOWED_RATIO = 1.5
 IDLE_S = 20  # two periods of the monitors and the rules
 TASKS = 300
+RESTARTS = 3  # one of them may pay for a compaction of what was written before
 NOISE = {"idle": 300, "restart": 100, "wait": 100}  # a smaller difference, in the unit of its column, is often chance
 COLUMNS = {
     "task": "Task, µs",
@@ -66,10 +67,14 @@ def measure_row(row: Row, size: int) -> Figures:
     figures["task"] = unit_cost_us(node, lambda _: row.run_task(), range(TASKS), idle_share)
     figures["item"] = unit_cost_us(node, row.add_and_remove, range(size, size + row.sample), idle_share)
 
-    node.restart()
+    restarts_s = []
+    for _ in range(RESTARTS):
+        node.restart()
+        with node.concurrent_submits():
+            node.settle(idle_share, limit_s=30)
+            restarts_s.append(cpu_s(node))
+    figures |= {"restart": median(restarts_s) * 1e3, "memory": memory_mb(node, "RssAnon")}
     with node.concurrent_submits():
-        node.settle(idle_share, limit_s=30)
-        figures |= {"restart": cpu_s(node) * 1e3, "memory": memory_mb(node, "RssAnon")}
         row.change_all()
         node.settle(idle_share, limit_s=5)
     return figures | {"wait": node.longest_wait_s * 1e3}
