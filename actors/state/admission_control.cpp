@@ -310,6 +310,11 @@ wait_reason admission_control::blocked_from_start(const task_entry& x, const std
     return reason;
   if (const auto* other = scope_in_the_way(*x.spec, node))
     return {wait_cause::snapshot, *other};
+  // An earlier format's position precedes that of every task that was parked since. Parking gives it a new one too.
+  if (context_.format >= lock_order_format && arrival_in_order(x.state.order) < first_arrival && queues_.has(*x.spec))
+    for (const auto& id : queues_.offered_in_front(*x.spec))
+      if (const auto other = tasks_.peek(id); other && arrival_in_order(other->state.order) >= first_arrival)
+        return wait_reason::from_text(shared_limits_of(*x.spec).front().reason);
   const auto is_direct = context_.format >= direct_start_format && x.created_in == context_.totals.applied;
   return is_direct && queues_.has(*x.spec) ? wait_reason::from_text(queues_.contested_limit(*x.spec)) : wait_reason{};
 }
