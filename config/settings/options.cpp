@@ -226,7 +226,7 @@ std::vector<option> control() {
      "time without a heartbeat after which an external worker, or an attempt that its heartbeats omit, is lost",
      "a dead worker holds its tasks for this long"},
     {"workers.max", "workers", [](settings& s) -> value_ref { return &s.workers.max; }, between(1, 100'000), "", "",
-     false, "maximum external workers registered at this node; further ones get 429", "about 10 KiB each"},
+     false, "maximum external workers registered at this node; further ones get 429", "about 10 KiB per type of each"},
     {"snapshots.roots", "", [](settings& s) -> value_ref { return &s.snapshots.roots; }, paths, "", "", false,
      "directories whose files rollback snapshots may capture; empty: no files are captured", ""},
     {"snapshots.directory", "", [](settings& s) -> value_ref { return &s.snapshots.directory; }, any_text, "", "",
