@@ -47,7 +47,7 @@ readonly long_suites=(
   'page\.(looks|day|jobs|task_views|forms|status_views|public_status|delivery|receivers|routing|orders)$'
   'scenarios\.(sysadmin|van|upkeep|server_rollouts)$'
   'cluster\.(original_system|large_values)$'
-  'simulation\.[A-Za-z]*\.(Finds|RunsDoWhatTheyAreFor)' # these test the simulations, not the product
+  'simulation\.[A-Za-z]*\.(Finds|RunsDoWhatTheyAreFor|SeedsReplayExactly)' # these test the simulations, not the product
   'series\.SeriesStoreTest\.TwoYears'
   'backup\.(LargeTest|ManyFilesTest)'
 )
