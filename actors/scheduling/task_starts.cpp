@@ -290,8 +290,13 @@ void task_starts::reserve(timestamp now) {
       });
       return i == list.end() ? nullptr : *i;
     };
+    auto has_pool = [&](const ready_key& x) {
+      ++examined_;
+      return find_pool(x, true) != nullptr;
+    };
+    // The queues of a type without pools are never set aside.
     const auto* first =
-      ready_.first_with_demand(task_type, now, [&](const ready_key& x) { return find_pool(x, true) != nullptr; });
+      nodes_.pools_of(task_type).empty() ? nullptr : ready_.first_with_demand(task_type, now, has_pool);
     if (!first || nodes_.is_paused(task_type)) {
       waiting_.erase(task_type);
       continue;

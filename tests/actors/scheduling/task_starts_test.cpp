@@ -140,6 +140,18 @@ TEST_F(TaskStartsTest, TasksThatFitNoPoolCostNothingUntilTheFleetChanges) {
   EXPECT_EQ(start(), ids{8});
 }
 
+TEST_F(TaskStartsTest, SizesOfATypeWithoutAWorkerAddNothingToTheCostOfAStart) {
+  add_pool("here", 9);
+  for (uint64_t n = 1; n <= 300; ++n)
+    queue(n, [n](task_spec& x) {
+      x.task_type = "report";
+      x.resources.memory_mb = n;
+    });
+  queue(301);
+  EXPECT_EQ(start(), ids{301});
+  EXPECT_LE(subject.examined(), 10U);
+}
+
 TEST_F(TaskStartsTest, BacklogsOfOtherTypesAddNothingToTheCostOfAStart) {
   constexpr uint64_t types = 300;
   nodes.update(node_capacity{"here", 10, 4, 1'000, {{std::string{default_limit_label}, "1"}}});
