@@ -51,6 +51,14 @@ TEST(DoctorWorkTest, WarnsOfANodeWithTooManyPools) {
               ElementsAre(StartsWith("warning: node b has 5,001 pools")));
 }
 
+TEST(DoctorWorkTest, WarnsOfTooManyMonitors) {
+  std::string monitors = R"({"status":"healthy"})";
+  for (int i = 0; i < 5'000; ++i)
+    monitors += R"(,{"status":"healthy"})";
+  EXPECT_THAT(found_by(check_work, answering({{"/monitors", R"({"monitors":[)" + monitors + "]}"}})),
+              ElementsAre(StartsWith("warning: 5,001 monitors are defined")));
+}
+
 TEST(DoctorWorkTest, ALongWaitIsTold) {
   const auto x = answering({{"/monitors", R"({"monitors":[{"name":"task_queue","status":"healthy",
     "resources":[{"readings":[{"name":"oldest_waiting_s","value":7200}]}]}]})"}});

@@ -176,6 +176,13 @@ void check_scheduler_scale(const json::value& metrics, const json::value& pools,
              ", the node uses more CPU time: clear the setting task_types.TYPE of unused ones");
 }
 
+void check_monitor_scale(const json::value& monitors, report& out) {
+  constexpr size_t many_monitors = 5'000;
+  if (const auto count = list_of(monitors, "monitors").size(); count > many_monitors)
+    out.warn(format_count(count) + " monitors are defined; beyond " + format_count(many_monitors) +
+             ", submits wait noticeably while a new leader loads them: remove unused ones, or use a second cluster");
+}
+
 double oldest_waiting(const json::value& monitors) {
   double result = 0;
   for (const auto& monitor : list_of(monitors, "monitors"))
@@ -205,6 +212,7 @@ void check_work(const subject& x, report& out) {
   }
   judge_pools(x.answers.at("/pools"), out);
   check_scheduler_scale(x.answers.at("/metrics"), x.answers.at("/pools"), out);
+  check_monitor_scale(monitors, out);
   const auto has_edges = !list_of(x.answers.at("/edges"), "edges").empty(); // `/pools` omits their handlers
   const auto is_explained = !has_edges && judge_types(x.answers.at("/pools"), stats, out);
   if (const auto waits = oldest_waiting(monitors); waits > long_wait_s && !is_explained)
