@@ -617,9 +617,9 @@ TEST_F(SchedulingSimulationTest, TheSchedulerFollowsTheModel) {
 // younger tasks of another class that started while a page was on its way, a reservation that a turn took away,
 // reservations that overrode a rank or a turn, a young task that used an aged one's pass, older tasks that were hidden
 // behind another tenant, a full page or another pool, two contested classes in one queue, a task of an earlier format
-// that lost its lock while it waited for a scope, a start that was refused for a task without a worker, and a returning
-// node whose slots were taken before its parked tasks were ready. The last seed has an order between sizes that is not
-// promised.
+// that lost its lock while it waited for a scope, a start that was refused for a task without a worker, a returning
+// node whose slots were taken before its parked tasks were ready, and a refused task of an earlier format that younger
+// ones passed. The last seed has an order between sizes that is not promised.
 TEST_F(SchedulingSimulationTest, SeedsThatFoundFaultsPass) {
   for (const uint64_t seed :
        {2221,      2385,      770,       3301,      5743,      7509,      23108,     23627,     31709,     33010,
