@@ -100,6 +100,11 @@ private:
     uint64_t completed = 0;
     uint64_t failed = 0;
 
+    void end_renewal() {
+      unserved = 0;
+      renew_by = {};
+    }
+
     bool is_idle() const {
       return offered + claimed + unserved == 0 && parked.empty() && claims.empty() && ended.empty();
     }

@@ -75,7 +75,7 @@ void worker_sessions_state::add_claims(session& x, const exchange_ptr& request) 
     if (!served.pool)
       start_pool(x, type, served);
     x.active.try_emplace(type, served);
-    served.unserved = 0;
+    served.end_renewal();
     served.claims.push_back({request, limit, time, until, !served.parked.empty()});
   }
 }
@@ -205,7 +205,7 @@ void worker_sessions_state::answer_claim(session& x, exchange_ptr request) {
 void worker_sessions_state::drop_claims(session& x, const caf::error& why) {
   std::vector<exchange_ptr> dropped;
   for (auto& [type, served] : x.active) {
-    served.unserved = 0;
+    served.end_renewal();
     for (auto& claim : std::exchange(served.claims, {}))
       if (std::find(dropped.begin(), dropped.end(), claim.of) == dropped.end())
         dropped.push_back(std::move(claim.of));
@@ -254,7 +254,7 @@ void worker_sessions_state::watch_claims(session& x, time_point time) {
   std::vector<exchange_ptr> over;
   for (auto& [type, served] : x.active) {
     if (served.renew_by <= time)
-      served.unserved = 0;
+      served.end_renewal();
     for (auto i = served.parked.begin(); i != served.parked.end();)
       if (i->first->stopping() || time - i->second >= parking_limit(x, served, i->first->task())) {
         served.ended.push_back(unclaimed(*i->first));

@@ -62,10 +62,13 @@ void worker_sessions_state::give_back_all(session& x) {
   update_pools(x);
 }
 
-// The attempt no longer occupies a slot of its session.
+// The attempt no longer occupies a slot of its session. Its end may arrive before the renewal of the claim that brought
+// it. The slot then stays on offer, or a less urgent task of another type would get it.
 worker_sessions_state::service& worker_sessions_state::take_from(session& owner, const attempt_name& which) {
   auto& served = owner.services.at(attempts_.at(which).context->task().task_type);
   --served.claimed;
+  if (owner.is_bounded() && self_->clock().now() < served.renew_by)
+    ++served.unserved;
   owner.stopping.erase(which);
   owner.attempts.erase(which);
   return served;

@@ -1111,6 +1111,17 @@ TEST_P(WorkerConcurrencyTest, CriticalTaskOfAnIdleTypePassesTheBacklogOfABusyOne
   EXPECT_EQ(held_types(), "ac");
 }
 
+TEST_P(WorkerConcurrencyTest, OutcomeThatArrivesBeforeTheRenewalKeepsTheSlotOnOffer) {
+  attach_bounded(0, 1);
+  submit_to("c", priority::critical);
+  const auto next = submit_to("c", priority::critical);
+  held = sync({worker, {}, {}, {{"c", 1}}}).attempts;
+  finish_oldest();
+  EXPECT_EQ(status_of(next), task_status::running) << "a task of another type could have taken the slot";
+  keep_claiming();
+  EXPECT_EQ(held.at(0).fence.attempt, 1u);
+}
+
 TEST_P(WorkerConcurrencyTest, ExcessAttemptReturnsToTheQueueBeforeItsTimeout) {
   attach_bounded();
   std::vector<task_id> brief;
