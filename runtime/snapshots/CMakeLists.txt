@@ -4,7 +4,6 @@ overwatch_library(snapshots LOOPS
     change_records.cpp
     changed_paths.cpp
     content.cpp
-    linked_changes.cpp
     manifest.cpp
     mapped_writes.cpp
     metadata.cpp

@@ -32,11 +32,6 @@ bool follows(const change_records::paths_since& later, const change_records::pat
   return later.started > earlier.started && have_common_files(later.paths, earlier.paths);
 }
 
-void mark_closed(change_records::paths_since& x) {
-  x.is_open = false;
-  x.closed = now();
-}
-
 } // namespace
 
 change_records::change_records(const std::string& store) : directory_{store + "/changes.d"} {
@@ -92,34 +87,10 @@ bool change_records::needs_record(const std::string& name) const {
   });
 }
 
-std::map<std::string, timestamp> change_records::linked_places(const std::string& name,
-                                                               const std::vector<std::string>& targets) const {
-  if (!is_open(name) || targets.empty())
-    return {};
-  const auto started = snapshots_.at(name).started;
-  std::map<std::string, timestamp> scopes;
-  for (const auto& [other, x] : snapshots_)
-    if (other != name)
-      for (const auto& scope : x.paths)
-        scopes[scope] = std::max({scopes[scope], started, x.is_open ? now() : x.closed});
-  std::map<std::string, timestamp> result;
-  for (const auto& [scope, since] : scopes)
-    for (const auto& target : targets)
-      if (is_either_within(scope, target)) {
-        auto& time = result[is_within(target, scope) ? target : scope];
-        time = std::max(time, since);
-      }
-  return result;
-}
-
-// No lock orders a change through a link, so it also concerns the snapshots that were captured during the attempt.
-void change_records::close(const std::string& name, std::vector<std::string> paths,
-                           const std::vector<std::string>& linked) {
+void change_records::close(const std::string& name, const std::vector<std::string>& paths) {
   if (const auto own = snapshots_.find(name); own != snapshots_.end()) {
-    mark_closed(own->second);
-    paths.insert(paths.end(), linked.begin(), linked.end());
-    const auto time = linked.empty() ? own->second.started : latest_ += std::chrono::microseconds{1};
-    write_record(name, time, paths, !linked.empty());
+    own->second.is_open = false;
+    write_record(name, own->second.started, paths);
   }
 }
 
@@ -131,16 +102,15 @@ bool change_records::has_later_snapshot(const std::string& name) const {
 
 void change_records::add_restore(const std::string& name, const std::vector<std::string>& paths) {
   if (const auto own = snapshots_.find(name); own != snapshots_.end())
-    mark_closed(own->second);
-  write_record(name, latest_ += std::chrono::microseconds{1}, paths, false);
+    own->second.is_open = false;
+  write_record(name, latest_ += std::chrono::microseconds{1}, paths);
 }
 
 // One path for each scope of an older snapshot is enough.
-void change_records::write_record(const std::string& name, timestamp time, const std::vector<std::string>& paths,
-                                  bool is_linked) {
+void change_records::write_record(const std::string& name, timestamp time, const std::vector<std::string>& paths) {
   std::set<std::string> scopes;
   for (const auto& [other, x] : snapshots_)
-    if (!paths.empty() && other != name && x.started < time && (is_linked || overlaps(name, x.paths)))
+    if (!paths.empty() && other != name && x.started < time && overlaps(name, x.paths))
       scopes.insert(x.paths.begin(), x.paths.end());
   paths_since record{time, {}};
   for (const auto& scope : scopes) {
@@ -164,12 +134,12 @@ void change_records::erase_record(const std::string& name) {
     ::unlink((directory_ + '/' + name).c_str());
 }
 
-std::map<std::string, bool> change_records::open_beside(const std::string& name) const {
-  std::map<std::string, bool> result;
+std::vector<std::string> change_records::open_after(const std::string& name) const {
+  std::vector<std::string> result;
   if (const auto own = snapshots_.find(name); own != snapshots_.end())
     for (const auto& [other, x] : snapshots_)
-      if (x.is_open && other != name)
-        result.emplace(other, follows(x, own->second));
+      if (x.is_open && follows(x, own->second))
+        result.push_back(other);
   return result;
 }
 

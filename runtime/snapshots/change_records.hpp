@@ -32,15 +32,8 @@ public:
   /// True if the snapshot is open, and an older one needs to know what its attempt has changed.
   bool needs_record(const std::string& name) const;
 
-  bool has_other_snapshot(const std::string& name) const { return snapshots_.size() > snapshots_.count(name); }
-
-  /// The parts of other snapshots' scopes that the open snapshot's attempt can change through links to `targets`. Each
-  /// has the time after which a change there is not that of another snapshot's own attempt.
-  std::map<std::string, timestamp> linked_places(const std::string& name,
-                                                 const std::vector<std::string>& targets) const;
-
-  /// Closes the snapshot, and records the paths that its attempt has changed, in its scopes and through links.
-  void close(const std::string& name, std::vector<std::string> paths, const std::vector<std::string>& linked);
+  /// Closes the snapshot, and records the paths that its attempt has changed.
+  void close(const std::string& name, const std::vector<std::string>& paths);
   bool is_open(const std::string& name) const;
 
   /// The snapshot was restored, which has changed these paths. That replaces the changes of its attempt. The paths
@@ -48,8 +41,8 @@ public:
   void add_restore(const std::string& name, const std::vector<std::string>& paths);
   bool has_later_snapshot(const std::string& name) const;
 
-  /// The other open snapshots, each with whether it was captured after this one and overlaps with it.
-  std::map<std::string, bool> open_beside(const std::string& name) const;
+  /// The open snapshots that were captured after this one, and overlap with it.
+  std::vector<std::string> open_after(const std::string& name) const;
 
   /// The snapshots whose attempts or restores have changed something in the scopes of this one since it was captured.
   std::vector<std::string> recorded_after(const std::string& name) const;
@@ -62,11 +55,10 @@ public:
     timestamp started;
     std::vector<std::string> paths;
     bool is_open = false;
-    timestamp closed = {}; ///< zero if that was before the last start
   };
 
 private:
-  void write_record(const std::string& name, timestamp time, const std::vector<std::string>& paths, bool is_linked);
+  void write_record(const std::string& name, timestamp time, const std::vector<std::string>& paths);
   void erase_record(const std::string& name);
 
   std::string directory_;

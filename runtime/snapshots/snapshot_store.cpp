@@ -2,12 +2,10 @@
 
 #include "config/fs/directories.hpp"
 #include "config/fs/durable_files.hpp"
-#include "config/fs/paths.hpp"
 #include "config/text/affixes.hpp"
 #include "messages/codec.hpp"
 #include "runtime/snapshots/capture.hpp"
 #include "runtime/snapshots/changed_paths.hpp"
-#include "runtime/snapshots/linked_changes.hpp"
 #include "runtime/snapshots/metadata.hpp"
 #include "runtime/snapshots/restore.hpp"
 #include "runtime/snapshots/tree_removal.hpp"
@@ -200,30 +198,6 @@ std::vector<std::string> snapshot_store::changes_since_capture(const std::string
   return result;
 }
 
-// A place that cannot be scanned counts as changed.
-std::vector<std::string> snapshot_store::changes_through_links(const std::string& name) {
-  const auto has_other = with_changes([&](change_records& x) { return x.has_other_snapshot(name); });
-  const auto before = has_other ? records_of(name).read_manifest() : std::nullopt;
-  if (!before)
-    return {};
-  std::string store;
-  open_store(store);
-  const auto scan_path = [&](const std::string& path) {
-    std::optional<manifest> found;
-    guarded([&] { found = scan(roots_, {path}, options_.limits, store, [] { return false; }); });
-    return found;
-  };
-  const auto targets = reachable_targets(*before, scan_path, options_.limits.max_entries);
-  std::vector<std::string> result;
-  for (const auto& [place, since] : with_changes([&](change_records& x) { return x.linked_places(name, targets); })) {
-    const auto scanned = scan_path(place);
-    for (auto& path : scanned ? paths_changed_after(*scanned, since) : std::vector{place})
-      if (is_within(path, place)) // the scan of a link includes its target, which has a time of its own
-        result.push_back(std::move(path));
-  }
-  return result;
-}
-
 // A failure must not prevent a drop, which may free the disk. A record that could not be written stays in memory.
 void snapshot_store::record_changes(const std::string& name) {
   guarded([&] {
@@ -231,8 +205,7 @@ void snapshot_store::record_changes(const std::string& name) {
       return;
     const auto is_needed = with_changes([&](change_records& x) { return x.needs_record(name); });
     const auto paths = is_needed ? changes_since_capture(name) : std::vector<std::string>{};
-    const auto linked = changes_through_links(name);
-    with_changes([&](change_records& x) { x.close(name, paths, linked); });
+    with_changes([&](change_records& x) { x.close(name, paths); });
   });
 }
 
@@ -240,18 +213,10 @@ void snapshot_store::record_changes(const std::string& name) {
 failure snapshot_store::list_later_changes(const std::string& name, std::vector<std::string>& names) {
   return guarded([&] {
     std::set<std::string> found;
-    const auto is_in_scope = [&](const std::vector<std::string>& paths) {
-      return with_changes([&](change_records& x) { return x.overlaps(name, paths); });
-    };
-    for (const auto& entry : with_changes([&](change_records& x) { return x.open_beside(name); })) {
-      const auto& other = entry.first;
-      const auto shares_scope = entry.second;
-      auto has_changed = shares_scope; // if that cannot be determined
-      guarded([&] {
-        has_changed =
-          (shares_scope && is_in_scope(changes_since_capture(other))) || is_in_scope(changes_through_links(other));
-      });
-      if (has_changed)
+    for (const auto& other : with_changes([&](change_records& x) { return x.open_after(name); })) {
+      std::vector<std::string> paths;
+      if (guarded([&] { paths = changes_since_capture(other); }) ||
+          with_changes([&](change_records& x) { return x.overlaps(name, paths); }))
         found.insert(other);
     }
     for (auto& other : with_changes([&](change_records& x) { return x.recorded_after(name); }))
@@ -310,7 +275,6 @@ void snapshot_store::capture_once(const std::string& name, const capture_scope& 
   }
   database_.commit(staged);
   guarded([&] { with_changes([&](change_records& y) { y.add_snapshot(name, x.started, scope_paths_of(x), true); }); });
-  wait_for_file_clock(x.started);
   answer(x);
 }
 

@@ -48,7 +48,6 @@ private:
   auto with_changes(Use use);
   void load_changes();
   std::vector<std::string> changes_since_capture(const std::string& name);
-  std::vector<std::string> changes_through_links(const std::string& name);
   void record_changes(const std::string& name);
 
   snapshot_store_options options_;

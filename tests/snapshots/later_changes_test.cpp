@@ -1,8 +1,6 @@
-#include "runtime/snapshots/linked_changes.hpp"
 #include "tests/snapshots/scratch.hpp"
 
 #include <filesystem>
-#include <fstream>
 
 using namespace std::chrono_literals;
 
@@ -101,72 +99,16 @@ TEST_F(LaterChangesTest, TheRestoreOfAnOlderSnapshotIsALaterChange) {
   EXPECT_EQ(later_changes("second"), names{"first"});
 }
 
-/// `tree/site/entry` is a link to the parameter, which is a file in `app`, `app` itself, or the directory above.
-class LinkedChangesTest : public LaterChangesTest, public ::testing::WithParamInterface<std::string> {
-protected:
-  LinkedChangesTest() {
-    make_directory(tree("/site"));
-    std::filesystem::create_symlink(GetParam(), tree("/site/entry"));
-  }
-
-  void write_version(const std::string& content) {
-    const std::string rest = GetParam() == ".." ? "/app/version" : GetParam() == "../current" ? "/version" : "";
-    std::ofstream{tree("/site/entry" + rest)} << content;
-  }
-};
-
-INSTANTIATE_TEST_SUITE_P(Targets, LinkedChangesTest, ::testing::Values("../app/version", "../current", ".."));
-
-TEST_P(LinkedChangesTest, AWriteThroughALinkInsideTheScopeCounts) {
-  capture("second", {tree("/site")});
-  write_version("2");
-  EXPECT_EQ(later_changes(), names{"second"});
-  reopen(at.options());
-  EXPECT_FALSE(store->drop("second"));
-  EXPECT_EQ(later_changes(), names{"second"});
-  reopen(at.options());
-  EXPECT_EQ(later_changes(), names{"second"});
-}
-
-TEST_P(LinkedChangesTest, AnUnusedLinkDoesNotCount) {
-  complete("second", "/site", "/site/page");
-  write_version("not by a task");
-  EXPECT_EQ(later_changes(), names{});
-}
-
-TEST_P(LinkedChangesTest, AConcurrentAttemptOwnsItsChangesUntilItEnds) {
-  capture("reader", {tree("/site")});
-  capture("writer", {tree("/site")});
-  capture("second", {tree("/app")});
-  write_file(tree("/app/version"), "second");
-  keep("second");
-  EXPECT_FALSE(store->drop("reader"));
-  EXPECT_EQ(later_changes("second"), names{});
-  snapshots::wait_for_file_clock(now());
-  write_version("writer");
-  EXPECT_FALSE(store->drop("writer"));
-  EXPECT_EQ(later_changes("second"), names{"writer"});
-}
-
-TEST_F(LaterChangesTest, AWriteThroughNewAndChainedLinksCounts) {
+// A service may write behind a link of a release's directory at any time. That must not block the target's rollback.
+TEST_F(LaterChangesTest, AWriteBehindALinkCountsOnlyIfTheSnapshotNamesThatLink) {
   make_directory(tree("/site"));
-  make_directory(tree("/shared"));
-  std::filesystem::create_directory_symlink("../app", tree("/shared/uploads"));
-  capture("second", {tree("/site")});
-  std::filesystem::create_directory_symlink("../shared", tree("/site/shared"));
-  std::ofstream{tree("/site/shared/uploads/picture")} << "new";
-  EXPECT_FALSE(store->drop("second"));
-  EXPECT_EQ(later_changes(), names{"second"});
-}
-
-TEST_F(LaterChangesTest, AWriteThroughARedirectedLinkCounts) {
-  std::filesystem::create_directory_symlink("old", tree("/next"));
-  capture("second", {tree("/next")});
-  std::filesystem::remove(tree("/next"));
-  std::filesystem::create_directory_symlink("app", tree("/next"));
-  std::ofstream{tree("/next/upload")} << "new";
-  EXPECT_FALSE(store->drop("second"));
-  EXPECT_EQ(later_changes(), names{"second"});
+  std::filesystem::create_directory_symlink("../app", tree("/site/shared"));
+  for (const std::string scope : {"/site", "/site/shared"}) {
+    capture("second", {tree(scope)});
+    write_file(tree("/app/version"), scope);
+    EXPECT_FALSE(store->drop("second"));
+    EXPECT_EQ(later_changes(), scope == "/site" ? names{} : names{"second"});
+  }
 }
 
 TEST_F(LaterChangesTest, RecordsEndWithTheLastSnapshotThatNeedsThem) {
