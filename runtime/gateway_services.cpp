@@ -88,6 +88,7 @@ probe_services make_probe_services(caf::actor_system& system, gateway_actor gate
   return {[node] { return node->ask<stats_reply>(stats_request{}); },
           [node] { return node->ask<node_status>(status_request{}); },
           [node] { return node->ask<cluster_status>(cluster_request{}); },
+          [node](const list_request& x) { return node->ask<task_page>(x); },
           [node] { return node->ask<metrics_reply>(metrics_request{true}); },
           [node] { return node->ask<type_health_reply>(type_health_request{}); },
           [node] { return node->ask<gate_readings_reply>(gate_readings_request{}); }};

@@ -61,9 +61,10 @@ struct probe_services {
   std::function<caf::expected<stats_reply>()> stats; ///< of the tasks of the cluster
   std::function<caf::expected<node_status>()> status;
   std::function<caf::expected<cluster_status>()> cluster;
-  std::function<caf::expected<metrics_reply>()> runnable = nullptr;            ///< of `/metrics`; may be missing
-  std::function<caf::expected<type_health_reply>()> type_health = nullptr;     ///< may be missing
-  std::function<caf::expected<gate_readings_reply>()> gate_readings = nullptr; ///< may be missing
+  std::function<caf::expected<task_page>(const list_request&)> tasks = nullptr; ///< may be missing
+  std::function<caf::expected<metrics_reply>()> runnable = nullptr;             ///< of `/metrics`; may be missing
+  std::function<caf::expected<type_health_reply>()> type_health = nullptr;      ///< may be missing
+  std::function<caf::expected<gate_readings_reply>()> gate_readings = nullptr;  ///< may be missing
   /// How many checks have found no free thread so far. The watcher provides it; may be missing.
   std::function<uint64_t()> missed_checks = nullptr;
 };

@@ -12,6 +12,7 @@ overwatch_library(monitors
     http_look.cpp
     metrics.cpp
     node_probe.cpp
+    oldest_waiting.cpp
     options.cpp
     path_probe.cpp
     paths.cpp

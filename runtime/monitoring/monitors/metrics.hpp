@@ -98,7 +98,8 @@ inline constexpr metric all_metrics[]{
 
   {monitor_kind::task_queue, "queue_depth", "", "tasks waiting for a slot"},
   {monitor_kind::task_queue, "running_tasks", "", "running tasks"},
-  {monitor_kind::task_queue, "oldest_waiting_s", "s", "wait time of the oldest task that waits only for a slot"},
+  {monitor_kind::task_queue, "oldest_waiting_s", "s", "wait time of the oldest waiting task"},
+  {monitor_kind::task_queue, "oldest_runnable_s", "s", "wait time of the oldest task that waits only for a slot"},
   {monitor_kind::task_queue, "failure_percent", "%", "failed tasks among those that ended in the last 5 minutes"},
   {monitor_kind::task_queue, "completed_per_minute", "", "completed tasks in the last minute"},
   {monitor_kind::task_queue, "failed_per_minute", "", "failed tasks in the last minute"},

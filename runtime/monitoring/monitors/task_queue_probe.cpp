@@ -7,14 +7,17 @@
 #include "runtime/monitoring/monitors/gates_without_value.hpp"
 #include "runtime/monitoring/monitors/kinds.hpp"
 #include "runtime/monitoring/monitors/metrics.hpp"
+#include "runtime/monitoring/monitors/oldest_waiting.hpp"
 
 namespace overwatch::monitors {
 
 namespace {
 
-double longest_wait_seconds(const metrics_reply& x) {
+caf::expected<double> longest_wait_seconds(const caf::expected<metrics_reply>& x) {
+  if (!x)
+    return x.error();
   double result = 0;
-  for (const auto& family : x.families)
+  for (const auto& family : x->families)
     if (family.name == oldest_runnable_family)
       for (const auto& sample : family.samples)
         result = std::max(result, sample.value);
@@ -59,13 +62,18 @@ private:
     auto time = now();
     add("queue_depth", static_cast<double>(waiting));
     add("running_tasks", static_cast<double>(running));
+    auto add_age = [&](std::string_view name, const caf::expected<double>& x) {
+      add(name, x ? std::optional{*x} : std::nullopt, x ? "" : describe(x.error()).message);
+    };
     if (waiting == 0) {
+      oldest_.forget();
       add("oldest_waiting_s", 0);
-    } else if (services_.runnable) {
-      if (const auto runnable = services_.runnable())
-        add("oldest_waiting_s", longest_wait_seconds(*runnable));
-      else
-        add("oldest_waiting_s", std::nullopt, describe(runnable.error()).message);
+      add("oldest_runnable_s", 0);
+    } else if (services_.tasks && services_.runnable) {
+      const auto runnable = longest_wait_seconds(services_.runnable());
+      const auto queued = oldest_.seconds(services_.tasks, time);
+      add_age("oldest_waiting_s", queued && runnable && *runnable > *queued ? runnable : queued);
+      add_age("oldest_runnable_s", runnable);
     }
     add("failure_percent", failures_.add(time, stats->failed, stats->completed + stats->failed + stats->cancelled));
     outcome_counters current{time, stats->completed, stats->failed};
@@ -100,6 +108,7 @@ private:
   }
 
   const probe_services services_;
+  oldest_waiting oldest_;
   failure_share failures_;
   failing_types types_;
   gates_without_value gates_;
