@@ -6,6 +6,7 @@
 #include "messages/fields/tables.hpp"
 #include "messages/flow_control.hpp"
 #include "messages/held_tasks.hpp"
+#include "messages/lock_order.hpp"
 #include "messages/owed_undo.hpp"
 #include "messages/replacement.hpp"
 #include "messages/retry.hpp"
@@ -220,6 +221,10 @@ std::vector<task_row> make_task_rows() {
               extension_field<keep_locks>(
                 "keep_locks", "Keep exclusive names and concurrency keys with limit 1 while the task waits."),
               keep_locks.number),
+    described(option,
+              extension_field<keep_order>("keep_order",
+                                          "Stay in front at its locks, however long another task holds one of them."),
+              keep_order.number),
     with_own_code(option, "rate", "At most limit tasks with key start in each period per.", more_rates.number),
     described(option | filters,
               field<&spec::fairness_key>("fairness_key", "The tenant. Tenants take turns within a priority.")
@@ -334,6 +339,7 @@ option_access plain_access_to(std::string_view name) {
     {"cancel_on_gate_close", access_to_member<&task_spec::cancel_on_gate_close>()},
     {"on_dependency_failure", access_to_member<&task_spec::on_dependency_failure>()},
     {"keep_locks", access_to_extension<keep_locks>()},
+    {"keep_order", access_to_extension<keep_order>()},
     {"fairness_key", access_to_member<&task_spec::fairness_key>()},
     {"keep_snapshot", access_to_member<&task_spec::keep_snapshot>()},
   };

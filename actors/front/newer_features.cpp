@@ -1,6 +1,7 @@
 #include "actors/front/newer_features.hpp"
 
 #include "messages/compensation.hpp"
+#include "messages/lock_order.hpp"
 #include "messages/settlement.hpp"
 
 namespace overwatch {
@@ -10,6 +11,8 @@ namespace {
 newer_feature newer_of(const newer_feature& x, const newer_feature& y) { return y.format > x.format ? y : x; }
 
 newer_feature own_feature_of(const task_spec& x) {
+  if (keeps_order(x))
+    return {lock_order_format, lock_order_protocol, "/keep_order"};
   if (uses_settlement(x))
     return {settlement_format, settlement_protocol, keeps_locks(x) ? "/keep_locks" : "/signal"};
   return {};

@@ -24,20 +24,39 @@ uint64_t with_contested_bit(uint64_t order, uint32_t format) {
   return (order & ~contested_order_bits) | (format >= lock_order_format ? contested_order_bit : older_contested_bit);
 }
 
-// The ids of the tasks with `has_kept_locks` follow.
+// The ids of the tasks with `has_kept_locks` follow. The value is a `lock_keeper`.
 std::string lock_keepers_prefix(partition_id partition) { return keys::prefix(partition, 'S') + 'k'; }
+
+struct lock_keeper {
+  timestamp since; // it has held its locks from then on
+};
+
+template <class Inspector>
+typename Inspector::result_type inspect(Inspector& f, lock_keeper& x) {
+  return f(x.since);
+}
+
+// A task that began to keep its locks before `lock_order_format` has no time, and counts as having held them for long.
+timestamp keeping_since(const std::optional<std::string>& value) {
+  lock_keeper keeper;
+  return value && decode(*value, keeper) ? keeper.since : timestamp{};
+}
 
 } // namespace
 
 admission_control::admission_control(partition_context& context, task_table& tasks) : context_{context}, tasks_{tasks} {
   for (const auto* spec : tasks.running())
-    usage_.hold(*spec);
+    if (has_ordered_name(*spec))
+      usage_.hold(*spec, tasks.peek(spec->id).value_or(task_entry{}).state.started_at.value_or(timestamp{}));
   for (const auto& id : context.ids_with(keys::prefix(context.partition, 'x')))
     rolling_back_.insert(id);
-  for (const auto& id : context.ids_with(lock_keepers_prefix(context.partition)))
+  const auto keepers = lock_keepers_prefix(context.partition);
+  for (const auto& id : context.ids_with(keepers)) {
+    const auto since = keeping_since(context.base.get(key_space::state, keepers + row_name(id)));
     if (const auto task = tasks.peek(id))
       for (const auto& reason : locks_of(*task->spec))
-        usage_.hold(kept_locks_.emplace(reason, id)->first);
+        usage_.hold(kept_locks_.emplace(reason, id)->first, id, since);
+  }
 }
 
 limit_waits& admission_control::limits() {
@@ -351,10 +370,16 @@ void admission_control::begin_keeping(task_entry& x) {
   const auto locks = x.spec->further.get(has_kept_locks) ? std::vector<std::string>{} : locks_of(*x.spec);
   if (locks.empty())
     return;
-  for (const auto& reason : locks)
+  const lock_keeper keeper{x.state.started_at.value_or(timestamp{})};
+  auto value = context_.format >= lock_order_format ? encode(keeper) : std::string{};
+  for (const auto& reason : locks) {
     kept_locks_.emplace(reason, x.spec->id);
+    usage_.release(reason, x.spec->id);
+    usage_.hold(reason, x.spec->id, keeping_since(value));
+  }
   tasks_.edit_spec(x).further.set(has_kept_locks, true);
-  context_.unwritten.put(key_space::state, lock_keepers_prefix(context_.partition) + row_name(x.spec->id), {});
+  context_.unwritten.put(key_space::state, lock_keepers_prefix(context_.partition) + row_name(x.spec->id),
+                         std::move(value));
 }
 
 void admission_control::end_keeping(task_entry& x) {
@@ -363,7 +388,7 @@ void admission_control::end_keeping(task_entry& x) {
   for (const auto& reason : locks_of(*x.spec)) {
     const auto [first, last] = kept_locks_.equal_range(reason); // an override admits several
     kept_locks_.erase(std::find_if(first, last, [&](const auto& kept) { return kept.second == x.spec->id; }));
-    usage_.release(reason);
+    usage_.release(reason, x.spec->id);
     queues_.wake(reason);
   }
   tasks_.edit_spec(x).further.take(has_kept_locks);

@@ -9,6 +9,7 @@
 #include "messages/schedule.hpp"
 #include "messages/settlement.hpp"
 #include "messages/compensation.hpp"
+#include "messages/lock_order.hpp"
 #include "messages/rule.hpp"
 
 #include <algorithm>
@@ -342,7 +343,8 @@ uint32_t needed_format(const command& x) {
   if (const auto* write = std::get_if<write_steps_request>(&x);
       write != nullptr && std::any_of(write->steps.begin(), write->steps.end(), needs_step_keys))
     return step_keys_format;
-  if (std::holds_alternative<step_aside_command>(x) || std::holds_alternative<continue_command>(x))
+  if (std::holds_alternative<step_aside_command>(x) || std::holds_alternative<continue_command>(x) ||
+      carries_task(x, keeps_order))
     return lock_order_format;
   if (std::holds_alternative<run_now_request>(x))
     return run_now_format;

@@ -76,6 +76,7 @@
 /// | state | partition `D` `p` id | number of its unfinished children | dependency_graph | the same |
 /// | state | partition `D` `c` id | - (this child is counted) | dependency_graph | the same |
 /// | state | partition `S` `s` id | step_summary | step_table | the same |
+/// | state | partition `S` `k` id | lock_keeper | admission_control | the same at start |
 /// | state | partition `S` `r` id number | stored_step | step_table | the same |
 /// | state | partition `S` `i` id, then kind name or `c` child | step numbers | step_table | the same |
 /// | state | partition `M` `h` metric source | version, newest points | series_table | the same, series_keeper |

@@ -1,6 +1,7 @@
 #include "actors/state/limit_queues.hpp"
 
 #include "actors/state/constraint_class.hpp"
+#include "messages/lock_order.hpp"
 #include "messages/task_rank.hpp"
 
 #include <algorithm>
@@ -41,7 +42,8 @@ limit_queues::seats limit_queues::find_seats(const task_spec& spec, const limit_
   seats result{shared_limits_of(spec), {}};
   stable_hash common;
   common.add(spec.task_type).add(static_cast<uint64_t>(place.importance)).add(constraint_class_of(spec));
-  uint64_t line = place.has_lanes ? 1 : 0; // a sum, because the order in which a task names its limits has no meaning
+  // A sum, because the order in which a task names its limits has no meaning.
+  uint64_t line = (place.has_lanes ? 1U : 0U) + (keeps_order(spec) ? 2U : 0U);
   for (const auto& x : result.limits) {
     auto group = stable_hash{common}.add(x.limit).add(static_cast<uint64_t>(x.per.count()));
     if (place.is_descendant && x.is_serial())
@@ -501,6 +503,9 @@ void limit_queues::set_timer(const std::string& reason, const hooks& to) {
       next = widens + context_.clock().offset;
     else if (free > 0 && standing.has_descendants && front && front->is_away)
       next = next_look_at_front(*group.first);
+    else if (free > 0 && front && front->is_away)
+      if (const auto aside = time_to_step_aside(reason, front->turn.id)) // past if too many lines have stepped aside
+        next = *aside > context_.now() ? *aside : context_.now() + long_lock_hold;
     if (next && (!earliest || *next < time)) {
       earliest = &group;
       time = *next;

@@ -161,9 +161,12 @@ typename Inspector::result_type inspect(Inspector& f, limit_place& x) {
 /// it waits. No younger task is offered or starts. Tasks that cannot run at all are left out: those that are withdrawn,
 /// those with a paused limit, and those whose class steps aside. All locks use the same order, so there is no cycle.
 ///
-/// A task that keeps a lock may wait for a *descendant*, which would close a cycle if it waited behind a task that
-/// needs a kept lock. So descendants have groups of their own. While the front waits for a kept lock, directly or
-/// behind other fronts, they have their own front: the oldest of them that needs no kept lock.
+/// A holder closes a cycle if it waits for a task that is behind one which needs the held lock. So a task is also left
+/// out while another of its locks has had one holder for `long_lock_hold`, unless it has `keep_order`.
+///
+/// A task that keeps a lock is known to wait for its *descendants*, so these need not wait that long. They have groups
+/// of their own. While the front waits for a kept lock, directly or behind other fronts, they have their own front: the
+/// oldest of them that needs no kept lock.
 ///
 /// Tasks may state different numbers for a key. When a larger number lets a task overtake one that is parked under a
 /// smaller number, that one's group reserves the key: groups with other numbers have no capacity until it has offered a
@@ -348,6 +351,7 @@ private:
   void update_line_at_locks(const seats& x);
   void wake_locks(const seats& x);
   std::vector<shared_limit> other_limits_of(const task_id& id, const std::string& except) const;
+  std::optional<timestamp> time_to_step_aside(const std::string& reason, const task_id& id) const;
   lock_fronts fronts_of(const std::string& reason, const limit_queue& queue, bool of_descendants = false) const;
   bool is_behind_front(const std::string& reason, uint64_t hash, const limit_group& group, const limit_turn& turn,
                        const lock_fronts* known = nullptr);

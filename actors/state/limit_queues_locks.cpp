@@ -1,6 +1,7 @@
 #include "actors/state/limit_queues.hpp"
 #include "actors/state/ready_position.hpp"
 #include "actors/state/wait_reason.hpp"
+#include "messages/lock_order.hpp"
 #include "messages/settlement.hpp"
 #include "messages/steps.hpp"
 
@@ -12,7 +13,7 @@ namespace overwatch {
 
 namespace {
 
-constexpr size_t max_passed_lines = 100;    // of one group, for their paused limits; the next one keeps its place
+constexpr size_t max_passed_lines = 100;    // of one group, that are left out; the next one keeps its place
 constexpr size_t max_parked_fronts = 1'000; // in one log entry, for their paused tenants
 constexpr size_t max_followed = 100;        // ancestors or fronts; beyond them, a deadlock is assumed to be possible
 constexpr size_t converted_per_entry = 1'000;
@@ -104,6 +105,18 @@ std::vector<shared_limit> limit_queues::other_limits_of(const task_id& id, const
   return limits;
 }
 
+// The earliest time at which a task that waits away from this lock can be left out for a `long_lock_hold`. Nothing
+// wakes this lock when another one gets a holder, so a free one counts as if it were taken now.
+std::optional<timestamp> limit_queues::time_to_step_aside(const std::string& reason, const task_id& id) const {
+  const auto task = tasks_.peek(id);
+  invariant(task.has_value(), "a task that waits for a lock exists");
+  std::optional<std::chrono::microseconds> longest;
+  for (const auto& other : keeps_order(*task->spec) ? std::vector<shared_limit>{} : shared_limits_of(*task->spec))
+    if (other.is_serial() && other.reason != reason)
+      longest = std::max(longest, std::optional{usage_.lock_held_for(other.reason)});
+  return longest ? std::optional<timestamp>{context_.now() + long_lock_hold - *longest} : std::nullopt;
+}
+
 // A front that is parked here or offered moves to its paused limit by itself, and is away from then on.
 limit_queues::lock_fronts limit_queues::fronts_of(const std::string& reason, const limit_queue& queue,
                                                   bool of_descendants) const {
@@ -111,6 +124,8 @@ limit_queues::lock_fronts limit_queues::fronts_of(const std::string& reason, con
   if (context_.format < lock_order_format || is_line(reason))
     return result;
   auto is_left_out = [&](const task_id& id) {
+    if (const auto time = time_to_step_aside(reason, id); time && *time <= context_.now())
+      return true;
     const auto limits = other_limits_of(id, reason);
     return std::any_of(limits.begin(), limits.end(), [&](const shared_limit& x) {
       return usage_.is_paused(x.reason) || (of_descendants && x.is_serial() && kept_.count(x.reason) > 0);

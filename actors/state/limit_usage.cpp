@@ -50,7 +50,7 @@ limit_usage::capacity limit_usage::capacity_of(const shared_limit& x) {
 void limit_usage::start(const task_spec& spec) {
   for (const auto& x : shared_limits_of(spec)) {
     if (!x.is_rate()) {
-      hold(x);
+      hold(x, spec.id, context_.now());
       continue;
     }
     const auto rate = rate_of(x);
@@ -78,31 +78,42 @@ bool limit_usage::return_start(const shared_limit& x, timestamp started_at) {
   return true;
 }
 
-void limit_usage::hold(const task_spec& spec) {
+void limit_usage::hold(const task_spec& spec, timestamp since) {
   for (const auto& x : shared_limits_of(spec))
     if (!x.is_rate())
-      hold(x);
+      hold(x, spec.id, since);
 }
 
 void limit_usage::release(const task_spec& spec) {
   for (const auto& x : shared_limits_of(spec))
-    release(x);
+    release(x, spec.id);
 }
 
-void limit_usage::hold(const shared_limit& x) {
+void limit_usage::hold(const shared_limit& x, const task_id& id, timestamp since) {
   auto& held = held_[x.reason];
   ++held.all;
   ++held.by_number[x.limit];
+  if (x.is_serial())
+    held.locked_since[id] = since;
 }
 
-void limit_usage::release(const shared_limit& x) {
+void limit_usage::release(const shared_limit& x, const task_id& id) {
   const auto held = held_.find(x.reason);
   if (held == held_.end())
     return;
+  held->second.locked_since.erase(id);
   if (--held->second.all == 0)
     held_.erase(held);
   else if (auto& by_number = held->second.by_number; --by_number[x.limit] == 0)
     by_number.erase(x.limit);
+}
+
+std::chrono::microseconds limit_usage::lock_held_for(const std::string& reason) const {
+  std::chrono::microseconds result{0};
+  if (const auto held = held_.find(reason); held != held_.end())
+    for (const auto& [id, since] : held->second.locked_since)
+      result = std::max(result, context_.clock().age(since, context_.now()));
+  return result;
 }
 
 bool limit_usage::is_filled_by_its_own(const shared_limit& x) const {

@@ -36,13 +36,17 @@ public:
   capacity capacity_of(const shared_limit& x);
 
   /// An attempt holds its names and concurrency keys from `hold` to `release`. `start` also takes its rates' tokens.
+  /// `since` is by the cluster's clock, and must be the same after a restart.
   void start(const task_spec& spec);
-  void hold(const task_spec& spec);
+  void hold(const task_spec& spec, timestamp since);
   void release(const task_spec& spec);
 
   /// The same for one lock that a task keeps between its attempts.
-  void hold(const std::string& reason) { hold(shared_limit{reason}); }
-  void release(const std::string& reason) { release(shared_limit{reason}); }
+  void hold(const std::string& reason, const task_id& id, timestamp since) { hold(shared_limit{reason}, id, since); }
+  void release(const std::string& reason, const task_id& id) { release(shared_limit{reason}, id); }
+
+  /// For how long a task has held the key as a lock; 0 if none holds it.
+  std::chrono::microseconds lock_held_for(const std::string& reason) const;
 
   /// Forgets one start of a rate, at a time of the cluster's clock. False if the rate did not count it any more.
   bool return_start(const shared_limit& x, timestamp started_at);
@@ -64,12 +68,13 @@ public:
 
 private:
   struct holders {
-    uint32_t all = 0;                       // never 0
-    std::map<uint32_t, uint32_t> by_number; // that they state
+    uint32_t all = 0;                          // never 0
+    std::map<uint32_t, uint32_t> by_number;    // that they state
+    std::map<task_id, timestamp> locked_since; // of those that state 1; only an override admits several
   };
 
-  void hold(const shared_limit& x);
-  void release(const shared_limit& x);
+  void hold(const shared_limit& x, const task_id& id, timestamp since);
+  void release(const shared_limit& x, const task_id& id);
   rate_limit rate_of(const shared_limit& x);
   const limit_override* find_override(const std::string& reason);
   void store(const std::string& reason, const limit_override& x);

@@ -8,6 +8,7 @@
 #include "config/text/validated_json.hpp"
 #include "messages/fields/tables.hpp"
 #include "messages/held_tasks.hpp"
+#include "messages/lock_order.hpp"
 #include "messages/settlement.hpp"
 #include "messages/worker.hpp"
 
@@ -76,11 +77,13 @@ failure check_submit_signal(const task_spec& spec) {
              "the holder of the key gets the signal: omit it, or omit signal");
 }
 
-failure check_kept_locks(const task_spec& spec) {
-  if (!keeps_locks(spec) || !locks_of(spec).empty())
+failure check_lock_options(const task_spec& spec) {
+  if ((!keeps_locks(spec) && !keeps_order(spec)) || !locks_of(spec).empty())
     return {};
-  return {ec::invalid, "/keep_locks",
-          "the task has no lock to keep: give it an exclusive name, or a concurrency key with the limit 1"};
+  const std::string advice = ": give it an exclusive name, or a concurrency key with the limit 1";
+  if (keeps_locks(spec))
+    return {ec::invalid, "/keep_locks", "the task has no lock to keep" + advice};
+  return {ec::invalid, "/keep_order", "the task has no lock under which to keep its order" + advice};
 }
 
 failure check_control(const task_spec& spec) {
@@ -88,7 +91,7 @@ failure check_control(const task_spec& spec) {
        {check_context(spec),
         check_limit_list("/concurrency", spec.concurrency, concurrency_limits_of(spec), fields::concurrency_fields()),
         check_limit_list("/rate", spec.rate, rate_limits_of(spec), fields::rate_fields()), check_conflict_rule(spec),
-        check_submit_signal(spec), check_kept_locks(spec)})
+        check_submit_signal(spec), check_lock_options(spec)})
     if (fault)
       return fault;
   return {};

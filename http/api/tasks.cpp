@@ -188,9 +188,9 @@ std::vector<route> task_routes() {
         "rate": null, "cache": null, "placement": null, "workflow": null, "rollback_message": null,
         "snapshot_until": null, "waits_for": null, "parents_left": 0, "approvals": [], "cached": false,
         "cached_from": null, "usage": {"cpu_seconds": 0.0, "peak_memory_bytes": 0, "read_bytes": 0,
-        "written_bytes": 0}, "on_exhausted": "fail", "keep_locks": false, "failed_attempts": 0, "retry_of": null,
-        "replaced_by": null, "compensates": null, "compensated_by": null, "parent": null, "rollback_of": null,
-        "successor": null, "held": false, "unsettled": [], "settling": false})")
+        "written_bytes": 0}, "on_exhausted": "fail", "keep_locks": false, "keep_order": false, "failed_attempts": 0,
+        "retry_of": null, "replaced_by": null, "compensates": null, "compensated_by": null, "parent": null,
+        "rollback_of": null, "successor": null, "held": false, "unsettled": [], "settling": false})")
       .with_header(location_header())
       .with_header(in_header("Overwatch-Existing", R"({"type": "string", "const": "true"})",
                              "`true` if a task with this id or unique key already existed; the response is that task."))

@@ -1,5 +1,6 @@
 #include "tests/actors/scheduling/scheduling_model.hpp"
 
+#include "messages/lock_order.hpp"
 #include "messages/replacement.hpp"
 #include "messages/task_rank.hpp"
 #include "tests/support/exhaustive.hpp"
@@ -114,7 +115,8 @@ std::string scheduling_model::in_front_of(const task& x, bool in_doubt) const {
     return std::tuple{y.spec.further.get(task_rank).value_or(0), y.state.queued_at.value_or(timestamp::max()),
                       y.spec.id};
   };
-  auto can_run = [&](const task& y) {
+  auto is_lock = [](const auto& key) { return key.second == 1 && key.first.rfind("snapshot:", 0) != 0; };
+  auto can_run = [&](const task& y, const std::string& shared) {
     auto is_closed = [&](const std::string& gate) { return closed_gates.count(gate) > 0; };
     auto names = rate_keys(y.spec);
     auto is_paused = [&](const std::string& name) { return changed.count(name) > 0 && changed.at(name).paused; };
@@ -125,17 +127,27 @@ std::string scheduling_model::in_front_of(const task& x, bool in_doubt) const {
       idle.reserved_for.reset();
       return fits(y, idle);
     };
-    return std::none_of(y.spec.required_gates.begin(), y.spec.required_gates.end(), is_closed) &&
+    auto has_held_a_lock_for_long = [&](const auto& entry) {
+      const auto& [spec, state, moved] = entry.second;
+      const auto margin = milliseconds{in_doubt ? -100 : 100};
+      if (state.status != task_status::running || now + margin < state.started_at.value_or(now) + long_lock_hold)
+        return false;
+      const auto held = modelled_keys(spec);
+      return std::any_of(keys.begin(), keys.end(), [&](const auto& key) {
+        return key.first != shared && is_lock(key) && held.count(key.first) > 0 && held.at(key.first) == 1;
+      });
+    };
+    return (keeps_order(y.spec) || std::none_of(tasks.begin(), tasks.end(), has_held_a_lock_for_long)) &&
+           std::none_of(y.spec.required_gates.begin(), y.spec.required_gates.end(), is_closed) &&
            paused_tenants.count(y.spec.fairness_key) == 0 &&
            std::none_of(keys.begin(), keys.end(), [&](const auto& key) { return is_paused(key.first); }) &&
            std::none_of(names.begin(), names.end(), [&](const auto& key) { return is_paused("rate:" + key); }) &&
            (std::any_of(workers.begin(), workers.end(), has_worker) || (in_doubt && now <= workers_awaited_until));
   };
-  for (const auto& [name, limit] : modelled_keys(x.spec))
+  for (const auto& key : modelled_keys(x.spec))
     for (const auto& [id, other] : tasks)
-      if (limit == 1 && name.rfind("snapshot:", 0) != 0 && other.state.status == task_status::queued &&
-          other.spec.importance == x.spec.importance && place_of(other) < place_of(x) &&
-          modelled_keys(other.spec).count(name) > 0 && can_run(other))
+      if (is_lock(key) && other.state.status == task_status::queued && other.spec.importance == x.spec.importance &&
+          place_of(other) < place_of(x) && modelled_keys(other.spec).count(key.first) > 0 && can_run(other, key.first))
         return other.spec.name;
   return {};
 }

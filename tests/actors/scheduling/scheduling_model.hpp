@@ -14,7 +14,7 @@ namespace overwatch::test {
 struct scheduling_model {
   struct task {
     task_spec spec;
-    task_state state;   ///< only its status, backoff and time of queueing count
+    task_state state;   ///< only its status, backoff, and times of queueing and starting count
     bool moved = false; ///< a patch, a replacement or a pause of its tenant changed its position
   };
 

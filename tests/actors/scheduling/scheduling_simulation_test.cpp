@@ -3,6 +3,7 @@
 
 #include "actors/state/constraint_class.hpp"
 #include "actors/state/wait_reason.hpp"
+#include "messages/lock_order.hpp"
 #include "messages/task_rank.hpp"
 #include "messages/worker.hpp"
 #include "tests/actors/scheduling/control_node.hpp"
@@ -27,6 +28,7 @@ struct field_dice {
   std::mt19937_64 engine;
   timestamp now{};
   std::vector<task_id> earlier{};
+  bool has_newest_format = true;
 
   uint32_t below(size_t n) { return static_cast<uint32_t>(engine() % n); }
   std::string name(const std::string& prefix, uint32_t n) { return prefix + std::to_string(below(n)); }
@@ -73,10 +75,12 @@ const std::vector<generated_field>& generated_fields() {
      }},
     {{"resources"}, [](task_spec& x, field_dice& r) { x.resources.memory_mb = 100 * (1 + r.below(12)); }},
     {{"resources"}, [](task_spec& x, field_dice& r) { (r.below(2) == 0 ? x.resources.cpu : x.resources.io) = 0.5; }},
-    {{"resources"},
+    {{"resources", "keep_order"},
      [](task_spec& x, field_dice& r) {
        for (auto n = 1 + r.below(2); n > 0; --n)
          x.resources.exclusive.push_back(r.name("name", 4));
+       if (r.has_newest_format && r.earlier.size() % 3 == 0) // without a draw, so that the kept seeds stay the same
+         x.further.set(keep_order, true);
      }},
     {{"placement"}, [](task_spec& x, field_dice& r) { x.placement.labels["region"] = r.name("r", 3); }},
     {{"placement"}, [](task_spec& x, field_dice& r) { x.placement.node = r.name("n", 4); }},
@@ -224,6 +228,7 @@ protected:
 
   void submit_some() {
     dice.now = time();
+    dice.has_newest_format = !has_earlier_format;
     const auto tenant = dice.name("tenant", 3);
     auto draw = [&] {
       auto spec = common;

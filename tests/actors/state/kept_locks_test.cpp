@@ -1,5 +1,6 @@
-// The order of arrival under locks never deadlocks a task that keeps a lock and waits for its descendants.
+// The order of arrival under locks never deadlocks a task that holds a lock and waits for another task.
 
+#include "messages/lock_order.hpp"
 #include "messages/settlement.hpp"
 #include "tests/actors/scheduling/scheduling_model.hpp"
 #include "tests/actors/state/steps_fixture.hpp"
@@ -21,8 +22,10 @@ class KeptLocksTest : public testing::Test, public played_partition {
 protected:
   void use_format(uint32_t format) { apply({setting_command{std::string{format_setting}, std::to_string(format)}}); }
 
-  static spec_change needs(const std::string& locks, bool keeps, uint64_t parent = 0) {
+  spec_change needs(const std::string& locks, bool keeps, uint64_t parent = 0) const {
     return [=](task_spec& x) {
+      if (all_keep_order && !locks.empty())
+        x.further.set(keep_order, true);
       for (const auto name : locks)
         x.resources.exclusive.emplace_back(1, name);
       if (keeps)
@@ -50,9 +53,9 @@ protected:
 
   /// As the scheduler does: lets the timers fire, and returns the tasks that are in the ready queue.
   std::vector<uint64_t> ready() {
-    time += 1min;
+    time += step;
     for (const auto n : open)
-      if (task(n).due)
+      if (task(n).due && *task(n).due <= time)
         apply({promote_command{id_of(n)}});
     std::vector<uint64_t> result;
     std::copy_if(open.begin(), open.end(), std::back_inserter(result),
@@ -85,6 +88,25 @@ protected:
   }
 
   std::set<uint64_t> open;
+  bool all_keep_order = true; // so that no task steps aside for a long hold
+  milliseconds step = 1min;
+};
+
+/// Task 1 holds `a`, and its handler waits for task 3, which is not its child. Task 2 needs both locks.
+class LongHoldTest : public KeptLocksTest {
+protected:
+  LongHoldTest() {
+    use_format(lock_order_format);
+    all_keep_order = false;
+    step = 20s;
+  }
+
+  void queue_behind_holder(bool keeps) {
+    add(1, "a", keeps);
+    start(1);
+    add(2, "ab");
+    add(3, "b");
+  }
 };
 
 } // namespace
@@ -152,6 +174,76 @@ TEST_F(KeptLocksTest, ChildThatWasQueuedBeforeTheUpgradePassesToo) {
   use_format(lock_order_format);
   end(2);
   EXPECT_THAT(run_all(), ElementsAre(4, 1, 3));
+}
+
+TEST_F(LongHoldTest, TaskStepsAsideAfterHalfAMinuteAndReturnsToTheFront) {
+  queue_behind_holder(false);
+  add(4, "b");
+  EXPECT_THAT(ready(), IsEmpty());
+  restart();
+  EXPECT_THAT(ready(), ElementsAre(3));
+  start(3);
+  end(3);
+  end(1);
+  EXPECT_THAT(run_all(), ElementsAre(2, 4));
+}
+
+TEST_F(LongHoldTest, ShortHoldsKeepTheOrderHoweverLongTheyLastTogether) {
+  for (uint64_t n = 1; n <= 5; ++n)
+    add(n, "a");
+  add(6, "ab");
+  add(7, "b");
+  for (uint64_t n = 1; n <= 5; ++n) {
+    start(n);
+    EXPECT_THAT(ready(), IsEmpty());
+    end(n);
+  }
+  EXPECT_THAT(run_all(), ElementsAre(6, 7));
+}
+
+TEST_F(LongHoldTest, HolderThatStartsLaterIsNoticed) {
+  add(1, "a");
+  add(2, "ab");
+  add(3, "b");
+  EXPECT_THAT(ready(), ElementsAre(1));
+  start(1);
+  EXPECT_THAT(ready(), IsEmpty());
+  EXPECT_THAT(ready(), ElementsAre(3));
+}
+
+TEST_F(LongHoldTest, KeepOrderStaysInFrontAlsoBehindATaskThatStepsAside) {
+  add(1, "a");
+  start(1);
+  add(2, "ab");
+  all_keep_order = true;
+  add(3, "ab");
+  add(4, "b");
+  step = 1h;
+  EXPECT_THAT(ready(), IsEmpty());
+  EXPECT_FALSE(task(4).due) << "nothing polls";
+  end(1);
+  EXPECT_THAT(run_all(), ElementsAre(2, 3, 4));
+}
+
+TEST_F(LongHoldTest, KeeperHoldsItsLockSinceItsFirstAttempt) {
+  queue_behind_holder(true);
+  finish(1, violation::exception, time + 1s);
+  EXPECT_THAT(ready(), ElementsAre(1));
+  start(1);
+  finish(1, violation::exception, time + 1h);
+  restart();
+  EXPECT_THAT(ready(), ElementsAre(3));
+}
+
+TEST_F(LongHoldTest, FrontBeyondThePassedLinesCausesNoBusyTimer) {
+  add(1, "a");
+  start(1);
+  for (uint64_t n = 2; n < 120; ++n)
+    apply({submit(n, [n](task_spec& x) { x.resources.exclusive = {"a", "b", std::to_string(n)}; })});
+  add(200, "b");
+  step = 1min;
+  ready();
+  EXPECT_GT(task(200).due.value_or(timestamp::max()), time);
 }
 
 // A child needs only later letters than its ancestors, so the tasks themselves cannot deadlock.

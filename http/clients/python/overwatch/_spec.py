@@ -94,6 +94,7 @@ class TaskOptions(TypedDict, total=False):
     on_dependency_failure: Literal["fail", "cancel", "run"]
     resources: Mapping[str, Any]
     keep_locks: bool
+    keep_order: bool
     cpu_requirement: float
     memory_requirement: int
     io_requirement: float
@@ -189,8 +190,9 @@ def task_fields(spec: TaskSpec, parses_payload: bool = True) -> dict[str, Any]:
     # Nodes before 0.4.0 would refuse the default. For an entity, it differs from making no choice.
     if fields.get("on_exhausted") == "fail" and not spec._signal:
         del fields["on_exhausted"]
-    if fields.get("keep_locks") is False:  # likewise before 0.5.0
-        del fields["keep_locks"]
+    for name in ("keep_locks", "keep_order"):  # likewise before 0.5.0 and 0.7.0
+        if fields.get(name) is False:
+            del fields[name]
     if spec._signal:
         fields["signal"] = dict(spec._signal)
     if fields.pop("prefix_keys", True):

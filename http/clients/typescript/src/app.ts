@@ -75,7 +75,7 @@ const DEFINITION_OPTIONS: OptionNames<TaskDefinition & TaskSchemas<undefined, un
   ...{ name: 1, description: 1, priority: 1, subsystem: 1, tags: 1, assignedTo: 1, context: 1, scheduledAt: 1, deadline: 1 },
   ...{ timeout: 1, maxAttempts: 1, retry: 1, onExhausted: 1, uniqueKey: 1, uniqueFor: 1, onConflict: 1, maxDelay: 1, cache: 1 },
   ...{ prefixKeys: 1, requiredGates: 1, onClosedGate: 1, cancelOnGateClose: 1, dependsOn: 1, onDependencyFailure: 1 },
-  ...{ resources: 1, concurrency: 1, keepLocks: 1, rate: 1, fairnessKey: 1, placement: 1, snapshot: 1, keepSnapshot: 1 },
+  ...{ resources: 1, concurrency: 1, keepLocks: 1, keepOrder: 1, rate: 1, fairnessKey: 1, placement: 1, snapshot: 1, keepSnapshot: 1 },
 };
 
 type Sent<S, Otherwise> = S extends Schema<infer Input, unknown> ? Input : Otherwise;

@@ -123,6 +123,7 @@ export function taskFields({ taskType, payload, name, maxAttempts, prefixKeys = 
   // Older nodes do not know the default. For an entity, it differs from making no choice.
   if (options.onExhausted === 'fail' && !withSignal) options.onExhausted = undefined;
   if (options.keepLocks === false) options.keepLocks = undefined;
+  if (options.keepOrder === false) options.keepOrder = undefined;
   if (options.context) options.context = fitTracing(options.context);
   const fields = toApi(options);
   fields.name = name ?? taskType;

@@ -87,6 +87,8 @@ export interface TaskOptions {
   concurrency?: Limits<{ key: string; limit?: number }>;
   /** Keeps its exclusive names, and its concurrency keys with the limit 1, through every wait. Needs version 0.5.0. */
   keepLocks?: boolean;
+  /** Stays in front at its locks, however long another task holds one of them. Needs version 0.7.0. */
+  keepOrder?: boolean;
   /** At most `limit` tasks with this key start in any `per`. */
   rate?: Limits<{ key: string; limit?: number; per?: Duration }>;
   fairnessKey?: string;

@@ -172,6 +172,7 @@ function Facts({task: x}) {
     ['Tenant', x.fairness_key && html`<a href=${link(['tasks'], {fairness_key: x.fairness_key})}>${x.fairness_key}</a>`],
     ['Concurrency limit', limitsOf(x.concurrency, (y) => `${y.limit} at once`)], ['Rate limit', limitsOf(x.rate, (y) => `${y.limit} per ${exactDuration(y.per)}`)],
     ['When exhausted', x.on_exhausted === 'hold' && 'Hold the task'], ['On conflict', x.on_conflict], ['Locks', x.keep_locks && 'Kept while the task waits'],
+    ['Order', x.keep_order && 'Kept however long a lock is held'],
     ['Resources', held], ['Unique key', x.unique_key], ['Placement', x.placement && [x.placement.node, object(x.placement.labels)].filter(Boolean).join(', ')],
     ['CPU time', usage.cpu_seconds > 0 && length(usage.cpu_seconds)], ['Peak memory', size(usage.peak_memory_bytes)],
     ['Read', size(usage.read_bytes)], ['Written', size(usage.written_bytes)],

@@ -1,0 +1,21 @@
+#pragma once
+
+#include "messages/task.hpp"
+
+#include <chrono>
+
+namespace overwatch {
+
+/// A cluster with a node before this protocol refuses a task with `keep_order`.
+inline constexpr uint32_t lock_order_protocol = 13;
+
+/// Tasks of one priority that share a lock start in arrival order. But a task that needs several locks steps aside
+/// while another task has held one of them for this long, because that holder may be waiting for a task behind it.
+inline constexpr std::chrono::seconds long_lock_hold{30};
+
+/// Clients set it: the task does not step aside for a `long_lock_hold`. It needs a lock.
+inline constexpr further_field<bool> keep_order{154};
+
+inline bool keeps_order(const task_spec& x) { return x.further.get(keep_order).value_or(false); }
+
+} // namespace overwatch
