@@ -85,11 +85,12 @@ std::string root_set::root_of(const std::string& resolved) const {
 
 void fail_to_open_directory(const std::string& path, int error) {
   if (error == ELOOP)
-    throw trouble{ec::invalid,
-                  "'" + path +
-                    "' goes through a symbolic link; name the link itself, or the path below its target, which "
-                    "must be under snapshots.roots",
-                  false};
+    throw trouble{
+      ec::invalid,
+      "'" + path +
+        "' goes through a symbolic link; name the link with a slash at its end, or the path below its target, which "
+        "must be under snapshots.roots",
+      false};
   fail("open the path to", path, error);
 }
 

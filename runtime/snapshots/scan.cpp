@@ -40,34 +40,42 @@ public:
   }
 
 private:
-  /// A task that writes to a named link changes its target, which may be a link too or may not exist yet.
-  void add_link_targets(std::vector<std::string>& paths) {
+  /// A task that writes to a named link changes its target, which may be a link too or may not exist yet. A link to a
+  /// directory is usually named in order to redirect it, while a service still writes in the old target. So that target
+  /// is captured only if `names_directory`.
+  void add_link_targets(std::string path, bool names_directory, std::vector<std::string>& paths) {
     namespace fs = std::filesystem;
-    for (size_t i = 0; i < paths.size(); ++i) {
-      std::error_code failed;
-      const auto link = fs::read_symlink(paths[i], failed);
+    for (std::error_code failed;;) {
+      const auto link = fs::read_symlink(path, failed);
       if (failed)
-        continue;
-      auto place = fs::path{directory_of(paths[i])} / link;
+        return;
+      const auto note_left_out = [&](const std::string& why) {
+        note(result_, "'" + path + "' is a link to '" + link.string() + "', " + why);
+      };
+      if (!names_directory && fs::is_directory(path, failed))
+        return note_left_out("a directory whose changes are not rolled back; to capture it too, name '" + path + "/'");
+      auto place = fs::path{directory_of(path)} / link;
       if (!place.has_filename())
         place = place.parent_path();
       const auto is_dots = place.filename() == "." || place.filename() == "..";
-      const auto target = is_dots ? fs::weakly_canonical(place, failed).string()
-                                  : (fs::weakly_canonical(place.parent_path(), failed) / place.filename()).string();
+      auto target = is_dots ? fs::weakly_canonical(place, failed).string()
+                            : (fs::weakly_canonical(place.parent_path(), failed) / place.filename()).string();
       if (failed || target == "/" || roots_.root_of(target).empty())
-        note(result_, "'" + paths[i] + "' is a link to '" + link.string() +
-                        "', which is outside snapshots.roots; changes there are not rolled back");
-      else if (std::find(paths.begin(), paths.end(), target) == paths.end())
-        paths.push_back(target);
+        return note_left_out("which is outside snapshots.roots; changes there are not rolled back");
+      if (std::find(paths.begin(), paths.end(), target) != paths.end())
+        return;
+      paths.push_back(path = std::move(target));
     }
   }
 
   /// A path inside another one adds nothing.
   std::vector<std::string> outermost(const std::vector<std::string>& paths) {
     std::vector<std::string> resolved;
-    for (const auto& path : paths)
-      resolved.push_back(roots_.resolve(path));
-    add_link_targets(resolved);
+    for (const auto& path : paths) {
+      std::vector<std::string> chain{roots_.resolve(path)};
+      add_link_targets(chain.front(), path.back() == '/', chain);
+      resolved.insert(resolved.end(), chain.begin(), chain.end());
+    }
     std::vector<std::string> result;
     for (const auto& x : resolved)
       if (std::none_of(resolved.begin(), resolved.end(), [&](const auto& y) { return x != y && is_within(x, y); }) &&

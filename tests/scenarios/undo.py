@@ -253,7 +253,8 @@ class UndoTest(unittest.TestCase):
     def test_a_rollback_through_a_link_erases_no_later_change_of_its_target(self) -> None:
         cluster, link = self.cluster, f"{self.app}.link"
         (cluster.files("edge") / link).symlink_to(self.app)
-        workflow, tasks = self.begin_release(cluster.command(f"echo first > {link}/version", "edge", link))
+        snapshot = {"snapshot": {"files": [f"{cluster.root / link}/"]}}
+        workflow, tasks = self.begin_release(cluster.command(f"echo first > {link}/version", "edge") | snapshot)
         self.assert_completes(later := cluster.submit(self.deploy("edge", "second")))
         self.reject(tasks)
         self.ended(workflow)

@@ -15,7 +15,7 @@ protected:
     make_directory(tree("/app"));
     write_file(tree("/app/version"), "0");
     std::filesystem::create_directory_symlink("app", tree("/current"));
-    capture("first", {tree("/current")});
+    capture("first", {tree("/current/")});
     write_file(tree("/app/version"), "1");
     keep("first");
   }
@@ -103,7 +103,7 @@ TEST_F(LaterChangesTest, TheRestoreOfAnOlderSnapshotIsALaterChange) {
 TEST_F(LaterChangesTest, AWriteBehindALinkCountsOnlyIfTheSnapshotNamesThatLink) {
   make_directory(tree("/site"));
   std::filesystem::create_directory_symlink("../app", tree("/site/shared"));
-  for (const std::string scope : {"/site", "/site/shared"}) {
+  for (const std::string scope : {"/site", "/site/shared/"}) {
     capture("second", {tree(scope)});
     write_file(tree("/app/version"), scope);
     EXPECT_FALSE(store->drop("second"));

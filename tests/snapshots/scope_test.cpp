@@ -139,6 +139,29 @@ TEST_F(ScopeTest, LinksOutsideTheScopeAreNoted) {
   EXPECT_NE(result.notes[0].find("1 hard links outside the scope"), std::string::npos) << result.notes[0];
 }
 
+// A release redirects `current`, while the running service goes on writing in the old target.
+TEST_F(ScopeTest, ALinkToADirectoryHasItsTargetCapturedOnlyWithASlash) {
+  ASSERT_EQ(::symlink("inside", tree("/stable").c_str()), 0);
+  ASSERT_EQ(::symlink("stable", tree("/current").c_str()), 0);
+  for (const std::string end : {"", "/"}) {
+    const auto notes = capture("release", {tree("/current" + end)}).notes;
+    ASSERT_EQ(notes.size(), end.empty() ? 1U : 0U);
+    EXPECT_TRUE(notes.empty() || notes[0].find("name '" + tree("/current/'")) != std::string::npos);
+    ASSERT_EQ(::unlink(tree("/current").c_str()), 0);
+    write_file(tree("/inside/upload"), "by the service");
+    restore("release");
+    EXPECT_EQ(::access(tree("/current/file").c_str(), F_OK), 0);
+    EXPECT_EQ(::unlink(tree("/inside/upload").c_str()) == 0, end.empty());
+    EXPECT_FALSE(store->drop("release"));
+  }
+}
+
+TEST_F(ScopeTest, ACycleOfLinksIsCapturedOnce) {
+  ASSERT_EQ(::symlink("two", tree("/one").c_str()), 0);
+  ASSERT_EQ(::symlink("one", tree("/two").c_str()), 0);
+  EXPECT_EQ(capture("cycle", {tree("/one")}).entries, 2U);
+}
+
 TEST_F(ScopeTest, UnreadableFileIsAClearError) {
   if (::geteuid() != 0)
     GTEST_SKIP() << "root makes it";
