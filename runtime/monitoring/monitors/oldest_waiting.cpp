@@ -29,62 +29,59 @@ caf::expected<std::optional<task_record>> newest_queued(const oldest_waiting::li
 } // namespace
 
 caf::expected<double> oldest_waiting::seconds(const lister& list, timestamp now) {
-  if (created_at_) {
-    const auto same = newest_queued(list, created_at_, *created_at_ + timestamp::duration{1});
-    if (!same)
-      return same.error();
-    if (*same) {
-      remember(same, now);
-      return result_;
-    }
-    created_at_.reset();
-  }
-  if (const auto began = clock_(); began >= next_search_) {
-    remember(search(list, now), now);
-    const auto ended = clock_();
-    next_search_ = ended + std::min<steady_time::duration>((ended - began) * pause_factor, longest_pause);
-  }
-  return result_;
-}
-
-void oldest_waiting::forget() {
+  const auto oldest = find(list, now);
   created_at_.reset();
-  none_before_.reset();
-  next_search_ = {};
+  if (!oldest)
+    return oldest.error();
+  const auto& task = *oldest;
+  if (!task)
+    return 0.0;
+  created_at_ = task->spec.created_at;
+  const std::chrono::duration<double> waited = now - task->state.queued_at.value_or(task->spec.created_at);
+  return std::max(0.0, waited.count());
 }
 
-void oldest_waiting::remember(const found_task& oldest, timestamp now) {
-  if (!oldest) {
-    result_ = oldest.error();
-  } else if (const auto& task = *oldest) {
-    created_at_ = task->spec.created_at;
-    const std::chrono::duration<double> waited = now - task->state.queued_at.value_or(task->spec.created_at);
-    result_ = std::max(0.0, waited.count());
-  } else {
-    result_ = 0.0;
-  }
+void oldest_waiting::note_empty_queue(timestamp now) {
+  created_at_.reset();
+  none_before_ = now - search_precision;
 }
 
-oldest_waiting::found_task oldest_waiting::search(const lister& list, timestamp now) {
-  auto first = newest_queued(list, {}, now + search_precision);
+oldest_waiting::found_task oldest_waiting::find(const lister& list, timestamp now) {
+  const auto began = clock_();
+  const auto may_be_full = began >= next_full_search_;
+  if (created_at_ && (was_full_ || !may_be_full))
+    if (auto same = newest_queued(list, created_at_, *created_at_ + timestamp::duration{1}); !same || *same)
+      return same;
+  auto result = search(list, may_be_full ? std::nullopt : none_before_, now);
+  was_full_ = may_be_full;
+  if (const auto ended = clock_(); was_full_)
+    next_full_search_ = ended + std::min<steady_time::duration>((ended - began) * pause_factor, longest_pause);
+  return result;
+}
+
+// Among the tasks that were created from `begin` on.
+oldest_waiting::found_task oldest_waiting::search(const lister& list, std::optional<timestamp> begin, timestamp now) {
+  auto first = newest_queued(list, begin, now + search_precision);
+  if (first && !*first)
+    note_empty_queue(now);
   if (!first || !*first)
     return first;
   auto oldest = std::move(**first);
   auto age = [&] { return std::max<timestamp::duration>(now - oldest.spec.created_at, search_precision); };
-  auto end = none_before_.value_or(oldest.spec.created_at - age()); // examined again: tasks can return to the queue
-  none_before_.reset();
-  while (!none_before_ ||
-         oldest.spec.created_at - *none_before_ > std::max<timestamp::duration>(search_precision, age() / 20)) {
-    auto older = newest_queued(list, {}, end);
+  while (!begin || oldest.spec.created_at - *begin > std::max<timestamp::duration>(search_precision, age() / 20)) {
+    // Twice as far back each time until there is none; then halfway.
+    auto end = begin ? *begin + (oldest.spec.created_at - *begin) / 2 : oldest.spec.created_at - age();
+    if (!begin && none_before_ && *none_before_ <= oldest.spec.created_at)
+      end = *none_before_; // probably there is still none
+    auto older = newest_queued(list, begin, end);
     if (!older)
       return older;
     if (*older)
       oldest = std::move(**older);
     else
-      none_before_ = end;
-    // Twice as far back each time until there is none; then halfway.
-    end = none_before_ ? *none_before_ + (oldest.spec.created_at - *none_before_) / 2 : oldest.spec.created_at - age();
+      begin = end;
   }
+  none_before_ = begin;
   return std::optional{std::move(oldest)};
 }
 

@@ -66,7 +66,7 @@ private:
       add(name, x ? std::optional{*x} : std::nullopt, x ? "" : describe(x.error()).message);
     };
     if (waiting == 0) {
-      oldest_.forget();
+      oldest_.note_empty_queue(time);
       add("oldest_waiting_s", 0);
       add("oldest_runnable_s", 0);
     } else if (services_.tasks && services_.runnable) {

@@ -14,6 +14,7 @@ struct made_up_queue {
   monitors::oldest_waiting::lister lister() {
     return [this](const list_request& x) -> caf::expected<task_page> {
       ++lists;
+      unbounded_lists += x.filter.created_from ? 0 : 1;
       EXPECT_EQ(x.filter.statuses, std::vector<task_status>{task_status::queued});
       task_page result;
       auto end = waiting.lower_bound(x.filter.created_to.value());
@@ -28,6 +29,7 @@ struct made_up_queue {
 
   std::set<timestamp> waiting;
   int lists = 0;
+  int unbounded_lists = 0;
   milliseconds duration_of_list{0};
   monitors::oldest_waiting::steady_time time;
   monitors::oldest_waiting search{[this] { return time; }};
@@ -147,20 +149,20 @@ TEST(OldestWaitingTest, IsFoundWithFewListsAndConfirmedWithOne) {
   expect(0);
 }
 
-TEST(OldestWaitingTest, SlowSearchesPauseAndKeepTheirResultMeanwhile) {
+TEST(OldestWaitingTest, BetweenSlowFullSearchesItFollowsTheQueueWithoutReadingOlderTasks) {
   made_up_queue queue;
-  queue.duration_of_list = seconds{1};
+  queue.duration_of_list = milliseconds{100};
   const auto time = now();
-  queue.waiting = {time - seconds{900}, time - seconds{60}};
-  EXPECT_EQ(*queue.search.seconds(queue.lister(), time), 900);
-  queue.waiting.erase(queue.waiting.begin());
-  queue.lists = 0;
-  for (int check = 0; check < 5; ++check)
-    EXPECT_EQ(*queue.search.seconds(queue.lister(), time), 900);
-  EXPECT_EQ(queue.lists, 1);
+  auto age = [&] { return *queue.search.seconds(queue.lister(), time); };
+  queue.waiting = {time - seconds{900}, time - seconds{60}, time - seconds{5}};
+  EXPECT_EQ(age(), 900);
+  queue.unbounded_lists = 0;
+  for (const double next : {60, 5}) {
+    queue.waiting.erase(queue.waiting.begin());
+    EXPECT_EQ(age(), next);
+  }
+  EXPECT_EQ(queue.unbounded_lists, 0);
+  queue.waiting.insert(time - seconds{7'200}); // it has returned to the queue
   queue.time += monitors::oldest_waiting::longest_pause;
-  EXPECT_EQ(*queue.search.seconds(queue.lister(), time), 60);
-  queue.search.forget();
-  queue.waiting = {time};
-  EXPECT_EQ(*queue.search.seconds(queue.lister(), time), 0);
+  EXPECT_EQ(age(), 7'200);
 }
