@@ -1115,7 +1115,7 @@ TEST_P(WorkerConcurrencyTest, OutcomeThatArrivesBeforeTheRenewalKeepsTheSlotOnOf
   attach_bounded(0, 1);
   submit_to("c", priority::critical);
   const auto next = submit_to("c", priority::critical);
-  held = sync({worker, {}, {}, {{"c", 1}}}).attempts;
+  held = ask<sync_reply>(gateway_handle, sync_request{worker, {}, {}, {{"c", 1}}, 5s}).attempts;
   finish_oldest();
   EXPECT_EQ(status_of(next), task_status::running) << "a task of another type could have taken the slot";
   keep_claiming();
