@@ -449,6 +449,7 @@ void explain_starvation(const task_record& record, const scheduler_view& by, why
       reply.data.count("in_front") > 0 || std::any_of(by.limits.begin(), by.limits.end(), is_stopped))
     return;
   const auto key = ready_key_of(spec, record.state);
+  const auto lacks_slot = by.nodes.free_pool(spec.task_type, key) == nullptr;
   auto has_overtaken = [&](const task_id& id) {
     const auto& other = *by.running.find(id);
     if (other.spec->importance <= spec.importance || other.state.started_at <= record.state.queued_at)
@@ -456,7 +457,7 @@ void explain_starvation(const task_record& record, const scheduler_view& by, why
     const auto theirs = ready_limits_of(*other.spec);
     return std::any_of(theirs.begin(), theirs.end(),
                        [&](const auto& x) { return key.find_limit(x.name) != nullptr; }) ||
-           (other.pool != nullptr &&
+           (lacks_slot && other.pool != nullptr &&
             by.nodes.competes(spec.task_type, key, *other.pool, other.demand.takes_resources()));
   };
   const auto running = by.running.ids();
@@ -533,7 +534,7 @@ void explain_owed_undo(const task_record& record, const owed_undo& owed, why_rep
     reply.sentence += "It is undone as soon as that is possible.";
   else if (owed.is_compensation && record.state.rollback != rollback_status::failed)
     reply.sentence +=
-      "It starts when its node or worker returns, and the workflow's earlier tasks are undone afterwards.";
+      "It starts when its node or worker takes tasks again, and the workflow's earlier tasks are undone afterwards.";
   else if (owed.is_compensation)
     reply.sentence += "Retry its compensating task.";
   else

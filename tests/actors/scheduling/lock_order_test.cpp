@@ -207,6 +207,18 @@ TEST_F(LockOrderTest, WhyExplainsAnUrgentTaskThatLowerPrioritiesOvertake) {
   EXPECT_THAT(sentence(), testing::AllOf(HasSubstr("lower priority keep taking"), HasSubstr("larger number")));
 }
 
+TEST_F(LockOrderTest, WhyBlamesNoLowerPriorityWhileSlotsAreFree) {
+  offer("noop", 9);
+  submit("holder", with_lock("noop"));
+  const auto waiting = submit("update", with_lock("noop"));
+  advance(1s);
+  submit_many(3, [](task_spec& x, size_t) { x.importance = priority::low; });
+  auto sentence = [&] { return ask<why_reply>(gateway_handle, why_request{waiting.id}).sentence; };
+  EXPECT_THAT(sentence(), testing::Not(HasSubstr("lower priority")));
+  submit_many(9, [](task_spec& x, size_t) { x.importance = priority::low; });
+  EXPECT_THAT(sentence(), HasSubstr("lower priority"));
+}
+
 TEST_F(LockOrderTest, WhyAdvisesNoWorkersForATaskThatStarvesOnTwoLocks) {
   const auto pool = offer("noop", 9);
   for (const auto* name : {"account", "ledger"})
