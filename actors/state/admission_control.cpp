@@ -55,7 +55,7 @@ admission_control::admission_control(partition_context& context, task_table& tas
     const auto since = keeping_since(context.base.get(key_space::state, keepers + row_name(id)));
     if (const auto task = tasks.peek(id))
       for (const auto& reason : locks_of(*task->spec))
-        usage_.hold(kept_locks_.emplace(reason, id)->first, id, since);
+        usage_.hold(kept_locks_.emplace(reason, id)->first, *task->spec, since);
   }
 }
 
@@ -375,7 +375,7 @@ void admission_control::begin_keeping(task_entry& x) {
   for (const auto& reason : locks) {
     kept_locks_.emplace(reason, x.spec->id);
     usage_.release(reason, x.spec->id);
-    usage_.hold(reason, x.spec->id, keeping_since(value));
+    usage_.hold(reason, *x.spec, keeping_since(value));
   }
   tasks_.edit_spec(x).further.set(has_kept_locks, true);
   context_.unwritten.put(key_space::state, lock_keepers_prefix(context_.partition) + row_name(x.spec->id),

@@ -110,11 +110,13 @@ std::vector<shared_limit> limit_queues::other_limits_of(const task_id& id, const
 std::optional<timestamp> limit_queues::time_to_step_aside(const std::string& reason, const task_id& id) const {
   const auto task = tasks_.peek(id);
   invariant(task.has_value(), "a task that waits for a lock exists");
-  std::optional<std::chrono::microseconds> longest;
-  for (const auto& other : keeps_order(*task->spec) ? std::vector<shared_limit>{} : shared_limits_of(*task->spec))
+  if (keeps_order(*task->spec))
+    return std::nullopt;
+  std::optional<timestamp> result;
+  for (const auto& other : shared_limits_of(*task->spec))
     if (other.is_serial() && other.reason != reason)
-      longest = std::max(longest, std::optional{usage_.lock_held_for(other.reason)});
-  return longest ? std::optional<timestamp>{context_.now() + long_lock_hold - *longest} : std::nullopt;
+      result = std::min(result.value_or(timestamp::max()), context_.now() + usage_.until_long_hold(other.reason));
+  return result;
 }
 
 // A front that is parked here or offered moves to its paused limit by itself, and is away from then on.

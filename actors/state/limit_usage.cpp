@@ -1,6 +1,7 @@
 #include "actors/state/limit_usage.hpp"
 
 #include "actors/state/wait_reason.hpp"
+#include "messages/lock_order.hpp"
 
 #include <algorithm>
 
@@ -33,7 +34,7 @@ limit_usage::capacity limit_usage::capacity_of(const shared_limit& x) {
   if (!x.is_rate()) {
     const auto limit = changed && changed->limit > 0 ? changed->limit : x.limit;
     const auto held = held_.find(x.reason);
-    return {limit - std::min(limit, held != held_.end() ? held->second.all : 0)};
+    return {limit - std::min(limit, held != held_.end() ? static_cast<uint32_t>(held->second.all.size()) : 0)};
   }
   const auto rate = rate_of(x);
   const auto* bucket = rates_.find(rate.key);
@@ -50,7 +51,7 @@ limit_usage::capacity limit_usage::capacity_of(const shared_limit& x) {
 void limit_usage::start(const task_spec& spec) {
   for (const auto& x : shared_limits_of(spec)) {
     if (!x.is_rate()) {
-      hold(x, spec.id, context_.now());
+      hold(x, spec, context_.now());
       continue;
     }
     const auto rate = rate_of(x);
@@ -81,7 +82,7 @@ bool limit_usage::return_start(const shared_limit& x, timestamp started_at) {
 void limit_usage::hold(const task_spec& spec, timestamp since) {
   for (const auto& x : shared_limits_of(spec))
     if (!x.is_rate())
-      hold(x, spec.id, since);
+      hold(x, spec, since);
 }
 
 void limit_usage::release(const task_spec& spec) {
@@ -89,30 +90,28 @@ void limit_usage::release(const task_spec& spec) {
     release(x, spec.id);
 }
 
-void limit_usage::hold(const shared_limit& x, const task_id& id, timestamp since) {
+void limit_usage::hold(const shared_limit& x, const task_spec& spec, timestamp since) {
   auto& held = held_[x.reason];
-  ++held.all;
+  held.all[spec.id] = {since, long_lock_hold_of(spec)};
   ++held.by_number[x.limit];
-  if (x.is_serial())
-    held.locked_since[id] = since;
 }
 
 void limit_usage::release(const shared_limit& x, const task_id& id) {
   const auto held = held_.find(x.reason);
   if (held == held_.end())
     return;
-  held->second.locked_since.erase(id);
-  if (--held->second.all == 0)
+  held->second.all.erase(id);
+  if (held->second.all.empty())
     held_.erase(held);
   else if (auto& by_number = held->second.by_number; --by_number[x.limit] == 0)
     by_number.erase(x.limit);
 }
 
-std::chrono::microseconds limit_usage::lock_held_for(const std::string& reason) const {
-  std::chrono::microseconds result{0};
+std::chrono::microseconds limit_usage::until_long_hold(const std::string& reason) const {
+  std::chrono::microseconds result = long_lock_hold;
   if (const auto held = held_.find(reason); held != held_.end())
-    for (const auto& [id, since] : held->second.locked_since)
-      result = std::max(result, context_.clock().age(since, context_.now()));
+    for (const auto& [id, x] : held->second.all)
+      result = std::min(result, x.long_after - context_.clock().age(x.since, context_.now()));
   return result;
 }
 

@@ -42,11 +42,14 @@ public:
   void release(const task_spec& spec);
 
   /// The same for one lock that a task keeps between its attempts.
-  void hold(const std::string& reason, const task_id& id, timestamp since) { hold(shared_limit{reason}, id, since); }
+  void hold(const std::string& reason, const task_spec& spec, timestamp since) {
+    hold(shared_limit{reason}, spec, since);
+  }
   void release(const std::string& reason, const task_id& id) { release(shared_limit{reason}, id); }
 
-  /// For how long a task has held the key as a lock; 0 if none holds it.
-  std::chrono::microseconds lock_held_for(const std::string& reason) const;
+  /// The time until a holder of the key reaches its `long_lock_hold_of`; not positive if one has. A free key counts as
+  /// if it were taken now.
+  std::chrono::microseconds until_long_hold(const std::string& reason) const;
 
   /// Forgets one start of a rate, at a time of the cluster's clock. False if the rate did not count it any more.
   bool return_start(const shared_limit& x, timestamp started_at);
@@ -67,13 +70,16 @@ public:
   void describe(const std::string& reason, limit_record& x) const;
 
 private:
+  struct holder {
+    timestamp since;
+    milliseconds long_after;
+  };
   struct holders {
-    uint32_t all = 0;                          // never 0
-    std::map<uint32_t, uint32_t> by_number;    // that they state
-    std::map<task_id, timestamp> locked_since; // of those that state 1; only an override admits several
+    std::map<task_id, holder> all;          // never empty
+    std::map<uint32_t, uint32_t> by_number; // that they state
   };
 
-  void hold(const shared_limit& x, const task_id& id, timestamp since);
+  void hold(const shared_limit& x, const task_spec& spec, timestamp since);
   void release(const shared_limit& x, const task_id& id);
   rate_limit rate_of(const shared_limit& x);
   const limit_override* find_override(const std::string& reason);

@@ -130,11 +130,12 @@ std::string scheduling_model::in_front_of(const task& x, bool in_doubt) const {
     auto has_held_a_lock_for_long = [&](const auto& entry) {
       const auto& [spec, state, moved] = entry.second;
       const auto margin = milliseconds{in_doubt ? -100 : 100};
-      if (state.status != task_status::running || now + margin < state.started_at.value_or(now) + long_lock_hold)
+      if (state.status != task_status::running ||
+          now + margin < state.started_at.value_or(now) + long_lock_hold_of(spec))
         return false;
       const auto held = modelled_keys(spec);
       return std::any_of(keys.begin(), keys.end(), [&](const auto& key) {
-        return key.first != shared && is_lock(key) && held.count(key.first) > 0 && held.at(key.first) == 1;
+        return key.first != shared && is_lock(key) && held.count(key.first) > 0;
       });
     };
     return (keeps_order(y.spec) || std::none_of(tasks.begin(), tasks.end(), has_held_a_lock_for_long)) &&

@@ -201,6 +201,31 @@ TEST_F(LongHoldTest, ShortHoldsKeepTheOrderHoweverLongTheyLastTogether) {
   EXPECT_THAT(run_all(), ElementsAre(6, 7));
 }
 
+TEST_F(LongHoldTest, HolderWithAShortTimeoutGetsHalfOfIt) {
+  apply({submit(1, [](task_spec& x) {
+    x.resources.exclusive = {"a"};
+    x.timeout = 10s;
+  })});
+  start(1);
+  add(2, "ab");
+  add(3, "b");
+  step = 3s;
+  EXPECT_THAT(ready(), IsEmpty());
+  EXPECT_THAT(ready(), ElementsAre(3));
+}
+
+TEST_F(LongHoldTest, HolderMayStateALargerNumberForTheKey) {
+  apply({submit(1, [](task_spec& x) { x.concurrency = {"db", 10}; })});
+  start(1);
+  apply({submit(2, [](task_spec& x) {
+    x.concurrency = {"db", 1};
+    x.resources.exclusive = {"b"};
+  })});
+  add(3, "b");
+  EXPECT_THAT(ready(), IsEmpty());
+  EXPECT_THAT(ready(), ElementsAre(3));
+}
+
 TEST_F(LongHoldTest, HolderThatStartsLaterIsNoticed) {
   add(1, "a");
   add(2, "ab");
