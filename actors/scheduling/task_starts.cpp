@@ -137,11 +137,12 @@ std::vector<contenders::queue> task_starts::find_queues(const std::vector<std::s
   return result;
 }
 
-// A worker with a bound frees a slot only if none of its types is prefetched.
+// A worker with a bound frees a slot only if none of its types is prefetched. They go on only while this type is full
+// and leaves a part of the bound to them.
 void task_starts::await_slot(const std::string& task_type) {
   awaiting_slots_.insert(task_type);
   for (const auto* pool : nodes_.pools_of(task_type))
-    if (pool->is_bounded() && pool->work.busy < pool->real_slots())
+    if (pool->is_bounded() && (pool->work.busy < pool->real_slots() || pool->real_slots() >= pool->owner->concurrency))
       for (const auto* other : pool->owner->pools)
         awaiting_slots_.insert(other->task_type);
 }

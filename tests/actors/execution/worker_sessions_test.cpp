@@ -1025,10 +1025,12 @@ protected:
   void SetUp() override {
     WorkerPrefetchTest::SetUp();
     leader_in_sight leader{0, caf::actor_cast<caf::strong_actor_ptr>(links.scheduler)};
-    leader.knows_concurrency = GetParam();
+    leader.knows_concurrency = leader_knows_concurrency();
     caf::anon_send(sessions, leader);
     settle();
   }
+
+  virtual bool leader_knows_concurrency() const { return GetParam(); }
 
   void attach_bounded(uint32_t prefetch = 0, uint32_t slots = 2) {
     attach_request request{{{"all", {{"a", slots}, {"b", slots}, {"c", slots}}, {}, {}}, {}}, 60s, {}, prefetch};
@@ -1077,6 +1079,11 @@ protected:
 
   std::string worker;
   std::vector<claimed_attempt> held; // oldest first
+};
+
+/// Only a leader that knows the concurrency shares it among tenants.
+class WorkerSharesTest : public WorkerConcurrencyTest {
+  bool leader_knows_concurrency() const override { return true; }
 };
 
 } // namespace
@@ -1147,6 +1154,27 @@ TEST_P(WorkerConcurrencyTest, PrefetchedAttemptsLeaveNoSlotIdle) {
   submit_to("b");
   submit_to("c");
   EXPECT_EQ(held_types(), "aaab") << "the second slot is used, and the prefetch is exhausted";
+}
+
+// The tasks of `locked` cannot be prefetched, and share their type with those of `narrow`.
+TEST_F(WorkerSharesTest, MoreTypesEarnATenantNoMorePrefetchedTasks) {
+  attach_bounded(8);
+  for (size_t i = 0; i < 90; ++i)
+    for (const std::string tenant : {"wide", "narrow", "locked"})
+      submit(tenant, [&](task_spec& x) {
+        x.task_type = std::string(1, tenant == "wide" ? "abc"[i % 3] : 'a');
+        x.fairness_key = tenant;
+        if (tenant == "locked")
+          x.resources.exclusive = {std::to_string(i)};
+      });
+  keep_claiming();
+  std::map<std::string, int> starts;
+  for (int i = 0; i < 90; ++i) {
+    ++starts[held.at(0).task.spec->fairness_key];
+    finish_oldest();
+  }
+  EXPECT_LE(starts["wide"], 40);
+  EXPECT_GE(std::min(starts["narrow"], starts["locked"]), 25);
 }
 
 TEST_P(WorkerConcurrencyTest, OffersEndSoonAfterTheLastClaim) {
