@@ -472,12 +472,15 @@ void explain_starvation(const task_record& record, const scheduler_view& by, why
   else
     return;
   reply.sentence += ", because it needs all of them at once and none is kept free for it.";
-  auto has_number = [](const shared_limit& x) { return record_of_limit(x.reason).kind != limit_kind::exclusive; };
-  if (const auto own = std::find_if(limits.begin(), limits.end(), has_number); own != limits.end())
+  auto can_be_raised = [&](const shared_limit& x) { // a lock must stay one, and an override replaces the number
+    const auto* known = find_limit(x.reason, by);
+    return !x.is_serial() && (known == nullptr || !known->overridden);
+  };
+  if (const auto own = std::find_if(limits.begin(), limits.end(), can_be_raised); own != limits.end())
     reply.sentence += " Submit such tasks with a larger number as the limit of " + own->reason + '.';
   else if (limits.size() > 1)
     reply.sentence += " With the priority of those tasks, it would start in arrival order.";
-  if (reply.kind == wait_kind::slot || (limits.size() == 1 && !has_number(limits.front())))
+  if (reply.kind == wait_kind::slot || (limits.size() == 1 && locks == 1))
     reply.sentence += " Workers of its own would help.";
 }
 

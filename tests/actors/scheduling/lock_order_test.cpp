@@ -234,6 +234,21 @@ TEST_F(LockOrderTest, WhyAdvisesNoWorkersForATaskThatStarvesOnTwoLocks) {
               testing::AllOf(HasSubstr("With the priority of those tasks"), testing::Not(HasSubstr("Workers"))));
 }
 
+TEST_F(LockOrderTest, WhyAdvisesNoLargerNumberForALockOrUnderAnOverride) {
+  offer("noop", 9);
+  submit_many(9, keyed("db", 1));
+  const auto urgent = submit("receipt", [](task_spec& x) {
+    x.importance = priority::critical;
+    x.concurrency = {"db", 1};
+    x.rate = {"mail", 1, 1h};
+  });
+  wait(6s);
+  auto sentence = [&] { return ask<why_reply>(gateway_handle, why_request{urgent.id}).sentence; };
+  EXPECT_THAT(sentence(), HasSubstr("larger number as the limit of rate:mail"));
+  ask<limit_page>(gateway_handle, change_limit_request{limit_kind::rate, "mail", false, 1, 1h});
+  EXPECT_THAT(sentence(), testing::Not(HasSubstr("larger number")));
+}
+
 TEST_F(LockOrderTest, WhyExplainsAFrontThatNeedsTwoBusyLimits) {
   offer("noop", 9);
   submit_many(9, keyed("db", 2));
