@@ -372,10 +372,11 @@ void admission_control::begin_keeping(task_entry& x) {
     return;
   const lock_keeper keeper{x.state.started_at.value_or(timestamp{})};
   auto value = context_.format >= lock_order_format ? encode(keeper) : std::string{};
+  const auto since = keeping_since(value); // as after a restart
   for (const auto& reason : locks) {
     kept_locks_.emplace(reason, x.spec->id);
     usage_.release(reason, x.spec->id);
-    usage_.hold(reason, *x.spec, keeping_since(value));
+    usage_.hold(reason, *x.spec, since);
   }
   tasks_.edit_spec(x).further.set(has_kept_locks, true);
   context_.unwritten.put(key_space::state, lock_keepers_prefix(context_.partition) + row_name(x.spec->id),

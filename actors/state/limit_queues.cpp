@@ -504,8 +504,8 @@ void limit_queues::set_timer(const std::string& reason, const hooks& to) {
     else if (free > 0 && standing.has_descendants && front && front->is_away)
       next = next_look_at_front(*group.first);
     else if (free > 0 && front && front->is_away)
-      if (const auto aside = time_to_step_aside(reason, front->turn.id)) // past if too many lines have stepped aside
-        next = *aside > context_.now() ? *aside : context_.now() + long_lock_hold;
+      if (const auto aside = time_to_step_aside(other_limits_of(front->turn.id, reason)))
+        next = *aside > context_.now() ? *aside : context_.now() + long_lock_hold; // past: too many lines stepped aside
     if (next && (!earliest || *next < time)) {
       earliest = &group;
       time = *next;

@@ -290,6 +290,12 @@ private:
   };
   using lock_fronts = std::array<std::optional<lock_front>, priority_names.size()>;
 
+  // What a task that waits for a lock needs besides that lock.
+  struct other_limits {
+    std::vector<shared_limit> all;
+    bool keeps_order = false;
+  };
+
   static bool is_line(std::string_view reason);
   static seats find_seats(const task_spec& spec, const limit_place& place);
   static void set_turns(seats& x, const limit_place& place);
@@ -350,8 +356,8 @@ private:
   void set_away(const seats& x, const limit_turn& turn, bool is_away);
   void update_line_at_locks(const seats& x);
   void wake_locks(const seats& x);
-  std::vector<shared_limit> other_limits_of(const task_id& id, const std::string& except) const;
-  std::optional<timestamp> time_to_step_aside(const std::string& reason, const task_id& id) const;
+  other_limits other_limits_of(const task_id& id, const std::string& except) const;
+  std::optional<timestamp> time_to_step_aside(const other_limits& x) const;
   lock_fronts fronts_of(const std::string& reason, const limit_queue& queue, bool of_descendants = false) const;
   bool is_behind_front(const std::string& reason, uint64_t hash, const limit_group& group, const limit_turn& turn,
                        const lock_fronts* known = nullptr);

@@ -96,25 +96,23 @@ void limit_queues::wake_locks(const seats& x) {
 
 // -- fronts --------------------------------------------------------------------
 
-std::vector<shared_limit> limit_queues::other_limits_of(const task_id& id, const std::string& except) const {
+limit_queues::other_limits limit_queues::other_limits_of(const task_id& id, const std::string& except) const {
   const auto task = tasks_.peek(id);
   invariant(task.has_value(), "a task that waits for a lock exists");
   auto limits = shared_limits_of(*task->spec);
   limits.erase(std::remove_if(limits.begin(), limits.end(), [&](const auto& x) { return x.reason == except; }),
                limits.end());
-  return limits;
+  return {std::move(limits), keeps_order(*task->spec)};
 }
 
 // The earliest time at which a task that waits away from this lock can be left out for a `long_lock_hold`. Nothing
 // wakes this lock when another one gets a holder, so a free one counts as if it were taken now.
-std::optional<timestamp> limit_queues::time_to_step_aside(const std::string& reason, const task_id& id) const {
-  const auto task = tasks_.peek(id);
-  invariant(task.has_value(), "a task that waits for a lock exists");
-  if (keeps_order(*task->spec))
+std::optional<timestamp> limit_queues::time_to_step_aside(const other_limits& x) const {
+  if (x.keeps_order)
     return std::nullopt;
   std::optional<timestamp> result;
-  for (const auto& other : shared_limits_of(*task->spec))
-    if (other.is_serial() && other.reason != reason)
+  for (const auto& other : x.all)
+    if (other.is_serial())
       result = std::min(result.value_or(timestamp::max()), context_.now() + usage_.until_long_hold(other.reason));
   return result;
 }
@@ -126,10 +124,10 @@ limit_queues::lock_fronts limit_queues::fronts_of(const std::string& reason, con
   if (context_.format < lock_order_format || is_line(reason))
     return result;
   auto is_left_out = [&](const task_id& id) {
-    if (const auto time = time_to_step_aside(reason, id); time && *time <= context_.now())
+    const auto others = other_limits_of(id, reason);
+    if (const auto time = time_to_step_aside(others); time && *time <= context_.now())
       return true;
-    const auto limits = other_limits_of(id, reason);
-    return std::any_of(limits.begin(), limits.end(), [&](const shared_limit& x) {
+    return std::any_of(others.all.begin(), others.all.end(), [&](const shared_limit& x) {
       return usage_.is_paused(x.reason) || (of_descendants && x.is_serial() && kept_.count(x.reason) > 0);
     });
   };
@@ -231,7 +229,7 @@ bool limit_queues::waits_for_kept_lock(const std::string& reason, const lock_fro
     if (!front.is_away || !seen.insert(front.turn.id).second)
       continue;
     const auto is_descendant = standing_of(*queues_.find(lock), front.group).has_descendants;
-    for (const auto& other : other_limits_of(front.turn.id, lock)) {
+    for (const auto& other : other_limits_of(front.turn.id, lock).all) {
       if (!other.is_serial())
         continue;
       if (kept_.count(other.reason) > 0)
