@@ -58,7 +58,7 @@ TEST(TaskQueueProbeTest, CountsAreThoseOfTheCluster) {
   EXPECT_EQ(number(found, "queue_depth"), 2);
   EXPECT_EQ(number(found, "running_tasks"), 4);
   EXPECT_EQ(number(found, "oldest_runnable_s"), 90);
-  EXPECT_GE(number(found, "oldest_waiting_s"), 90) << "an interrupted task may have returned since the last search";
+  EXPECT_EQ(number(found, "oldest_waiting_s"), 90) << "an interrupted task may have returned since the last search";
   EXPECT_EQ(number(found, "failure_percent"), 0);
   stats.completed = 12;
   stats.failed = 1;
