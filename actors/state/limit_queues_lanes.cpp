@@ -250,7 +250,7 @@ void limit_queues::note_tenant(const seat& x, const std::string& fairness_key) {
   }
 }
 
-// Under a serial limit, tenants also wait for each other's offered tasks, in whichever group.
+// Tenants wait for each other's tasks in whichever group, and under a serial limit also for offered ones.
 void limit_queues::find_contested(const std::string& reason, const hooks& to) {
   const auto* queue = queues_.find(reason);
   if (queue == nullptr)
@@ -261,7 +261,9 @@ void limit_queues::find_contested(const std::string& reason, const hooks& to) {
   });
   for (const auto& [hash, sharing] : all) {
     const auto& group = queue->groups.at(hash);
-    if (sharing.is_contested || !(group.is_serial() ? has_several_tenants : sharing.is_mixed && group.first))
+    const auto is_shared =
+      group.is_serial() || context_.format >= lock_order_format ? has_several_tenants : sharing.is_mixed;
+    if (sharing.is_contested || !is_shared || !(group.is_serial() || group.first))
       continue;
     queues_.edit(reason).sharing.at(hash).is_contested = true;
     for (const auto& turn : group.offered)
