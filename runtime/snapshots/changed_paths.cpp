@@ -44,15 +44,16 @@ std::vector<std::string> scope_paths_of(const manifest& x) {
   return result;
 }
 
-// A file that was changed shortly before the capture may have been changed again without getting another time.
+// A directory's times change with its entries. A file that was changed shortly before the capture may have been changed
+// again without getting another time.
 std::vector<std::string> changed_paths(const manifest& before, const snapshot_records& content, const manifest& after,
                                        milliseconds recent) {
   const auto is_unchanged = [&](uint32_t number, const saved_entry& y, const std::string& path) {
     const auto& x = before.entries[number];
     const auto is_old = timestamp{std::chrono::seconds{x.changed.seconds + 1}} < before.started - recent;
-    return has_same_status(x, y) &&
-           (x.kind != captured_kind::file || (is_old && x.inode == y.inode && x.changed == y.changed) ||
-            has_captured_content(before, content, number, path));
+    const auto has_own_times = x.kind != captured_kind::directory && x.kind != captured_kind::absent;
+    return has_same_status(x, y) && (!has_own_times || (x.inode == y.inode && x.changed == y.changed)) &&
+           (x.kind != captured_kind::file || is_old || has_captured_content(before, content, number, path));
   };
   std::map<std::string, uint32_t> unmatched;
   for (uint32_t i = 0; i < before.entries.size(); ++i)

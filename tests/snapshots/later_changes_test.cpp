@@ -80,14 +80,19 @@ TEST_F(LaterChangesTest, ManyChangesOutsideTheScopeDoNotCount) {
   }
 }
 
-TEST_F(LaterChangesTest, OnlyOtherContentMakesARewrittenFileAChange) {
-  for (const std::string content : {"1", "2"}) {
-    capture("second", {tree("/app")});
-    remove_all(tree("/app/version"));
-    write_file(tree("/app/version"), content);
-    EXPECT_FALSE(store->drop("second"));
-    EXPECT_EQ(later_changes(), content == "1" ? names{} : names{"second"});
-  }
+TEST_F(LaterChangesTest, ASecondReleaseOfTheSameVersionIsAChange) {
+  capture("second", {tree("/app")});
+  write_file(tree("/app/version"), "1");
+  EXPECT_FALSE(store->drop("second"));
+  EXPECT_EQ(later_changes(), names{"second"});
+}
+
+TEST_F(LaterChangesTest, ALinkThatIsSetAgainIsAChange) {
+  capture("second", {tree("/current")});
+  std::filesystem::create_directory_symlink("app", tree("/next"));
+  std::filesystem::rename(tree("/next"), tree("/current"));
+  EXPECT_FALSE(store->drop("second"));
+  EXPECT_EQ(later_changes(), names{"second"});
 }
 
 TEST_F(LaterChangesTest, TheRestoreOfAnOlderSnapshotIsALaterChange) {
