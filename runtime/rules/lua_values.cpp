@@ -155,8 +155,12 @@ void push_value(lua_State* lua, const script_value& x) {
     break;
   case kind::list:
     lua_newtable(lua);
+    luaL_setmetatable(lua, "array");
     for (size_t i = 0; i < x.items.size(); ++i) {
-      push_value(lua, x.items[i]);
+      if (x.items[i].is == kind::null)
+        lua_pushlightuserdata(lua, nullptr); // `null`, because nil would end the list
+      else
+        push_value(lua, x.items[i]);
       lua_rawseti(lua, -2, static_cast<lua_Integer>(i + 1));
     }
     break;

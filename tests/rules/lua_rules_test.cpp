@@ -75,6 +75,15 @@ TEST(LuaRulesTest, ConditionSeesTheDetailsOfTheEvent) {
     EXPECT_TRUE(condition(text, inputs).holds) << text;
 }
 
+TEST(LuaRulesTest, TheListsOfAnEventArePassedOnWhole) {
+  auto inputs = some_inputs();
+  inputs.event = rule_event{};
+  inputs.event->result = R"({"a":[1,null,3,null],"b":[]})";
+  EXPECT_TRUE(condition("#event.result.a == 4 and event.result.a[2] == null", inputs).holds);
+  EXPECT_THAT(make("return {name = 'a', payload = event.result}", inputs).tasks,
+              ElementsAre(R"({"name":"a","payload":{"a":[1,null,3,null],"b":[]}})"));
+}
+
 TEST(LuaRulesTest, ConditionMustSayYesOrNo) {
   EXPECT_FALSE(condition("if false then return true end").holds) << "nothing is no";
   EXPECT_THAT(condition("if false then return true end").error, IsEmpty());
