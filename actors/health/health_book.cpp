@@ -6,6 +6,7 @@
 #include "actors/health/checks/edge_rules.hpp"
 #include "actors/health/checks/unknown_names.hpp"
 #include "actors/health/alerts/uptime_samples.hpp"
+#include "config/text/monitor_home.hpp"
 
 #include <algorithm>
 
@@ -70,7 +71,8 @@ bool health_book::load_alert(std::string_view value, timestamp now) {
   messages_.load(x);
   tasks_.load(*alerts_.find(x.record.id));
   if (is_alert_limit(x.record.resource_type, x.record.resource_id) || is_schedule_alert(x.record) ||
-      is_receiver_alert(x.record) || is_document_alert(x.record) || is_rule_alert(x.record) || x.memory.on_edge)
+      is_receiver_alert(x.record) || is_document_alert(x.record) || is_rule_alert(x.record) ||
+      is_home_alert(x.record) || x.memory.on_edge)
     return true;
   if (x.is_open() && x.record.metric != report_age_metric)
     resources_.expect(state_of(x.record), now);
@@ -238,14 +240,22 @@ void health_book::show_load(const watch_report& x) const {
   options_.board->set_load(x.node, std::move(values));
 }
 
-void health_book::show_nodes() const {
+// What a server measured before it went away is no value for a gate or a rule. It reports everything when it returns.
+void health_book::show_nodes() {
   if (!options_.board)
     return;
   std::set<std::string> others;
+  const auto were_away = std::exchange(away_nodes_, {});
   for (const auto& node : plan_.nodes())
-    if (node != options_.node && !plan_.is_away(node))
+    if (plan_.is_away(node))
+      away_nodes_.insert(node);
+    else if (node != options_.node)
       others.insert(node);
   options_.board->set_nodes(others);
+  for (const auto& node : away_nodes_)
+    if (were_away.count(node) == 0)
+      for (const auto& [type, id] : resources_.of_node(node))
+        options_.board->remove(type, id);
 }
 
 // That it is away is said once, also when another node says that it cannot be reached.
@@ -348,6 +358,7 @@ bool health_book::monitor_changed(const std::string& name, const std::optional<m
   auto was_pushed = before && is_pushed(*before);
   monitors_.set(name, x);
   const auto* monitor = monitors_.find(name);
+  homes_.set_monitor(name, monitor && !monitor->paused ? home_in(monitor->options).server : std::string{});
   if (!monitor || monitor->paused)
     for (const auto& key : resources_.of_monitor(name)) {
       if (const auto& node = resources_.find(key.first, key.second)->state.node; !monitor && edges_.find(node))
@@ -465,6 +476,7 @@ health_book::entry health_book::take_entry(timestamp now) {
   show_nodes();
   review_resources(now);
   schedules_.look(alerts_, now);
+  homes_.report(alerts_, now);
   look_at_edges(now);
   alerts_.look(now, [&](const kept_alert& x) { return is_stale(x, now); });
   holds_.look(alerts_, now);

@@ -7,6 +7,7 @@
 #include "actors/health/delivery/notification_tasks.hpp"
 #include "actors/health/checks/pushed_resources.hpp"
 #include "actors/health/checks/pushed_update.hpp"
+#include "actors/health/alerts/home_alerts.hpp"
 #include "actors/health/alerts/repairs.hpp"
 #include "actors/health/checks/resource_book.hpp"
 #include "actors/health/checks/watch_plan.hpp"
@@ -47,6 +48,7 @@ public:
   alert_book& alerts() { return alerts_; }
   watch_plan& plan() { return plan_; }
   schedule_alerts& schedules() { return schedules_; }
+  home_alerts& homes() { return homes_; }
 
   /// Replaces the receivers of the options. Set them before the alerts are loaded.
   void set_receivers(std::vector<receiver_rule> receivers, timestamp now);
@@ -175,7 +177,7 @@ private:
   void forget(const resource_book::key& x, const std::string& why, timestamp now);
   void show_open_alerts() const;
   void show_load(const watch_report& x) const;
-  void show_nodes() const;
+  void show_nodes();
   bool is_known_to_be_away(const std::string& node) const;
   void see_node(const std::string& node, timestamp now);
 
@@ -208,6 +210,7 @@ private:
   pushed_resources pushed_;
   alert_book alerts_;
   schedule_alerts schedules_;
+  home_alerts homes_;
   message_holds holds_;
   message_plan messages_;
   notification_tasks tasks_;
@@ -217,6 +220,7 @@ private:
   bool stores_pushed_ = false;
   timestamp passed_at_; // over all active alerts
   timestamp uptime_at_;
+  std::set<std::string> away_nodes_; // the board has none of their values
 
   std::set<std::string> removed_edges_;                               // whose resources and alerts are still there
   std::set<std::string> changed_edges_;                               // whose documents are out of date

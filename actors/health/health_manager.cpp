@@ -170,6 +170,7 @@ void health_manager_state::take(document_kind kind, const std::string& name, con
       removed_servers_.insert(name);
       book_->forget_node(name, options_.clock());
     }
+    book_->homes().set_removed(name, removed_servers_.count(name) > 0);
   } else if (kind == document_kind::receiver) {
     readable = take_receiver(name, value);
   } else if (kind == document_kind::silence) {

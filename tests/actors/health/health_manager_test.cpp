@@ -3,6 +3,7 @@
 #include "actors/automation/gate_manager.hpp"
 #include "config/log/log.hpp"
 #include "config/settings/settings.hpp"
+#include "actors/state/node_document.hpp"
 #include "config/text/monitor_home.hpp"
 #include "messages/codec.hpp"
 #include "messages/heartbeat.hpp"
@@ -171,6 +172,59 @@ TEST_F(HealthManagerTest, SavingAgainThroughAnotherServerMovesNoMonitor) {
   EXPECT_EQ(save("old", "http://localhost:3", ""), "");
   EXPECT_EQ(save("old", "http://localhost:3", "c"), "");
   EXPECT_EQ(save("old", "http://localhost:4", "c"), "c");
+}
+
+TEST_F(HealthManagerTest, ARemovedHomeHasAnAlertUntilItsMonitorsAreSavedAgain) {
+  start();
+  pass(1s);
+  run_manager();
+  const auto save = [this](const std::string& name, const std::string& asked) {
+    put_monitor_request x{name, {}, "ann"};
+    x.definition.kind = monitor_kind::service;
+    x.definition.target = "http://localhost:1/" + name;
+    set_home(x.definition.options, {asked, false});
+    ask<monitor_record>(manager, x);
+  };
+  const auto open_alerts = [this] {
+    pass(2s);
+    std::string all;
+    for (const auto& x : alerts())
+      all += !x.resolved_at && x.resource_type == "home" ? x.message : std::string{};
+    return all;
+  };
+  save("shop", "b");
+  save("web", "b");
+  EXPECT_EQ(open_alerts(), "");
+  ask<propose_reply>(links.scheduler,
+                     propose_request{{put_command{document_kind::node, "b", encode(node_document{{}, true}), {}}}});
+  EXPECT_NE(open_alerts().find("shop and 1 more"), std::string::npos);
+  crash(memory_store::survival::all);
+  run();
+  save("shop", "here");
+  EXPECT_NE(open_alerts(), "");
+  save("web", "here");
+  EXPECT_EQ(open_alerts(), "");
+}
+
+TEST_F(HealthManagerTest, GatesGetNoValueFromAServerThatIsAway) {
+  run();
+  const auto report_there = [this] {
+    resource_state x;
+    x.resource_type = "file";
+    x.resource_id = "flag";
+    x.node = "there";
+    x.checked_at = time();
+    x.readings.emplace_back().metric = "exists";
+    x.readings.back().value = 1;
+    ask<watch_orders>(manager, watch_report{"there", 0, true, {x}, {}});
+  };
+  for (int outage = 0; outage < 2; ++outage) {
+    report_there();
+    pass_with_reports(20s);
+    EXPECT_EQ(board->find("file/flag/exists"), 1);
+    pass_with_reports(20s);
+    EXPECT_EQ(board->find("file/flag/exists"), std::nullopt);
+  }
 }
 
 TEST_F(HealthManagerTest, AnswerSaysThatNobodyKnowsTheNode) {

@@ -90,8 +90,10 @@ void judge_monitors(const json::value& monitors, report& out) {
     for (const auto& resource : list_of(monitor, "resources"))
       if (problem.empty())
         problem = text_of(resource, "problem");
+    const auto home = text_of(monitor, "home");
     found.add("monitor " + name + " has no data" + (problem.empty() ? "" : " (" + problem + ")") +
-              ": run `overwatch monitors test " + name + "` to check it once");
+              ": run `overwatch monitors test " + name + "` to check it once" +
+              (home.empty() ? "" : "; if its home " + home + " was removed, save it again through another server"));
   }
 }
 
