@@ -14,6 +14,7 @@
 #include "messages/settlement.hpp"
 #include "messages/task_history.hpp"
 #include "messages/task_rank.hpp"
+#include "messages/undo_start.hpp"
 
 #include <algorithm>
 #include <iterator>
@@ -282,6 +283,7 @@ std::vector<task_row> make_task_rows() {
     internal("running_steps", running_steps.number),
     internal("cancel_discards", cancel_discards.number),
     internal("retry_obstacle", retry_obstacle.number),
+    internal("precedes_restores", precedes_restores.number),
 
     // The state machine removes these itself, from storage format 13 on.
     internal("replaced_by", replaced_by.number, carried),

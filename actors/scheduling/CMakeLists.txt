@@ -23,6 +23,7 @@ overwatch_library(actors_scheduling LOOPS
     slot_demands.cpp
     start_turns.cpp
     task_starts.cpp
+    undo_holds.cpp
     waiting_tasks.cpp
     attempts_edges.cpp
     attempts_workers.cpp

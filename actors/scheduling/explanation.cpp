@@ -160,6 +160,13 @@ why_reply explain_slots(const task_record& record, const scheduler_view& by,
     reply.sentence = "No worker is claiming tasks of type " + spec.task_type + ", so there are no slots; " + queue;
     return reply;
   }
+  if (!key.is_undo &&
+      std::all_of(usable.begin(), usable.end(), [](const auto* pool) { return pool->host->holds_for_undos() > 0; })) {
+    reply.kind = wait_kind::rollback;
+    reply.data["node"] = usable.front()->host->name;
+    reply.sentence = "Node " + reply.data["node"] + " runs the undos that it owes before any other task; " + queue;
+    return reply;
+  }
   if (busy >= share) {
     if (share < slots)
       return say_share(share, "the " + std::to_string(slots) + " slots of " + spec.task_type);
@@ -328,7 +335,7 @@ why_reply explain_wait(const task_record& record, const scheduler_view& by) {
     {wait_cause::rate, wait_kind::rate, "The rate limit is reached for key ", "."},
     {wait_cause::node, wait_kind::placement, "The task can run only on node ", ", which is unavailable."},
     {wait_cause::snapshot, wait_kind::snapshot,
-     "A task that is running or rolling back has an overlapping snapshot: ", "."},
+     "A task that is running, rolling back or waiting for its restore has an overlapping snapshot: ", "."},
   };
   for (const auto& x : forms) {
     if (reason.cause != x.cause)

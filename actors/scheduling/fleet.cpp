@@ -394,7 +394,7 @@ bool fleet::has_room(const node& x, const ready_key& task) {
 bool fleet::has_room(const pool& x, const ready_key& task) {
   if (x.owner && (x.owner->work.suspects > 0 || (task.demand.isolated == isolation::alone && x.owner->work.busy > 0)))
     return false;
-  return has_room(x.machine(), task);
+  return (x.host->work.awaited_undos == 0 || task.is_undo) && has_room(x.machine(), task);
 }
 
 // Of those on which the task may run. A task that names an edge node looks at no other pool.

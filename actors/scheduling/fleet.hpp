@@ -56,10 +56,13 @@ public:
       std::optional<timestamp> drain_until;
       uint32_t content_pools = 0;         ///< of `server_pools`
       int awaited_restores = 0;           ///< nothing starts here before they have run
+      int awaited_undos = 0;              ///< only compensating tasks start here; see `undo_holds`
       bool awaits_parked = false;         ///< nothing starts here before its first parked tasks are ready again
       std::set<std::string> closed_gates; ///< by `gate_nodes_setting`
       aged_share aged;
     } work;
+
+    int holds_for_undos() const { return work.awaited_restores + work.awaited_undos; }
   };
 
   /// What the pools of one attached worker have in common.

@@ -5,6 +5,7 @@
 #include "actors/state/ready_index.hpp"
 #include "actors/state/shared_limit.hpp"
 #include "messages/task_rank.hpp"
+#include "messages/undo_start.hpp"
 
 #include <algorithm>
 #include <cmath>
@@ -61,7 +62,8 @@ ready_key ready_key_of(const task_spec& spec, const task_state& state) {
           state.lost_in_a_row,
           tenant_hash_of(spec.fairness_key),
           arrival,
-          ready_limits_of(spec)};
+          ready_limits_of(spec),
+          spec.further.get(precedes_restores).has_value()};
 }
 
 bool allows(const task_placement& x, const std::string& node, const std::map<std::string, std::string>& labels) {

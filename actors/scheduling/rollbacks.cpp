@@ -41,6 +41,10 @@ void rollbacks::ask(const rollback_request& x, answer done) {
 void rollbacks::follow(const task_change& change) {
   const auto& spec = *change.spec;
   const auto& state = change.state;
+  if (const auto step = spec.further.get(compensates); step && state.status == task_status::running)
+    compensated_now_.insert(*step);
+  else if (step)
+    compensated_now_.erase(*step);
   if (has_snapshot_scope(spec) && (change.before == task_status::running || change.kind == change_kind::rollback)) {
     ++freed_scopes_;
     for (const auto& id : std::exchange(blocked_, {}))
@@ -121,8 +125,11 @@ void rollbacks::compensate(const workflow_record& workflow) {
       const auto type = compensating_type_of(task);
       if (!type.empty())
         known.compensating_types[task->spec.id] = type;
-      if (!type.empty() || (task && task->state.snapshot_until && has_snapshot_scope(task->spec)))
+      const auto is_restored = type.empty() && task && task->state.snapshot_until && has_snapshot_scope(task->spec);
+      if (!type.empty() || is_restored)
         known.tasks.emplace(*task->state.finished_at, task->spec.id);
+      if (is_restored && !task->spec.snapshot.files.empty() && links_.undos_stay_owed())
+        holds_.expect(id, task->spec.id, task->state.node);
       go_on(id);
     });
   go_on(id);
@@ -169,8 +176,18 @@ void rollbacks::begin_restore(const task_id& id) {
                  });
 }
 
+void rollbacks::node_left(const std::string& node) {
+  files_.put_off(node);
+  holds_.node_left(node);
+}
+
 void rollbacks::look() {
   const auto time = links_.steady_clock();
+  holds_.look(time, [this](const task_id& workflow) {
+    const auto& current = workflows_.at(workflow).current;
+    const auto* restore = files_.find(current);
+    return compensated_now_.count(current) > 0 || (restore != nullptr && restore->request != 0);
+  });
   for (auto& [id, x] : workflows_)
     if (x.look_at <= time) {
       x.look_at = time + limit_;
@@ -223,6 +240,7 @@ void rollbacks::member_ended(const task_id& id, bool done) {
   auto of = workflow_of_.extract(id);
   if (!of)
     return;
+  holds_.undo_ended(of.mapped(), id, links_.steady_clock());
   auto& x = workflows_[of.mapped()];
   --x.undoing;
   x.failed |= !done;

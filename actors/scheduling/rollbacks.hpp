@@ -2,6 +2,7 @@
 
 #include "actors/scheduling/captured_files.hpp"
 #include "actors/scheduling/proposals.hpp"
+#include "actors/scheduling/undo_holds.hpp"
 
 #include <functional>
 #include <map>
@@ -33,11 +34,12 @@ public:
     std::function<bool()> undos_stay_owed;                           ///< the partition has `owed_undo_format`
     std::function<bool(const std::string& task_type)> runs_on_nodes; ///< as opposed to attached workers
     std::function<time_point()> steady_clock;
+    undo_holds::links holds;
   };
 
   /// A compensation that has not begun within `limit` is overdue.
   rollbacks(proposals& to, captured_files& files, std::chrono::seconds limit, links x)
-    : proposals_{to}, files_{files}, limit_{limit}, links_{std::move(x)} {}
+    : proposals_{to}, files_{files}, limit_{limit}, links_{std::move(x)}, holds_{limit, links_.holds} {}
 
   void ask(const rollback_request& x, answer done);
 
@@ -46,6 +48,9 @@ public:
 
   /// The finished task is being rolled back, or `awaits_restore`: its files are put back, and the log is told.
   void undo(const task_spec& spec, const task_state& state);
+
+  /// The node is unreachable, or has started again. Its restores are repeated before it gets other tasks.
+  void node_left(const std::string& node);
 
   /// Reports the compensations that are overdue. Call it regularly while `is_busy`.
   void look();
@@ -81,8 +86,10 @@ private:
   captured_files& files_;
   std::chrono::seconds limit_;
   links links_;
-  std::set<task_id> restoring_; // from `undo` until the log has the result
-  std::set<task_id> blocked_;   // their restore waits for a scope
+  undo_holds holds_;
+  std::set<task_id> compensated_now_; // their compensating tasks are running
+  std::set<task_id> restoring_;       // from `undo` until the log has the result
+  std::set<task_id> blocked_;         // their restore waits for a scope
   uint64_t freed_scopes_ = 0;
   std::map<task_id, std::vector<answer>> waiting_;
   std::map<task_id, compensation> workflows_;

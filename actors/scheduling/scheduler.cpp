@@ -181,13 +181,19 @@ leadership::links scheduler_state::make_links() {
   to.files.current_name = [this](const std::string& node, const std::optional<timestamp>& started_at) {
     return current_node_name(settings_, node, started_at);
   };
-  to.files.count_holds = [this](const std::string& node, int change) {
-    auto& holds = fleet_.at(node).work.awaited_restores;
+  auto count_holds = [this](const std::string& node, int& holds, int change) {
     holds = std::max(0, holds + change); // a removed edge node is forgotten with its count
+    const auto all = fleet_.at(node).holds_for_undos();
     const auto is_shared = options_.partition == control_partition && lead_->partitions > 1;
-    if (is_shared && format_ >= owed_undo_format && holds == (change > 0 ? 1 : 0))
-      lead_->entries.add(setting_command{restoring_setting(node), holds > 0 ? "1" : ""});
+    if (is_shared && format_ >= owed_undo_format && all == (change > 0 ? 1 : 0))
+      lead_->entries.add(setting_command{restoring_setting(node), all > 0 ? "1" : ""});
   };
+  to.files.count_holds = [=](const std::string& node, int change) {
+    count_holds(node, fleet_.at(node).work.awaited_restores, change);
+  };
+  to.undos.holds = {to.files.is_there, [=](const std::string& node, int change) {
+                      count_holds(node, fleet_.at(node).work.awaited_undos, change);
+                    }};
   to.files.release = [=](const std::string& node, const release_snapshot& x) { self_->send(snapshotter_of(node), x); };
   to.files.list = [=](const std::string& node, const auto& then) {
     // When there is no answer, the next leader looks again.
@@ -223,7 +229,7 @@ void scheduler_state::load_running(const role_report& x) {
         lead_->demands.answer(node);
     if (options_.partition == control_partition) // an earlier leader may have ended a restore, but not its setting
       for (const auto& [key, value] : settings_)
-        if (const auto node = restoring_node(key); node && fleet_.at(*node).work.awaited_restores == 0)
+        if (const auto node = restoring_node(key); node && fleet_.at(*node).holds_for_undos() == 0)
           lead_->entries.add(setting_command{key, {}});
     arm_watch();
     schedule_send();
@@ -829,7 +835,7 @@ void scheduler_state::set_snapshotter(const snapshotter_offer& x) {
   self_->monitor(node.snapshotter);
   if (!lead_)
     return;
-  lead_->files.put_off(x.node); // that was asked of the one before
+  lead_->undone.node_left(x.node); // that was asked of the one before
   lead_->files.collect(x.node);
 }
 
@@ -858,7 +864,7 @@ void scheduler_state::down(const caf::actor_addr& source) {
     if (node.snapshotter && node.snapshotter.address() == source) {
       node.snapshotter = nullptr;
       if (lead_)
-        lead_->files.put_off(name);
+        lead_->undone.node_left(name);
     }
   arm_watch();
   schedule_send();

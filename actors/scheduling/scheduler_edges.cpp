@@ -80,7 +80,7 @@ void scheduler_state::set_removed(const std::string& node, bool removed) {
   if (!removed || !has_loaded())
     return;
   lead_->running.give_up_edge(node, self_->clock().now());
-  lead_->files.put_off(node);
+  lead_->undone.node_left(node);
 }
 
 void scheduler_state::park_stranded() {

@@ -1,6 +1,7 @@
 #include "actors/state/constraint_class.hpp"
 
 #include "actors/state/keys.hpp"
+#include "messages/undo_start.hpp"
 
 #include <cstring>
 
@@ -38,6 +39,8 @@ uint64_t constraint_class_of(const task_spec& spec) {
     hash.add(name).add(value);
   for (const auto& gate : spec.required_gates)
     hash.add(gate);
+  if (spec.further.get(precedes_restores))
+    hash.add(uint64_t{0}); // as a gate without a name, which no task has
   return hash.value();
 }
 

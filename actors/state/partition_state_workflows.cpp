@@ -3,6 +3,7 @@
 #include "actors/state/rename_setting.hpp"
 #include "actors/state/task_template.hpp"
 #include "messages/compensation.hpp"
+#include "messages/undo_start.hpp"
 #include "messages/worker.hpp"
 
 #include <algorithm>
@@ -98,6 +99,8 @@ command_result partition_state::run(const compensate_command& x, task_entry& ste
   if (x.runs_on_node && ran_on_node && spec->placement.node.empty() && spec->placement.labels.empty())
     spec->placement.node = current_node_name(settings_, step.state.node, step.state.started_at);
   spec->further.set(compensates, x.id);
+  if (context_.format >= owed_undo_format)
+    spec->further.set(precedes_restores, true);
   auto result = lifecycle_.add_task({std::move(spec), undo->payload}, false, out);
   workflows_.begin_compensation(x.id, result.id);
   return accepted(x.id, task_status::running);

@@ -90,6 +90,7 @@ overwatch_test(actors
     scheduling/rollbacks_test.cpp
     scheduling/scheduler_control_test.cpp
     scheduling/scheduler_nodes_test.cpp
+    scheduling/undo_holds_test.cpp
     scheduling/scheduler_pages_test.cpp
     scheduling/scheduler_parents_test.cpp
     scheduling/scheduler_room_test.cpp

@@ -292,6 +292,19 @@ class UndoTest(unittest.TestCase):
         self.assert_completes(successor)
         self.assertEqual([cluster.read("s1", path) for path in (self.version, f"{self.app}/seen")], ["old", "old"])
 
+    def test_a_returning_node_runs_a_compensation_and_the_restore_behind_it_first(self) -> None:
+        cluster = self.cluster
+        for node in (cluster.followers()[0], "edge"):
+            register = cluster.command("true", node, compensation=cluster.command("sleep 1"))
+            deploy = self.deploy(node, "new")
+            workflow, tasks = cluster.submit_chain(deploy=deploy, register=register, promote=APPROVAL)
+            self.assert_completes(tasks["register"])
+            cluster.nodes[node].kill()
+            self.reject(tasks)
+            eventually(lambda node=node, tasks=tasks: owed(cluster.task(tasks["deploy"])) == [("restore", node)])
+            self.assert_first_users_see(node, "old")
+            self.assertEqual(self.ended(workflow)["compensation"], "done")
+
     def test_only_a_rollback_by_hand_erases_a_later_change(self) -> None:
         cluster, barrier = self.cluster, self.cluster.barrier()
         verify = cluster.command(f"{barrier.script}; false")

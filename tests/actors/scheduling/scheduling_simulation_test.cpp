@@ -120,7 +120,7 @@ constexpr std::string_view irrelevant_fields =
   " earlier_children retry_of retried_by retry_ancestors kept_since compensating_task compensates compensated_by"
   " on_each_node on_exhausted held_task accepts_step_reports skipped_undos unreached_steps"
   " accepts_step_keys running_steps cancel_discards retry_obstacle"
-  " undo_owed kept_for_workflow later_changes restores_automatically"
+  " undo_owed kept_for_workflow later_changes restores_automatically precedes_restores"
   " submit_signal keep_locks has_kept_locks unsettled accepts_settlement may_owe signal_successor"
   " replaced_by first_replaced key_version earlier_failures ";
 
