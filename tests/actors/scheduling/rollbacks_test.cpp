@@ -21,7 +21,11 @@ protected:
       auto i = tasks.find(id);
       then(i != tasks.end() ? &i->second : nullptr);
     };
-    return {look_up, [] { return true; }, [](const std::string&) { return false; }, std::chrono::steady_clock::now};
+    return {look_up,
+            [] { return true; },
+            [](const std::string&) { return false; },
+            std::chrono::steady_clock::now,
+            {no_nodes().is_there, no_nodes().count_holds}};
   }
 
   void add_completed(uint64_t n, std::vector<std::string> files = {}) {
