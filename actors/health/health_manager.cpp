@@ -171,6 +171,8 @@ void health_manager_state::take(document_kind kind, const std::string& name, con
       book_->forget_node(name, options_.clock());
     }
     book_->homes().set_removed(name, removed_servers_.count(name) > 0);
+    if (loaded_)
+      look_soon();
   } else if (kind == document_kind::receiver) {
     readable = take_receiver(name, value);
   } else if (kind == document_kind::silence) {
