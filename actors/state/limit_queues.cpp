@@ -282,6 +282,8 @@ void limit_queues::leave(const task_spec& spec, bool started) {
   unlink(own, place);
   update_line_at_locks(own);
   places_.erase(row_of(spec.id));
+  for (size_t i = 0; started && i < own.limits.size(); ++i)
+    use_turn_in_other_groups(own.all[i], spec);
   for (const auto& x : own.all) {
     auto& group = edit_group(x);
     if (const auto turn = place_in_order(x.turn.turn); turn != 0 && (&x != own.line() || x.has_lane)) {
@@ -432,8 +434,8 @@ std::string limit_queues::overtaken_by(const task_spec& spec) {
   for (size_t i = 0; i < own.limits.size(); ++i) {
     const auto& x = own.all[i];
     const auto& first = find_group(x.reason, x.group)->first;
-    if (place.at == limit_stage::offered && first && *first < x.turn) // a tenant has arrived since it was offered
-      return x.reason;
+    if (place.at == limit_stage::offered && first && *first < present_turn_of(x))
+      return x.reason; // a tenant has arrived since it was offered, or its own has had a start
     if (passes_own_lane(x) || passes_waking_group(x) || yields_to_reservation(x.reason, *find_group(x.reason, x.group)))
       return x.reason;
     if (context_.format >= lock_order_format ? is_behind_front(x)

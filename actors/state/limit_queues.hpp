@@ -100,12 +100,13 @@ struct limit_tenant {
   uint64_t with_lane = 0;          ///< those of `tasks` that have `limit_place::has_lanes`
   std::optional<limit_turn> first; ///< of its lane, with the tenant's next turn
   uint64_t offers = 0;             ///< its offered tasks that have a lane; since `lock_order_format`
+  uint64_t used_turn = 0;          ///< the last one that a start in another group has used; likewise
 };
 
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, limit_tenant& x) {
-  if (Inspector::writes_state || x.offers > 0)
-    return f(x.last_turn, x.tasks, x.with_lane, x.first, x.offers);
+  if (Inspector::writes_state || x.offers > 0 || x.used_turn > 0)
+    return f(x.last_turn, x.tasks, x.with_lane, x.first, x.offers, x.used_turn);
   if (x.with_lane == 0) // as for `limit_queue`
     return f(x.last_turn, x.tasks);
   return f(x.last_turn, x.tasks, x.with_lane, x.first);
@@ -148,7 +149,8 @@ typename Inspector::result_type inspect(Inspector& f, limit_place& x) {
 ///
 /// A group parks each tenant's tasks in a lane, by arrival. Only the first task of a lane has a turn, which follows the
 /// tenant's starts and offered tasks, so a task that never ran uses none. A serial limit has no lanes, and neither
-/// has a task that has waited before: these go by arrival, in front of all lanes.
+/// has a task that has waited before: these go by arrival, in front of all lanes. A start uses its tenant's turn in
+/// every group of the limit, so the rounds of all groups keep in step.
 ///
 /// An offered task may wait long for a slot, behind its tenant's other tasks. So that it hides no other tenant, a group
 /// with capacity also offers the first task of each tenant that has no offer. The surplus is refused when the limit
@@ -334,7 +336,10 @@ private:
   limit_tenant& edit_tenant(const seat& x);
   uint64_t next_turn(const seat& x);
   void draw_turns(const seats& x, limit_place& place);
+  uint64_t earliest_round_of(const seat& x);
   void count_turns(const seats& x, const limit_place& place, bool taken);
+  void use_turn_in_other_groups(const seat& x, const task_spec& spec);
+  limit_turn present_turn_of(const seat& x);
   void leave_lanes(seats& x, limit_place& place);
   void set_first_of_lane(const seat& x, std::optional<limit_turn> first);
   void park_in_lane(const seat& x);

@@ -100,20 +100,61 @@ void limit_queues::draw_turns(const seats& x, limit_place& place) {
       place.turns[i] = with_round(place.turns[i], next_turn(own));
 }
 
+// With several groups, a round often begins before the last tenants have had their turns in the one before.
+uint64_t limit_queues::earliest_round_of(const seat& x) {
+  const auto present = edit_group(x).virtual_time;
+  const auto has_overlapping_rounds =
+    context_.format >= lock_order_format && table_of(x.reason).find(x.reason)->groups.size() > 1;
+  return has_overlapping_rounds && present > 0 ? present - 1 : present;
+}
+
 void limit_queues::count_turns(const seats& x, const limit_place& place, bool taken) {
   for (const auto& own : x.all) {
     if (!own.has_lane || !holds_turn(x, own, place))
       continue;
     auto& tenant = edit_tenant(own);
     const auto turn = place_in_order(own.turn.turn);
-    const auto present = edit_group(own).virtual_time;
+    const auto present = earliest_round_of(own);
     if (taken)
       tenant.last_turn = std::max({tenant.last_turn + 1, turn, present});
     else if (tenant.last_turn > 0)
       tenant.last_turn = std::min(tenant.last_turn, turn < present ? turn : UINT64_MAX) - 1;
+    tenant.last_turn = std::max(tenant.last_turn, tenant.used_turn);
     if (tenant.first)
       set_first_of_lane(own, tenant.first);
   }
+}
+
+// Otherwise tenants with many types would stay in front in each group, and hide one that has only that group's type.
+void limit_queues::use_turn_in_other_groups(const seat& x, const task_spec& spec) {
+  if (!x.has_lane || context_.format < lock_order_format)
+    return;
+  const auto& queue = *queues_.find(x.reason);
+  std::vector<seat> others;
+  for (const auto& [hash, sharing] : queue.sharing)
+    if (hash != x.group && sharing.is_mixed && queue.groups.at(hash).importance == queue.groups.at(x.group).importance)
+      others.emplace_back(x.reason, hash, spec);
+  for (const auto& other : others) {
+    if (const auto* known = tenants_.find(other.tenant_row); known == nullptr || known->with_lane == 0)
+      continue;
+    auto& tenant = edit_tenant(other);
+    const auto next = std::max(tenant.last_turn, tenant.offers) - tenant.offers + 1;
+    tenant.used_turn = std::max(next, earliest_round_of(other));
+    tenant.last_turn = tenant.used_turn + tenant.offers;
+    auto& present = edit_group(other).virtual_time;
+    present = std::max(present, tenant.used_turn);
+    if (tenant.first)
+      set_first_of_lane(other, tenant.first);
+  }
+}
+
+// The tenant may have used the turn of an offered task in another group since. The order within a round is the
+// scheduler's, or the tenants with the oldest backlogs would gain starts.
+limit_turn limit_queues::present_turn_of(const seat& x) {
+  if (!x.has_lane || context_.format < lock_order_format)
+    return x.turn;
+  const auto round = std::max(place_in_order(x.turn.turn), tenants_.find(x.tenant_row)->used_turn + 1);
+  return {with_round(x.turn.turn, round), {}, {}};
 }
 
 // The first task of a full line stands for the other tenants in it, so it must not wait for its own tenant's other

@@ -493,6 +493,50 @@ TEST_F(StartRuleTest, TypesOfATenantTakeTurnsOnAWorkerWithABoundAndEarnItNoFurth
     EXPECT_NEAR(static_cast<double>(sources[i].started), 6, 1) << history;
 }
 
+// Each tenant has queued its whole backlog before the next one, and the last one has only one type.
+class SharedKeyTest : public StartRuleTest, public testing::WithParamInterface<std::array<uint32_t, 4>> {};
+
+TEST_P(SharedKeyTest, ATenantsShareDoesNotDependOnItsTypes) {
+  const auto [tenants, type_count, limit, concurrency] = GetParam();
+  constexpr size_t rounds = 20;
+  auto& on = workers.emplace_back(worker{10, concurrency});
+  for (uint32_t n = 0; n < type_count; ++n)
+    gateway_settings.task_types.insert(on.types.emplace_back(bulk_type(n)));
+  replication.standalone = true; // the newest format is in effect at once
+  start();
+  database = {"database", limit};
+  types = {"noop"};
+  for (uint32_t tenant = 0; tenant <= tenants; ++tenant) {
+    const auto first = sources.size();
+    for (uint32_t n = 0; n < (tenant < tenants ? type_count : 1); ++n) {
+      auto& x = add_source(std::to_string(tenant), priority::normal);
+      x.spec.task_type = bulk_type(n);
+      x.spec.concurrency = database;
+      x.duration = 50ms + 1ms * below(10);
+    }
+    for (size_t i = 0; i < 2 * rounds; ++i)
+      arrive(sources[first + i % (sources.size() - first)], 1);
+  }
+  attach_workers();
+  auto next_tick = time();
+  std::map<std::string, size_t> starts;
+  for (size_t all = 0; all < rounds * (tenants + 1) && !HasFailure();) {
+    take_step(next_tick);
+    starts.clear();
+    all = 0;
+    for (const auto& x : sources) {
+      starts[x.spec.fairness_key] += x.started;
+      all += x.started;
+    }
+  }
+  for (const auto& [tenant, count] : starts)
+    EXPECT_NEAR(static_cast<double>(count), rounds, 2) << "tenant " << tenant;
+}
+
+INSTANTIATE_TEST_SUITE_P(TenantsTypesLimitAndConcurrency, SharedKeyTest,
+                         testing::Values(std::array{10U, 10U, 4U, 0U}, std::array{15U, 3U, 8U, 10U},
+                                         std::array{10U, 20U, 4U, 5U}));
+
 // Each found a fault under a limit: a task lost its slot to a lower priority or to a start that was then refused,
 // offered tasks expired before their turn, a turn went to the holder of a lock or was lost between two limits, a task
 // passed its line or was refused without end, and tenants were hidden behind another limit, an earlier offer, a lock or
