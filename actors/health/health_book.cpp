@@ -6,7 +6,6 @@
 #include "actors/health/checks/edge_rules.hpp"
 #include "actors/health/checks/unknown_names.hpp"
 #include "actors/health/alerts/uptime_samples.hpp"
-#include "config/text/monitor_home.hpp"
 
 #include <algorithm>
 
@@ -341,7 +340,7 @@ void health_book::forget_node(const std::string& node, timestamp now) {
   std::vector<resource_book::key> its;
   for (const auto& key : resources_.of_node(node))
     if (const auto* monitor = monitors_.find(resources_.find(key.first, key.second)->state.monitor);
-        is_part_of_node(key.first) || (monitor && has_node_labels(*monitor)))
+        is_part_of_node(key.first) || (monitor && (has_node_labels(*monitor) || fixed_node_of(*monitor) == node)))
       its.push_back(key);
   auto why = title_of("node", node) + " was removed";
   for (const auto& key : its)
@@ -358,7 +357,8 @@ bool health_book::monitor_changed(const std::string& name, const std::optional<m
   auto was_pushed = before && is_pushed(*before);
   monitors_.set(name, x);
   const auto* monitor = monitors_.find(name);
-  homes_.set_monitor(name, monitor && !monitor->paused ? home_in(monitor->options).server : std::string{});
+  homes_.set_monitor(name,
+                     monitor && !monitor->paused && !is_pushed(*monitor) ? fixed_node_of(*monitor) : std::string{});
   if (!monitor || monitor->paused)
     for (const auto& key : resources_.of_monitor(name)) {
       if (const auto& node = resources_.find(key.first, key.second)->state.node; !monitor && edges_.find(node))

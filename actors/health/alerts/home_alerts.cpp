@@ -11,7 +11,7 @@ namespace {
 std::string describe_unchecked(const std::set<std::string>& monitors) {
   const auto others = monitors.size() > 1 ? " and " + std::to_string(monitors.size() - 1) + " more" : std::string{};
   return "the server was removed, so nothing checks the monitor " + *monitors.begin() + others +
-         ": save each again through the server that is to check it, or remove it; `overwatch doctor` names them";
+         ": save each again for another server, or remove it; `overwatch monitors` shows them without data";
 }
 
 } // namespace

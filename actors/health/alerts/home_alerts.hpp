@@ -15,8 +15,8 @@ inline bool is_home_alert(const alert_record& x) {
   return x.resource_type == home_resource_type && x.monitor.empty() && x.metric.empty();
 }
 
-/// Keeps an alert open for each removed server that is still the home of an active monitor, because no server checks
-/// that monitor. The alerts follow from the stored monitors and nodes, so a new leader reaches the same result.
+/// Keeps an alert open for each removed server that is still the home or the node of an active monitor, because nothing
+/// checks that monitor. The alerts follow from the stored monitors and nodes, so a new leader reaches the same result.
 class home_alerts {
 public:
   /// An empty `home`: the monitor has none, is paused, or was removed.

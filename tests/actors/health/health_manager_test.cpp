@@ -194,10 +194,22 @@ TEST_F(HealthManagerTest, ARemovedHomeHasAnAlertUntilItsMonitorsAreSavedAgain) {
   };
   save("shop", "b");
   save("web", "b");
+  resource_state up;
+  up.monitor = "web";
+  up.resource_type = "service";
+  up.resource_id = "http://localhost:1/web";
+  up.node = "b";
+  up.checked_at = time();
+  ask<watch_orders>(manager, watch_report{"b", 0, true, {up}, {}});
+  const auto status = [this] {
+    return ask<monitors_reply>(manager, monitors_request{"web"}).monitors.at(0).resources.at(0).status;
+  };
+  EXPECT_EQ(status(), health_status::healthy);
   EXPECT_EQ(open_alerts(), "");
   ask<propose_reply>(links.scheduler,
                      propose_request{{put_command{document_kind::node, "b", encode(node_document{{}, true}), {}}}});
   EXPECT_NE(open_alerts().find("shop and 1 more"), std::string::npos);
+  EXPECT_EQ(status(), health_status::no_data);
   crash(memory_store::survival::all);
   run();
   save("shop", "here");
