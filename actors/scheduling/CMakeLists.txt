@@ -16,6 +16,7 @@ overwatch_library(actors_scheduling LOOPS
     tenant_lanes.cpp
     contenders.cpp
     limit_races.cpp
+    refused_restores.cpp
     remote_parents.cpp
     retention.cpp
     rollbacks.cpp

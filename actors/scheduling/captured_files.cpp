@@ -114,7 +114,7 @@ void captured_files::check_later_changes(const task_id& id, uint64_t request, st
       check_later_changes(id, request, unchecked, std::move(all));
     });
   } else if (x.is_automatic && !found.empty()) {
-    end(id, request, result::failed, refusal_to_erase(found));
+    end(id, request, result::refused, refusal_to_erase(found));
   } else if (links_.is_there(x.node)) {
     send_restore(id, request, x.node, found);
   } else {

@@ -26,6 +26,7 @@ public:
     restored,
     not_captured, ///< the handler never started, so nothing has changed
     failed,       ///< also if the snapshot is lost
+    refused,      ///< an automatic restore would erase later changes
     overdue,      ///< the node did not return within the limit
   };
   using done = std::function<void(result, std::string)>;

@@ -546,7 +546,7 @@ void explain_owed_undo(const task_record& record, const owed_undo& owed, why_rep
     reply.sentence +=
       "It starts when its node or worker takes tasks again, and the workflow's earlier tasks are undone afterwards.";
   else if (owed.is_compensation)
-    reply.sentence += "Retry its compensating task.";
+    reply.sentence += "Check what its compensating task has done, and retry that task.";
   else
     reply.sentence += "`overwatch rollback " + id + "` tries it again, even if that erases later changes.";
   reply.sentence += " `overwatch rollback " + id + " --give-up` gives it up.";

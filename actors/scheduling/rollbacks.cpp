@@ -52,6 +52,8 @@ void rollbacks::follow(const task_change& change) {
   }
   const auto is_completed = state.status == task_status::completed;
   const auto is_rollback = change.kind == change_kind::rollback && is_terminal(state.status);
+  if (is_rollback && is_completed)
+    follow_refusals(spec, state);
   if (is_rollback && is_completed && state.rollback == rollback_status::running) {
     undo(spec, state);
     return;
@@ -74,6 +76,17 @@ void rollbacks::follow(const task_change& change) {
       done({});
 }
 
+// The state machine refuses a restore for the later changes of keys, and the node for those of files.
+void rollbacks::follow_refusals(const task_spec& spec, const task_state& state) {
+  if (state.rollback != rollback_status::failed || !owed_undo_of(spec))
+    refused_.remove(spec.id);
+  else if (const auto later = spec.further.get(later_changes); later && !later->empty() && !has_compensating_task(spec))
+    refused_.add(spec, state);
+  if (state.rollback == rollback_status::done && has_snapshot_scope(spec))
+    for (const auto& id : refused_.unblocked_by(spec, state))
+      begin_restore(id);
+}
+
 void rollbacks::undo(const task_spec& spec, const task_state& state) {
   using result = captured_files::result;
   const auto id = spec.id;
@@ -86,7 +99,9 @@ void rollbacks::undo(const task_spec& spec, const task_state& state) {
   files_.restore(id,
                  {state.node, state.started_at, has_completed || state.execution.has_value(), awaits_restore(spec),
                   has_completed, spec.further.get(restores_automatically).value_or(false), spec.workflow},
-                 [this, id](result how, std::string message) {
+                 [this, id, spec, state](result how, std::string message) {
+                   if (how == result::refused)
+                     refused_.add(spec, state);
                    const auto is_done = how == result::restored || how == result::not_captured;
                    if (how == result::overdue && links_.undos_stay_owed())
                      proposals_.add(overdue_undo_command{id, std::move(message)});
@@ -165,7 +180,7 @@ void rollbacks::begin_restore(const task_id& id) {
   const auto is_automatic = links_.undos_stay_owed();
   proposals_.add(begin_rollback(id, "the workflow did not complete", is_automatic),
                  [this, id, freed = freed_scopes_](const caf::expected<propose_reply>& reply) {
-                   if (!reply || !reply->results.front().error || workflow_of_.count(id) == 0)
+                   if (!reply || !reply->results.front().error || (workflow_of_.count(id) == 0 && !refused_.has(id)))
                      return;
                    if (reply->results.front().error.field != busy_scope_field)
                      member_ended(id, false);

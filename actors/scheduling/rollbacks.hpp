@@ -2,6 +2,7 @@
 
 #include "actors/scheduling/captured_files.hpp"
 #include "actors/scheduling/proposals.hpp"
+#include "actors/scheduling/refused_restores.hpp"
 #include "actors/scheduling/undo_holds.hpp"
 
 #include <functional>
@@ -77,6 +78,7 @@ private:
   void go_on(const task_id& workflow);
   void await(compensation& x, const task_id& member);
   void begin_restore(const task_id& id);
+  void follow_refusals(const task_spec& spec, const task_state& state);
   void run_compensating_task(const task_id& step, const std::string& task_type);
   void check_overdue(const task_id& member);
   void report_overdue(const task_id& member, std::string why);
@@ -87,6 +89,7 @@ private:
   std::chrono::seconds limit_;
   links links_;
   undo_holds holds_;
+  refused_restores refused_;
   std::set<task_id> compensated_now_; // their compensating tasks are running
   std::set<task_id> restoring_;       // from `undo` until the log has the result
   std::set<task_id> blocked_;         // their restore waits for a scope

@@ -305,6 +305,18 @@ class UndoTest(unittest.TestCase):
             self.assert_first_users_see(node, "old")
             self.assertEqual(self.ended(workflow)["compensation"], "done")
 
+    def test_a_refused_restore_runs_when_the_later_releases_are_undone(self) -> None:
+        cluster = self.cluster
+        releases = [self.begin_release(self.deploy("s1", version)) for version in ("first", "second", "second")]
+        for workflow, tasks in releases[:-1]:
+            self.reject(tasks)
+            self.assertEqual(self.ended(workflow)["compensation"], "failed")
+        self.assertEqual(cluster.read("s1", self.version), "second")
+        self.reject(releases[-1][1])
+        workflow, tasks = releases[0]
+        self.assertEqual(self.settled(tasks["deploy"])["rollback"], "done")
+        self.assertEqual((cluster.read("s1", self.version), cluster.workflow(workflow)["compensation"]), ("old", "done"))
+
     def test_only_a_rollback_by_hand_erases_a_later_change(self) -> None:
         cluster, barrier = self.cluster, self.cluster.barrier()
         verify = cluster.command(f"{barrier.script}; false")

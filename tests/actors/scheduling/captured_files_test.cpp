@@ -83,7 +83,7 @@ TEST_F(CapturedFilesTest, OnlyARestoreByHandErasesLastingChanges) {
 
   later.tasks.push_back(unreported);
   restore(completed);
-  EXPECT_EQ(ended, result::failed);
+  EXPECT_EQ(ended, result::refused);
   EXPECT_NE(said.find("of task " + to_string(unreported)), std::string::npos) << said;
 
   completed.is_automatic = false;
