@@ -28,19 +28,23 @@ public:
   sentences(report& out, std::string all) : out_{out}, all_{std::move(all)} {}
   ~sentences() {
     if (count_ > most_named)
-      out_.warn("and " + format_count(count_ - most_named) + " more: " + all_);
+      out_.warn("and " + format_count(count_ - most_named) + " more: " + all_ + names_);
   }
   sentences(const sentences&) = delete;
   sentences& operator=(const sentences&) = delete;
 
-  void add(std::string text) {
+  // `name` is for a kind that no command lists: the last sentence then names the others.
+  void add(std::string text, const std::string& name = {}) {
     if (++count_ <= most_named)
       out_.warn(std::move(text));
+    else if (!name.empty())
+      names_ += (names_.empty() ? "" : ", ") + name;
   }
 
 private:
   report& out_;
   std::string all_;
+  std::string names_;
   size_t count_ = 0;
 };
 
@@ -115,13 +119,14 @@ void check_placements(const json::value& schedules, report& out) {
 }
 
 void check_monitor_placements(const json::value& monitors, report& out) {
-  sentences found{out, "`overwatch monitors` lists them"};
+  sentences found{out, "the monitors "};
   for (const auto& monitor : list_of(monitors, "monitors")) {
     const auto* labels = find_field(monitor, "node_labels");
     if (is_machine_target(text_of(monitor, "kind"), text_of(monitor, "target")) && text_of(monitor, "node").empty() &&
         text_of(monitor, "home").empty() && (labels == nullptr || labels->is_null()))
       found.add("monitor " + text_of(monitor, "name") + " checks " + text_of(monitor, "target") +
-                " on an arbitrary server: set --node NAME, or remove it and add it again on the server that is meant");
+                  " on an arbitrary server: set --node NAME, or remove it and add it again on the server that is meant",
+                text_of(monitor, "name"));
   }
 }
 

@@ -197,7 +197,8 @@ void add_cancel_command(CLI::App* workflows, command_context& context) {
     std::string id, reason;
   };
   auto options = std::make_shared<cancel_options>();
-  auto* cancel = workflows->add_subcommand("cancel", "Cancel a workflow's unfinished tasks");
+  auto* cancel = workflows->add_subcommand(
+    "cancel", "Cancel a workflow's unfinished tasks; with compensate, also undo the completed ones");
   cancel->add_option("ID", options->id, "Workflow id")->required();
   cancel->add_option("--reason", options->reason, "Reason to store with the workflow");
   cancel->footer(
