@@ -199,6 +199,7 @@ TEST_F(HealthManagerTest, ARemovedHomeHasAnAlertUntilItsMonitorsAreSavedAgain) {
   up.resource_type = "service";
   up.resource_id = "http://localhost:1/web";
   up.node = "b";
+  up.status = health_status::healthy;
   up.checked_at = time();
   ask<watch_orders>(manager, watch_report{"b", 0, true, {up}, {}});
   const auto status = [this] {
