@@ -315,7 +315,8 @@ class UndoTest(unittest.TestCase):
         self.reject(releases[-1][1])
         workflow, tasks = releases[0]
         self.assertEqual(self.settled(tasks["deploy"])["rollback"], "done")
-        self.assertEqual((cluster.read("s1", self.version), cluster.workflow(workflow)["compensation"]), ("old", "done"))
+        self.assertEqual(cluster.read("s1", self.version), "old")
+        self.assertEqual(cluster.workflow(workflow)["compensation"], "done")
 
     def test_only_a_rollback_by_hand_erases_a_later_change(self) -> None:
         cluster, barrier = self.cluster, self.cluster.barrier()
