@@ -29,15 +29,21 @@ void refused_restores::add(const task_spec& spec, const task_state& state) {
   refused_[spec.id] = {state.finished_at.value_or(timestamp{}), restored_scopes_of(spec, state)};
 }
 
-std::vector<task_id> refused_restores::unblocked_by(const task_spec& spec, const task_state& state) const {
+std::vector<task_id> refused_restores::note_rollback(const task_spec& spec, const task_state& state) {
   if (refused_.empty())
     return {};
   scope_set reverted;
   reverted.hold(restored_scopes_of(spec, state));
   std::multimap<timestamp, task_id, std::greater<>> newest_first;
-  for (const auto& [id, x] : refused_)
-    if (overlaps_any(reverted, x.scopes))
-      newest_first.emplace(x.finished_at, id);
+  for (auto next = refused_.begin(); next != refused_.end();) {
+    const auto i = next++;
+    if (!overlaps_any(reverted, i->second.scopes))
+      continue;
+    if (i->second.finished_at < state.finished_at)
+      newest_first.emplace(i->second.finished_at, i->first);
+    else
+      refused_.erase(i);
+  }
   std::vector<task_id> result;
   scope_set taken;
   for (const auto& [finished_at, id] : newest_first)

@@ -9,7 +9,7 @@
 namespace overwatch {
 
 /// The automatic restores that were refused because they would have erased the changes of later tasks. Each is tried
-/// again when a task with an overlapping snapshot has been rolled back.
+/// again when a later task with an overlapping snapshot has been rolled back.
 ///
 /// This is in memory. After a restart or a leader change, such a restore stays owed until an operator runs it.
 class refused_restores {
@@ -18,9 +18,10 @@ public:
   void remove(const task_id& id) { refused_.erase(id); }
   bool has(const task_id& id) const { return refused_.count(id) > 0; }
 
-  /// The restores to try after this task's rollback. Of those that overlap, it returns only the newest, whose own
-  /// rollback then brings up the next.
-  std::vector<task_id> unblocked_by(const task_spec& spec, const task_state& state) const;
+  /// The task has been rolled back. Returns the restores to try now: of those that overlap only the newest, whose own
+  /// rollback then brings up the next. The restores of later tasks would bring this task's changes back, so they are
+  /// left to an operator.
+  std::vector<task_id> note_rollback(const task_spec& spec, const task_state& state);
 
 private:
   struct restore {

@@ -83,7 +83,7 @@ void rollbacks::follow_refusals(const task_spec& spec, const task_state& state) 
   else if (const auto later = spec.further.get(later_changes); later && !later->empty() && !has_compensating_task(spec))
     refused_.add(spec, state);
   if (state.rollback == rollback_status::done && has_snapshot_scope(spec))
-    for (const auto& id : refused_.unblocked_by(spec, state))
+    for (const auto& id : refused_.note_rollback(spec, state))
       begin_restore(id);
 }
 

@@ -91,6 +91,7 @@ overwatch_test(actors
     scheduling/scheduler_control_test.cpp
     scheduling/scheduler_nodes_test.cpp
     scheduling/undo_holds_test.cpp
+    scheduling/refused_restores_test.cpp
     scheduling/scheduler_pages_test.cpp
     scheduling/scheduler_parents_test.cpp
     scheduling/scheduler_room_test.cpp
