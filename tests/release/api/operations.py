@@ -79,12 +79,13 @@ def write_back(nodes, kind, body):
     path = f"/{kind}/n0"
     read = [x.node.ask("PUT", path, x.fill(body)) and x.node.ask("GET", path)[1] for x in fixtures]
     for _ in range(5):
-        answers = [node.ask("PUT", path, x) for node, x in zip(nodes, read, strict=True)]
+        answers = [nodes[0].ask("PUT", path, read[0])]
         if answers[0][0] != 422:
             break
         for at in {tuple(x["field"].split("/")[1:]) for x in answers[0][1]["error"]["errors"]}:
             with contextlib.suppress(LookupError, TypeError):
                 read = [changed(x, at, OMITTED) for x in read]
+    answers.append(nodes[1].ask("PUT", path, read[1]))  # only once, as NEW may store what OLD has refused
     compare(f"PUT /{kind}/{{name}}", "written back", *answers)
     if answers[0][0] >= 300:
         add_finding("UNTRIED", "OLD refuses the valid request", f"{path} written back: {message(answers[0][1])}")

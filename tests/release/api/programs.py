@@ -41,7 +41,7 @@ COMMANDS = [x for x in Path(__file__).with_name("commands.txt").read_text().spli
 
 
 def lines_of(text):
-    text = re.sub(r"\b[0-9a-f]{8}\b|\d[\d.,:-]*( ?(ms|s|[KMG]i?B|B)\b)?", "#", VARYING.sub("#", text))
+    text = re.sub(r"\b[0-9a-f]{8}\b|\d[\d.,:-]*( ?(us|ms|s|[KMG]i?B|B)\b)?", "#", VARYING.sub("#", text))
     return [" ".join(x.split()) for x in text.splitlines()]
 
 
