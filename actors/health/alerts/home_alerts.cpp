@@ -39,13 +39,10 @@ void home_alerts::set_removed(const std::string& server, bool is_removed) {
 void home_alerts::report(alert_book& alerts, timestamp now) {
   if (!std::exchange(has_changed_, false))
     return;
-  std::set<std::string> ended;
-  for (const auto& id : alerts.active())
-    if (const auto& x = alerts.find(id)->record;
-        is_home_alert(x) && (removed_.count(x.resource_id) == 0 || monitors_of_.count(x.resource_id) == 0))
-      ended.insert(x.resource_id);
-  for (const auto& server : ended)
-    alerts.forget(std::string{home_resource_type}, server, "no monitor depends on the removed server any more", now);
+  const auto has_ended = [this](const alert_record& x) {
+    return is_home_alert(x) && (removed_.count(x.resource_id) == 0 || monitors_of_.count(x.resource_id) == 0);
+  };
+  forget_problems(alerts, has_ended, "no monitor depends on the removed server any more", now);
   for (const auto& server : removed_)
     if (const auto found = monitors_of_.find(server); found != monitors_of_.end())
       report_problem(alerts, home_resource_type, server, {}, describe_unchecked(found->second), now);

@@ -4,7 +4,6 @@
 #include "actors/state/rule_document.hpp"
 #include "messages/codec.hpp"
 
-#include <set>
 #include <utility>
 
 namespace overwatch {
@@ -17,12 +16,8 @@ bool rule_alerts::set(const std::string& name, const std::string* document) {
 }
 
 void rule_alerts::report(alert_book& alerts, timestamp now) const {
-  std::set<std::string> ended;
-  for (const auto& id : alerts.active())
-    if (const auto& x = alerts.find(id)->record; is_rule_alert(x) && lost_.count(x.resource_id) == 0)
-      ended.insert(x.resource_id);
-  for (const auto& name : ended)
-    alerts.forget(std::string{rule_resource_type}, name, "the rule was saved again or removed", now);
+  const auto has_ended = [this](const alert_record& x) { return is_rule_alert(x) && lost_.count(x.resource_id) == 0; };
+  forget_problems(alerts, has_ended, "the rule was saved again or removed", now);
   for (const auto& [name, count] : lost_)
     report_problem(alerts, rule_resource_type, name, {},
                    "it lost " + std::to_string(count) +

@@ -36,15 +36,13 @@ bool unreadable_documents::set(document_kind kind, const std::string& name, bool
 }
 
 void unreadable_documents::report(alert_book& alerts, timestamp now) const {
-  const std::string type{document_resource_type};
-  std::set<std::string> repaired;
-  for (const auto& id : alerts.active())
-    if (const auto& x = *alerts.find(id); is_document_alert(x.record) && names_.count(x.record.resource_id) == 0)
-      repaired.insert(x.record.resource_id);
-  for (const auto& name : repaired)
-    alerts.forget(type, name, "the document was replaced or removed", now);
+  const auto has_ended = [this](const alert_record& x) {
+    return is_document_alert(x) && names_.count(x.resource_id) == 0;
+  };
+  forget_problems(alerts, has_ended, "the document was replaced or removed", now);
   for (const auto& name : names_)
-    report_problem(alerts, type, name, {}, "its stored form is unreadable: define it again, or restore a backup", now);
+    report_problem(alerts, document_resource_type, name, {},
+                   "its stored form is unreadable: define it again, or restore a backup", now);
 }
 
 } // namespace overwatch
