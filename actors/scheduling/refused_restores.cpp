@@ -12,9 +12,7 @@ namespace {
 // The keys, and the paths on the task's node.
 std::vector<std::string> restored_scopes_of(const task_spec& spec, const task_state& state) {
   auto result = file_scopes_on(spec, state.node);
-  snapshot_scope keys;
-  keys.keys = spec.snapshot.keys;
-  for (auto& scope : scopes_of(keys))
+  for (auto& scope : scopes_of({spec.snapshot.keys, {}}))
     result.push_back(std::move(scope));
   return result;
 }

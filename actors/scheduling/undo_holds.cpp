@@ -52,7 +52,8 @@ void undo_holds::look(time_point now, const std::function<bool(const task_id& wo
     for (auto& [node, restores] : own.by_node) {
       if (!restores.is_held || !links_.is_there(node))
         continue;
-      const auto back_since = *(restores.back_since = restores.back_since.value_or(now));
+      const auto back_since = restores.back_since.value_or(now);
+      restores.back_since = back_since;
       if (now - std::max(back_since, own.last_progress) >= idle_limit ||
           now - back_since >= std::max(limit_, idle_limit))
         set_held(node, restores, false);
