@@ -89,6 +89,22 @@ class SessionTest(NodeTestCase):
 
         asyncio.run(run())
 
+    def test_a_stopping_worker_hands_a_task_back_through_a_proxy_that_takes_no_new_connections(self):
+        self.enter(mock.patch.multiple(_protocol, _CLAIM_WAIT_SECONDS=30, _LEAVE_SECONDS=WAIT))
+
+        async def run():
+            session = await self.open_session("last")
+            await until(lambda: ("POST", "/workers/sync") in self.proxy.requests)
+            self.proxy.shutdown()
+            self.proxy.server_close()
+            session.stop_claiming()
+            await asyncio.sleep(0.2)  # its request to unregister is refused
+            handle = self.client.submit("last")
+            await until(lambda: (task := handle.info())["attempt"] == 1 and task["status"] == "queued")
+            self.assertEqual((self.attempts, handle.info()["failed_attempts"]), ({}, 0))
+
+        asyncio.run(run())
+
     def test_the_claims_of_types_that_ran_one_by_one_are_withdrawn_and_merged(self):
         self.enter(mock.patch.multiple(_protocol, _MOST_CLAIMS=3, _CLAIM_WAIT_SECONDS=30, _WITHDRAW_SECONDS=WAIT))
 

@@ -5,6 +5,7 @@ import { once } from 'node:events';
 import { mkdtempSync } from 'node:fs';
 import * as net from 'node:net';
 import { after, before, describe, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { App, Worker } from '@overwatch/client';
 import { LocalNode } from '@overwatch/client/testing';
 import { aborted, defer, HOST, PATIENT_NODE, PATIENT_WORKER, proxy, serve, startCluster, stepsProtocol, until } from './support.mjs';
@@ -57,7 +58,7 @@ async function balancer(t, target) {
     server.close();
     for (const socket of sockets) socket.destroy();
   });
-  return Object.assign(state, { url: `http://127.0.0.1:${server.address().port}` });
+  return Object.assign(state, { url: `http://127.0.0.1:${server.address().port}`, stopListening: () => server.close() });
 }
 
 /** For `proxy.reply`: no heartbeat reaches the node. */
@@ -156,6 +157,21 @@ function nodeTests() {
     front.reply = ({ body }) => body.includes('"claim"') && [503, { error: { code: 'unavailable', message: 'register again' } }];
     await start(t, app);
     await until(() => front.served.filter(({ url }) => url.endsWith('/workers')).length > 1);
+  });
+
+  test('a balancer that takes no new connections is still reached through an open one', async (t) => {
+    const late = gate();
+    const slow = await serve(t, (_, response) => late.pass().then(() => response.end('{"node":"a"}')));
+    const front = await balancer(t, slow.url);
+    const { client } = createApp({ url: front.url });
+    const inFlight = client.request('GET', '/slow');
+    await until(() => late.isAwaited);
+    front.stopListening();
+    client.request('GET', '/cluster').catch(() => {});
+    await sleep(200); // its connection is refused
+    late.open();
+    await inFlight;
+    assert.deepEqual(await client.request('GET', '/cluster'), { node: 'a' });
   });
 
   test('a worker behind one address leaves a drained node, and takes its attempt along', async (t) => {

@@ -98,6 +98,8 @@ interface Failure {
   error: UnavailableError;
   retryAfterMs?: number;
   untrusted?: boolean;
+  /** No connection was made. A proxy that is stopping refuses new connections, but still serves the open ones. */
+  unconnected?: boolean;
 }
 
 /** Sends requests to the address that last worked. Idle connections do not keep the process alive. */
@@ -122,8 +124,8 @@ export class Transport {
   }
 
   /** The address may be that of a TCP balancer, where only a new connection can reach another node. */
-  tryNextAddress(): void {
-    (this.#addresses[this.#current] as Address).pool.retireConnections();
+  tryNextAddress(keepsConnections = false): void {
+    if (!keepsConnections) (this.#addresses[this.#current] as Address).pool.retireConnections();
     this.#current = (this.#current + 1) % this.#addresses.length;
   }
 
@@ -145,7 +147,7 @@ export class Transport {
       signal?.throwIfAborted();
       failures.set(address.url, result);
       maybeApplied ||= result.error instanceof OutcomeUnknownError && method !== 'GET';
-      if (index === this.#current) this.tryNextAddress(); // otherwise a concurrent request has already switched
+      if (index === this.#current) this.tryNextAddress(result.unconnected); // otherwise a concurrent request has already switched
       const backoffMs = Math.min(50 * 2 ** (tries / count), MAX_PAUSE_MS) * (0.5 + Math.random() / 2);
       const pauseMs = tries % count ? 0 : Math.max(backoffMs, result.retryAfterMs ?? 0);
       const untrusted = tries >= count && [...failures.values()].every((failure) => failure.untrusted);
@@ -197,7 +199,8 @@ export class Transport {
           end();
           const untrusted = CERTIFICATE_ERROR.test(String((cause as NodeJS.ErrnoException).code));
           const message = messageOf(cause) + (untrusted ? ' (set caFile or OVERWATCH_CA_FILE to trust its CA)' : '');
-          resolve({ error: new (connection.connected ? OutcomeUnknownError : UnavailableError)(message), untrusted });
+          const unconnected = !connection.connected;
+          resolve({ error: new (unconnected ? UnavailableError : OutcomeUnknownError)(message), untrusted, unconnected });
           events?.destroy();
         },
         onEnd() {
