@@ -52,7 +52,7 @@ readonly long_suites=(
   'backup\.(LargeTest|ManyFilesTest)'
 )
 # A commit of main that has passed CI, and with that clang-tidy. Raise it when the linter's stage grows.
-readonly linted_commit=9b6209b5
+readonly linted_commit=c376b891
 readonly threaded=(messages actors http handlers system health user_task)
 # Of these, what needs threads of CAF's: their synchronisation is invisible to it, so its reports would be false.
 readonly real_scheduler='PoolTest|JournalTest\.Checkpoint'
@@ -168,7 +168,7 @@ run_whole() {
 # Replaces the node's binary in the `once` build with the packaged one while the tests run. Test programs and scripts
 # all take it from there, so none of them needs to know.
 run_release() (
-  local node=$root/.build/once/runtime/overwatch work=$root/.build/release-test folders packages tarball=
+  local node=$root/.build/once/runtime/overwatch work=$root/.build/release-test folders packages offset seed tarball=
   local test_seed=$((2 + SRANDOM % 99998)) # GoogleTest's seeds end at 99,999
   mapfile -t folders < <(whole_folders | grep -vxF -f <(printf '%s\n' "${not_for_release[@]}"))
   mkdir -p "$work"
@@ -187,6 +187,7 @@ run_release() (
   touch --date=@1 "$work/packaged" # if this script is killed, the next build replaces it
   build once "${folders[@]}" "${randomized[@]}" simulation package
   start_job simulation-seeds tests/release/new_seeds.sh "$root/.build/once/tests/simulation/simulation"
+  start_job model-seeds tests/release/new_model_seeds.sh "$root/.build/once/tests"
   run_tests once -L package # these package the debug build
   run_tests once -R "$(tests_of "${randomized[@]}" simulation)"
   mv -- "$node" "$work/built"
@@ -213,9 +214,13 @@ run_release() (
   say "the rehearsal of routine operations"
   python3 -B "$root/tests/rehearsal/rehearsal.py" "$node" "$work/typescript" one_node three_nodes \
     ${previous_file:+--previous "$previous_file"}
-  say "new model seeds"
-  "$root/tests/release/new_model_seeds.sh" "$root/.build/once/tests"
+  for offset in {1..10}; do
+    seed=$(((test_seed + offset) % 99999 + 1))
+    say "random requests with seed $seed"
+    "$root/.build/once/tests/cluster/test_requests" --gtest_brief=1 --gtest_filter='RandomRequestsTest.*' --gtest_random_seed="$seed"
+  done
   finish_job simulation-seeds
+  finish_job model-seeds
   say "the benchmark of growth"
   env --chdir="$work" "$root/tests/bench/growth/run.py" "$node" ${previous_file:+--previous "$previous_file"}
   at_once=4 run_tests once -R "$(tests_of "${folders[@]}")"

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs the seeded tests of scheduling, delivery and requests with seeds that no earlier run has used.
+# Runs the seeded tests of scheduling and delivery with seeds that no earlier run has used.
 #
 #   tests/release/new_model_seeds.sh TESTS
 #
@@ -10,7 +10,7 @@ if (($# != 1)); then
   sed -n '2,6s/^# \{0,1\}//p' "${BASH_SOURCE[0]}" >&2
   exit 2
 fi
-readonly actors=$1/actors/test_actors health=$1/actors/health/test_health_actors requests=$1/cluster/test_requests
+readonly actors=$1/actors/test_actors health=$1/actors/health/test_health_actors
 readonly first=$((1000000 + SRANDOM % 1000000000)) # the other tests use small seeds
 status=0
 
@@ -23,7 +23,4 @@ run "OVERWATCH_SCHEDULING_SEEDS=$first-$((first + 999))" "$actors" '--gtest_filt
 run "OVERWATCH_SCHEDULING_SEEDS=$first-$((first + 999))" "$actors" '--gtest_filter=StartRuleTest.*'
 run "OVERWATCH_SCHEDULING_SEEDS=$first-$((first + 49))" "$actors" '--gtest_filter=StartBoundsTest.*'
 run "OVERWATCH_DELIVERY_SEEDS=$first-$((first + 199))" "$health" '--gtest_filter=DeliveryRuleTest.HoldsInRandomHistories'
-for offset in {0..9}; do
-  run "$requests" '--gtest_filter=RandomRequestsTest.*' "--gtest_random_seed=$(((first + offset) % 99999 + 1))"
-done
 exit "$status"
