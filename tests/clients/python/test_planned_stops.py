@@ -101,6 +101,37 @@ class BalancerTest(NodeTestCase):
 
         asyncio.run(run())
 
+    def test_an_open_connection_is_still_used_when_new_ones_fail(self):
+        """A proxy that is stopping behaves so."""
+        has_arrived, may_respond = threading.Event(), threading.Event()
+
+        def hold(_method, _path, _body):
+            has_arrived.set()
+            may_respond.wait(WAIT)
+
+        async def run(balancer, new_target):
+            transport = Transport(Settings.resolve(balancer.url, None, None, WAIT))
+            slow = asyncio.create_task(transport.request("GET", "/cluster"))
+            await asyncio.to_thread(has_arrived.wait, WAIT)
+            balancer.target = new_target
+            for _ in range(2):
+                with self.assertRaises(overwatch.UnavailableError):
+                    await transport.request("GET", "/cluster", retry=False)
+            may_respond.set()
+            await slow
+            await transport.request("GET", "/cluster", retry=False)
+
+        unavailable = {"error": {"code": "unavailable", "message": "stopping"}}
+        for name, new_target in {
+            "closed": self.dead_url(),
+            "503": self.enter(Proxy(self.node.url, lambda *_: 503)).url,
+            "refused and kept alive": self.enter(Proxy(self.node.url, lambda *_: unavailable)).url,
+        }.items():
+            with self.subTest(name):
+                has_arrived.clear()
+                may_respond.clear()
+                asyncio.run(run(self.enter(Balancer(self.enter(Proxy(self.node.url, hold)).url)), new_target))
+
 
 class RestartTest(TestCase):
     def test_a_step_a_submit_and_an_outcome_wait_for_the_node(self):

@@ -159,20 +159,27 @@ function nodeTests() {
     await until(() => front.served.filter(({ url }) => url.endsWith('/workers')).length > 1);
   });
 
-  test('a balancer that takes no new connections is still reached through an open one', async (t) => {
-    const late = gate();
-    const slow = await serve(t, (_, response) => late.pass().then(() => response.end('{"node":"a"}')));
-    const front = await balancer(t, slow.url);
-    const { client } = createApp({ url: front.url });
-    const inFlight = client.request('GET', '/slow');
-    await until(() => late.isAwaited);
-    front.stopListening();
-    client.request('GET', '/cluster').catch(() => {});
-    await sleep(200); // its connection is refused
-    late.open();
-    await inFlight;
-    assert.deepEqual(await client.request('GET', '/cluster'), { node: 'a' });
-  });
+  const waysToFail = {
+    refuses: (_t, front) => front.stopListening(),
+    closes: async (t, front) => (front.target = (await serve(t, (_, response) => response.destroy())).url),
+    'responds with 503 on': async (t, front) => (front.target = (await serve(t, (_, response) => response.writeHead(503).end())).url),
+  };
+  for (const [how, begin] of Object.entries(waysToFail)) {
+    test(`a balancer that ${how} new connections is still reached through an open one`, async (t) => {
+      const late = gate();
+      const slow = await serve(t, (_, response) => late.pass().then(() => response.end('{"node":"a"}')));
+      const front = await balancer(t, slow.url);
+      const { client } = createApp({ url: front.url });
+      const inFlight = client.request('GET', '/slow');
+      await until(() => late.isAwaited);
+      await begin(t, front);
+      client.request('GET', '/cluster').catch(() => {});
+      await sleep(300); // its first tries fail
+      late.open();
+      await inFlight;
+      assert.deepEqual(await client.request('GET', '/cluster'), { node: 'a' });
+    });
+  }
 
   test('a worker behind one address leaves a drained node, and takes its attempt along', async (t) => {
     const [drained, other] = await startCluster(t, 19_140);

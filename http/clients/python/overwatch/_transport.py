@@ -184,8 +184,11 @@ class Transport:
                 failure = (OutcomeUnknownError if connection else UnavailableError)(str(error) or repr(error))
             failures[address.url] = failure
             maybe_applied |= isinstance(failure, OutcomeUnknownError) and method != "GET"
-            # A proxy that is stopping refuses new connections, but still serves the open ones.
-            self._leave(address, keeps_connections=failure.code == "overloaded" or not connection)
+            is_overloaded = failure.code == "overloaded"
+            if connection and not is_overloaded:
+                connection.close()
+            # A new connection's failure says nothing about the open ones: a proxy that is stopping still serves those.
+            self._leave(address, keeps_connections=is_overloaded or not reused)
             tries += 1
             backoff = min(0.05 * 2 ** min(tries // count, 10), _MAX_PAUSE_SECONDS) * random.uniform(0.5, 1)
             pause = 0 if tries % count else max(backoff, retry_after)

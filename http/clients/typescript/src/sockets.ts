@@ -31,6 +31,8 @@ export class HttpSocket {
   readonly socket: net.Socket;
   /** Before this is set, no request can have been sent. */
   connected = false;
+  /** The number of requests that it has been given. */
+  requests = 0;
   idleSince = 0;
   #request: { listener: RequestListener; parser: ResponseParser } | undefined;
   #firstRequest: Body = '';
@@ -69,6 +71,7 @@ export class HttpSocket {
 
   send(request: Body, listener: RequestListener): void {
     this.#request = { listener, parser: new ResponseParser(listener) };
+    this.requests++;
     this.socket.ref();
     if (this.connected) this.#write(request);
     else this.#firstRequest = request;

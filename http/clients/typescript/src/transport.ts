@@ -98,8 +98,8 @@ interface Failure {
   error: UnavailableError;
   retryAfterMs?: number;
   untrusted?: boolean;
-  /** No connection was made. A proxy that is stopping refuses new connections, but still serves the open ones. */
-  unconnected?: boolean;
+  /** The failure of a new connection says nothing about the open ones: a proxy that is stopping still serves those. */
+  wasNewConnection: boolean;
 }
 
 /** Sends requests to the address that last worked. Idle connections do not keep the process alive. */
@@ -147,7 +147,7 @@ export class Transport {
       signal?.throwIfAborted();
       failures.set(address.url, result);
       maybeApplied ||= result.error instanceof OutcomeUnknownError && method !== 'GET';
-      if (index === this.#current) this.tryNextAddress(result.unconnected); // otherwise a concurrent request has already switched
+      if (index === this.#current) this.tryNextAddress(result.wasNewConnection); // otherwise a concurrent request has already switched
       const backoffMs = Math.min(50 * 2 ** (tries / count), MAX_PAUSE_MS) * (0.5 + Math.random() / 2);
       const pauseMs = tries % count ? 0 : Math.max(backoffMs, result.retryAfterMs ?? 0);
       const untrusted = tries >= count && [...failures.values()].every((failure) => failure.untrusted);
@@ -177,6 +177,10 @@ export class Transport {
         clearTimeout(timer);
         signal?.removeEventListener('abort', abort);
       };
+      const fail = (failure: Omit<Failure, 'wasNewConnection'>) => {
+        connection.socket.destroy();
+        resolve({ ...failure, wasNewConnection: connection.requests === 1 });
+      };
       const connection = address.pool.send(method, address.prefix + path, body, contentType, {
         onHead(statusCode, lines) {
           status = statusCode;
@@ -199,8 +203,7 @@ export class Transport {
           end();
           const untrusted = CERTIFICATE_ERROR.test(String((cause as NodeJS.ErrnoException).code));
           const message = messageOf(cause) + (untrusted ? ' (set caFile or OVERWATCH_CA_FILE to trust its CA)' : '');
-          const unconnected = !connection.connected;
-          resolve({ error: new (unconnected ? UnavailableError : OutcomeUnknownError)(message), untrusted, unconnected });
+          fail({ error: new (connection.connected ? OutcomeUnknownError : UnavailableError)(message), untrusted });
           events?.destroy();
         },
         onEnd() {
@@ -213,12 +216,12 @@ export class Transport {
           const bytes = received?.bytes ?? whole;
           const decoded = status === 204 ? null : tryDecode(bytes, status < 300 ? options.decode : undefined);
           if (status < 300 && (decoded === undefined || stream)) {
-            return resolve({ error: new OutcomeUnknownError(`not a response of Overwatch: ${bytes.toString('utf8', 0, 80)}`) });
+            return fail({ error: new OutcomeUnknownError(`not a response of Overwatch: ${bytes.toString('utf8', 0, 80)}`) });
           }
           if (status < 300) return resolve({ body: decoded as T, header });
           const error = errorFromProblem(problemOf(status, bytes.toString(), decoded));
           const retryAfterMs = status === 429 ? Number(header('retry-after')) * 1000 || 0 : 0;
-          if (error instanceof UnavailableError) resolve({ error, retryAfterMs });
+          if (error instanceof UnavailableError) fail({ error, retryAfterMs });
           else reject(error);
         },
       });
