@@ -165,10 +165,15 @@ run_whole() {
   at_once=4 run_tests once -R "$(tests_of "${folders[@]}")|$unsanitized" -LE benchmark "${left_out[@]}"
 }
 
+# check COMMAND...: notes a failure in the caller's `failed` and goes on, so that one long run shows all of them.
+check() {
+  "$@" || failed+=("$*")
+}
+
 # Replaces the node's binary in the `once` build with the packaged one while the tests run. Test programs and scripts
 # all take it from there, so none of them needs to know.
 run_release() (
-  local node=$root/.build/once/runtime/overwatch work=$root/.build/release-test folders packages offset seed tarball=
+  local node=$root/.build/once/runtime/overwatch work=$root/.build/release-test folders packages offset seed failed=() tarball=
   local test_seed=$((2 + SRANDOM % 99998)) # GoogleTest's seeds end at 99,999
   mapfile -t folders < <(whole_folders | grep -vxF -f <(printf '%s\n' "${not_for_release[@]}"))
   mkdir -p "$work"
@@ -188,8 +193,8 @@ run_release() (
   build once "${folders[@]}" "${randomized[@]}" simulation package
   start_job simulation-seeds tests/release/new_seeds.sh "$root/.build/once/tests/simulation/simulation"
   start_job model-seeds tests/release/new_model_seeds.sh "$root/.build/once/tests"
-  run_tests once -L package # these package the debug build
-  run_tests once -R "$(tests_of "${randomized[@]}" simulation)"
+  check run_tests once -L package # these package the debug build
+  check run_tests once -R "$(tests_of "${randomized[@]}" simulation)"
   mv -- "$node" "$work/built"
   trap 'stop_jobs; mv -- "$work/built" "$node"' EXIT
   mv -- "$work/packaged" "$node"
@@ -197,33 +202,38 @@ run_release() (
   "$node" --version
   if [[ -n $previous_file ]]; then
     say "upgrading a cluster of $("$previous_file" --version)"
-    python3 -B "$root/tests/cluster/upgrade_test.py" "$previous_file" "$node"
-    python3 -B "$root/tests/cluster/large_values_test.py" "$node" "$previous_file"
-    python3 -B "$root/tests/release/going_back.py" "$node" "$previous_file"
+    check python3 -B "$root/tests/cluster/upgrade_test.py" "$previous_file" "$node"
+    check python3 -B "$root/tests/cluster/large_values_test.py" "$node" "$previous_file"
+    check python3 -B "$root/tests/release/going_back.py" "$node" "$previous_file"
     say "the API, commands, options and metrics of both releases"
-    python3 -B "$root/tests/release/api/compare.py" "$previous_file" "$node"
+    check python3 -B "$root/tests/release/api/compare.py" "$previous_file" "$node"
     say "library tests and examples of $("$previous_file" --version)"
-    python3 -B "$root/tests/release/previous_programs.py" "$previous_file" "$node" "$root/.build/once"
+    check python3 -B "$root/tests/release/previous_programs.py" "$previous_file" "$node" "$root/.build/once"
     say "the same handlers on the libraries of the releases and of the tree"
-    /usr/bin/python3 -B "$root/tests/release/differential_python.py" "$node" # this interpreter has pydantic
-    "$root/tests/release/differential_typescript.sh" "$node"
+    check /usr/bin/python3 -B "$root/tests/release/differential_python.py" "$node" # this interpreter has pydantic
+    check "$root/tests/release/differential_typescript.sh" "$node"
   fi
   say "the wheel and the npm package"
-  "$root/tests/clients/typescript/run.sh" pack "$work/typescript"
-  python3 -B "$root/tests/package/wrapped_test.py" "${tarball:-$node}" "$work/typescript"
+  check "$root/tests/clients/typescript/run.sh" pack "$work/typescript"
+  check python3 -B "$root/tests/package/wrapped_test.py" "${tarball:-$node}" "$work/typescript"
   say "the rehearsal of routine operations"
-  python3 -B "$root/tests/rehearsal/rehearsal.py" "$node" "$work/typescript" one_node three_nodes \
+  check python3 -B "$root/tests/rehearsal/rehearsal.py" "$node" "$work/typescript" one_node three_nodes \
     ${previous_file:+--previous "$previous_file"}
   for offset in {1..10}; do
     seed=$(((test_seed + offset) % 99999 + 1))
     say "random requests with seed $seed"
-    "$root/.build/once/tests/cluster/test_requests" --gtest_brief=1 --gtest_filter='RandomRequestsTest.*' --gtest_random_seed="$seed"
+    check "$root/.build/once/tests/cluster/test_requests" --gtest_brief=1 --gtest_filter='RandomRequestsTest.*' \
+      --gtest_random_seed="$seed"
   done
-  finish_job simulation-seeds
-  finish_job model-seeds
+  check finish_job simulation-seeds
+  check finish_job model-seeds
   say "the benchmark of growth"
-  env --chdir="$work" "$root/tests/bench/growth/run.py" "$node" ${previous_file:+--previous "$previous_file"}
-  at_once=4 run_tests once -R "$(tests_of "${folders[@]}")"
+  check env --chdir="$work" "$root/tests/bench/growth/run.py" "$node" ${previous_file:+--previous "$previous_file"}
+  at_once=4 check run_tests once -R "$(tests_of "${folders[@]}")"
+  ((${#failed[@]} > 0)) || return 0
+  say "these checks have failed"
+  printf '%s\n' "${failed[@]}"
+  return 1
 )
 
 run_format() {

@@ -16,7 +16,7 @@ status=0
 
 run() {
   printf '%s\n' "$*"
-  env "$@" --gtest_brief=1 || status=1
+  env "$@" --gtest_brief=1 2> >(grep -v ' warning scheduler ' >&2) || status=1 # the models fail tasks on purpose
 }
 
 run "OVERWATCH_SCHEDULING_SEEDS=$first-$((first + 999))" "$actors" '--gtest_filter=SchedulingSimulationTest.*'
