@@ -169,6 +169,10 @@ void step_commands::begin_settlement(task_entry& x, applied_entry& out) {
     cancel_children(id, out);
   if (settles) {
     start_successor(x, out);
+    // A wait for the reply to its last message must stay with this task, also if no successor has got later ones.
+    if (x.state.status == task_status::failed && context_.format >= step_keys_format &&
+        steps_.successor_payload(id) != nullptr)
+      steps_.keep_failed_signal(id);
     if (!completed)
       steps_.edit_settlement(id).floor = all->count;
   }

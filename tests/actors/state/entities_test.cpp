@@ -256,6 +256,28 @@ TEST_F(EntitiesTest, TheMessageOfAFailedEntityCanBeRetriedWhenItsKeyIsFree) {
   EXPECT_EQ(read(id_of(2), "second")->values.size(), 1U);
 }
 
+TEST_F(EntitiesTest, AReadStaysWithTheTaskThatFailedOnItsMessageAlsoWithoutASuccessor) {
+  use_format(step_keys_format);
+  apply({say(2, "1"), say(3, "2")});
+  start(2);
+  take(id_of(2), 1);
+  finish(2, violation::exception);
+  const auto second = successor_of(id_of(2));
+  begin(second);
+  take(second, 1);
+  finish_command failed;
+  failed.id = second;
+  failed.fence = state_of(second).fence;
+  failed.kind = violation::exception;
+  apply({failed});
+  ASSERT_FALSE(retry(id_of(2), 4).error);
+  start(4);
+  const auto found = read(id_of(2), to_string(id_of(3)));
+  EXPECT_EQ(found->id, second) << "the retry has only the first message, so a wait must not move on to it";
+  EXPECT_EQ(found->status, task_status::failed);
+  EXPECT_EQ(read(id_of(2), to_string(id_of(2)))->id, id_of(4));
+}
+
 TEST_F(EntitiesTest, AReadFindsTheHolderBehindADeletedSuccessor) {
   apply({say(2, "1"), say(3, "2")});
   start(2);
