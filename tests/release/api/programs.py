@@ -120,6 +120,16 @@ def compare_options(nodes):
     compare("GET /config", "", *(node.ask("GET", "/config") for node in nodes))
 
 
+def read_metrics(node):
+    """Waits for the rates, which exist from a monitor's second check on. One that never comes shows as a difference."""
+    deadline = time.monotonic() + 16
+    while True:
+        text = "".join(node.ask("GET", path)[1] for path in ("//metrics", "//api/metrics/prometheus"))
+        if ("_busy_ratio{" in text and "_completed_per_minute{" in text) or time.monotonic() > deadline:
+            return text
+        time.sleep(0.5)
+
+
 def compare_metrics(nodes):
     series = []
     for node in nodes:
@@ -130,7 +140,8 @@ def compare_metrics(nodes):
             node.ask("PUT", f"/monitors/{name}", {"paused": False, "interval": 1})
         node.run("create-task a --type noop --wait")
         time.sleep(4)
-        text = "".join(node.ask("GET", path)[1] for path in ("//metrics", "//api/metrics/prometheus"))
+        read_metrics(node)  # a request shows in the metrics only afterwards, so both nodes get at least two
+        text = read_metrics(node)
         found = {name: {"type": kind} for name, kind in re.findall(r"^# TYPE (\S+) (\S+)", text, re.M)}
         for name, labels in re.findall(r"^(\w+)(\{.*})? ", text, re.M):
             found.setdefault(name, {})[VARYING.sub("*", labels)] = True
