@@ -111,7 +111,8 @@ void step_commands::start_successor(task_entry& x, applied_entry& out) {
     return;
   left.resize(passed);
   steps_.give_up_signals(id, last_full_replay(x), left);
-  if (x.state.status == task_status::failed && context_.format >= entity_format)
+  // From `step_keys_format` on, `begin_settlement` does this for every failed task of an entity.
+  if (x.state.status == task_status::failed && context_.format >= entity_format && context_.format < step_keys_format)
     steps_.keep_failed_signal(id);
   if (!holder)
     steps_.seed_signals(next_id);

@@ -103,7 +103,7 @@ struct step_summary {
   std::optional<uint32_t> taken_signals; ///< counted only once the task has `step_limits::signals` in all
   uint32_t continuing_attempt = 0;       ///< that ended the previous generation; 0: none, or unknown
   uint64_t dropped_values = 0;           ///< how many ever; the names of the newest ones are stored
-  uint32_t failed_signal = 0;            ///< of a failed task with a successor: the last signal that it took
+  uint32_t failed_signal = 0;            ///< of a failed task of an entity: the last signal that it took
 
   bool has_keys = false;      ///< it has records of the kind `key`
   bool keys_in_doubt = false; ///< an earlier run may have had an effect under the key of a step that has no record
