@@ -11,7 +11,7 @@ overwatch_test(cli
           commands/task_commands_test.cpp commands/task_options_test.cpp render/text_test.cpp usage_test.cpp commands/vehicles_at_hand_test.cpp
           commands/vehicles_commands_test.cpp commands/vehicles_record_test.cpp commands/vehicles_values_test.cpp commands/watch_test.cpp
           commands/workflow_commands_test.cpp commands/crontab_test.cpp commands/edge_commands_test.cpp
-          commands/rollout_commands_test.cpp
+          commands/rollout_commands_test.cpp commands/drain_wait_test.cpp
   LINK overwatch::cli overwatch::actors_automation overwatch_process_support)
 target_compile_definitions(test_cli PRIVATE PROJECT_DIRECTORY="${PROJECT_SOURCE_DIR}")
 add_subdirectory(doctor)

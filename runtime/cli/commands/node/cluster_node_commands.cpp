@@ -221,7 +221,7 @@ void add_cluster_node_commands(CLI::App* group, command_context& context) {
   auto* drain = add_node_command(group, "drain", "Move a node's work to other nodes", *x);
   drain->add_option("--limit", x->limit, "Requeue tasks that are still running after this time [no limit]")
     ->type_name("DURATION");
-  drain->add_flag("--wait", x->wait, "Return when the node runs no task of its own, and can be stopped");
+  drain->add_flag("--wait", x->wait, "Return when the node can be stopped without interrupting a task");
   drain->footer("Example:\n  overwatch cluster drain c --wait --limit 10m");
   runs(drain, context, [&context, x] {
     const auto body = x->limit.empty() ? std::string{} : json_of(json::object{{"limit", x->limit}});
