@@ -154,7 +154,7 @@ response dispatcher::handle(routed_exchange& x, const route& row) {
   if (!errors.empty() && !is_ping_route(row))
     return error_response(errors);
   if (row.takes_own_reply)
-    drop_reply_fields(row, call.body);
+    call.is_own_reply = drop_reply_fields(row, call.body);
   // The request would only wait for its timeout. The health report has the same sentence.
   if (const auto migration = service_.options.migration();
       !migration.empty() && row.role != needs::nothing && row.pattern != "/api/overwatch/health")

@@ -72,20 +72,21 @@ std::map<std::string_view, reply_fields> all_reply_fields() {
 
 } // namespace
 
-void drop_reply_fields(const route& target, std::string& body) {
+bool drop_reply_fields(const route& target, std::string& body) {
   static const auto all = all_reply_fields();
   const auto& known = all.at(target.pattern);
   json::value value;
   if (parse_bounded_json(body, {}, value) || !value.is_object())
-    return;
+    return false;
   auto& object = value.get_object();
   if (std::none_of(known.of_all_kinds.begin(), known.of_all_kinds.end(),
                    [&](const std::string& name) { return object.contains(name); }))
-    return;
+    return false;
   const auto of_kind = known.by_kind.find(member_text(&object, "kind"));
   for (const auto& name : of_kind != known.by_kind.end() ? of_kind->second : known.of_all_kinds)
     object.erase(name);
   body = json_of(value);
+  return true;
 }
 
 } // namespace overwatch::http

@@ -60,12 +60,31 @@ response get_gate(service& s, const request& x) {
                         "gate \"" + name + "\" is not declared, so it is treated as open; declare it with PUT");
 }
 
+// In a gate that was read, `by` and `reason` describe its latest change. They describe the new one only if the client
+// has replaced them.
+void drop_earlier_author_and_reason(const std::vector<gate_record>& gates, set_gate_request& change) {
+  for (const auto& gate : gates) {
+    if (gate.name != change.name || gate.history.empty())
+      continue;
+    if (change.by == gate.history.front().by)
+      change.by.clear();
+    if (change.reason == gate.history.front().reason)
+      change.reason.clear();
+  }
+}
+
 response put_gate(service& s, const request& x) {
   set_gate_request change;
   if (auto error =
         read_optional_body(x, {{fields::gate_fields(), change.definition}, {fields::gate_switch_fields(), change}}))
     return std::move(*error);
   change.name = x.values.front();
+  if (x.is_own_reply) {
+    const auto present = s.ask<gates_reply>(gates_request{});
+    if (!present)
+      return error_response(present.error());
+    drop_earlier_author_and_reason(present->gates, change);
+  }
   change.by = author(x.who, std::move(change.by));
   return gate_response(s, put_definition(s, x, std::move(change)));
 }

@@ -32,6 +32,7 @@ struct request {
   std::string_view websocket_version; ///< likewise
   trace_headers trace;
   caller who;
+  bool is_own_reply = false; ///< the body is a response of this route that the client has sent back
 };
 
 /// Finds routes. Paths are compared segment by segment, case-sensitively; HEAD is answered by GET.

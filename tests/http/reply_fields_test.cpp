@@ -39,3 +39,20 @@ TEST_F(ReplyFieldsTest, WhatWasReadCanBeChangedAndStored) {
     EXPECT_THAT(refused.body, testing::HasSubstr("/colour"));
   }
 }
+
+TEST_F(ReplyFieldsTest, AGateThatWasReadDoesNotRepeatTheAuthorAndReasonOfItsLatestChange) {
+  const auto latest_change_after = [&](const boost::json::object& changes) {
+    EXPECT_EQ(call("PUT", "/gates/g", R"({"open":false,"by":"ann","reason":"freeze"})").status, 200);
+    auto read = json_of(call("GET", "/gates/g")).as_object();
+    for (const auto& change : changes)
+      read[change.key()] = change.value();
+    const auto stored = json_of(call("PUT", "/gates/g", boost::json::serialize(read)));
+    return boost::json::serialize(boost::json::array{stored.at("open"), stored.at("by"), stored.at("reason")});
+  };
+  EXPECT_EQ(latest_change_after({{"open", true}}), R"([true,null,null])");
+  EXPECT_EQ(latest_change_after({{"open", true}, {"reason", "thaw"}}), R"([true,null,"thaw"])");
+  EXPECT_EQ(latest_change_after({{"open", true}, {"by", "bob"}}), R"([true,"bob",null])");
+
+  const auto written = json_of(call("PUT", "/gates/g", R"({"open":false,"by":"bob"})"));
+  EXPECT_EQ(written.at("by").as_string(), "bob");
+}
