@@ -52,7 +52,7 @@ readonly long_suites=(
   'backup\.(LargeTest|ManyFilesTest)'
 )
 # A commit of main that has passed CI, and with that clang-tidy. Raise it when the linter's stage grows.
-readonly linted_commit=c376b891
+readonly linted_commit=262ffc1f
 readonly threaded=(messages actors http handlers system health user_task)
 # Of these, what needs threads of CAF's: their synchronisation is invisible to it, so its reports would be false.
 readonly real_scheduler='PoolTest|JournalTest\.Checkpoint'
