@@ -344,7 +344,8 @@ void limit_queues::withdraw(const task_spec& spec, bool is_for_scope) {
   }
 }
 
-// Outside `settle`, which takes them in order, a parked task in front may be about to be offered.
+// A start that passes a parked task is refused, so no such task is offered: it would be refused and offered without
+// end. Only `settle`, which takes them in order, may assume that an admitted task in front is about to be offered.
 std::optional<size_t> limit_queues::find_blocker(const seats& x, std::string_view refused_by) {
   for (size_t i = 0; i < x.limits.size(); ++i)
     if (is_behind_front(x.all[i]))
@@ -355,9 +356,10 @@ std::optional<size_t> limit_queues::find_blocker(const seats& x, std::string_vie
     const auto& group = *find_group(own.reason, own.group);
     if (capacity_of(own.reason, group).free == 0 || own.reason == refused_by)
       return i;
-    const auto follows_parked_task =
-      !settling_ && group.first &&
-      (*group.first < own.turn || (context_.format >= lock_order_format && passes_own_lane(own)));
+    const auto has_lock_order = context_.format >= lock_order_format;
+    const auto follows_parked_task = group.first &&
+                                     (*group.first < own.turn || (has_lock_order && passes_own_lane(own))) &&
+                                     (!settling_ || (has_lock_order && !admits_first(own.reason, own.group, group)));
     if (!crowded && (follows_parked_task || !has_room(own)))
       crowded = i;
   }

@@ -13,6 +13,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <stdexcept>
 #include <utility>
 
 namespace overwatch::test {
@@ -28,9 +29,14 @@ public:
     began_ = coordinator_.clock().current_time += std::chrono::hours{1};
   }
 
+  /// Fails the test and throws if the actors keep each other busy without end.
   void settle() {
-    while (coordinator_.try_run_once())
-      continue;
+    constexpr size_t max_runs = 5'000'000;
+    for (size_t runs = 0; coordinator_.try_run_once(); ++runs)
+      if (runs == max_runs) {
+        ADD_FAILURE() << "the actors do not come to rest"; // unlike the exception, this shows the seed
+        throw std::runtime_error{"livelock"};
+      }
   }
 
   void advance(caf::timespan duration, std::optional<caf::timespan> step = {}) {

@@ -623,13 +623,14 @@ TEST_F(SchedulingSimulationTest, TheSchedulerFollowsTheModel) {
 // reservations that overrode a rank or a turn, a young task that used an aged one's pass, older tasks that were hidden
 // behind another tenant, a full page or another pool, two contested classes in one queue, a task of an earlier format
 // that lost its lock while it waited for a scope, a start that was refused for a task without a worker, a returning
-// node whose slots were taken before its parked tasks were ready, and a refused task of an earlier format that younger
-// ones passed. The last seed has an order between sizes that is not promised.
+// node whose slots were taken before its parked tasks were ready, a refused task of an earlier format that younger
+// ones passed, and a task that was offered and refused without end. The last seed has an order between sizes that is
+// not promised.
 TEST_F(SchedulingSimulationTest, SeedsThatFoundFaultsPass) {
-  for (const uint64_t seed :
-       {2221,      2385,      770,       3301,      5743,      7509,      23108,     23627,     31709,     33010,
-        33127,     476409127, 473511068, 478005188, 119060191, 783083098, 783083497, 783083646, 783084334, 783084501,
-        783084763, 411000393, 411000671, 512000315, 512000542, 105000705, 105001530, 199210250, 897910905, 613000747}) {
+  for (const uint64_t seed : {2221,      2385,      770,       3301,      5743,      7509,      23108,     23627,
+                              31709,     33010,     33127,     476409127, 473511068, 478005188, 119060191, 783083098,
+                              783083497, 783083646, 783084334, 783084501, 783084763, 411000393, 411000671, 512000315,
+                              512000542, 105000705, 105001530, 199210250, 897910905, 247910072, 613000747}) {
     SCOPED_TRACE("seed " + std::to_string(seed));
     run_seed(seed);
   }
