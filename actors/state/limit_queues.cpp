@@ -408,21 +408,36 @@ std::string limit_queues::assign(const task_spec& spec, std::string_view refused
   return own.all[place.blocker].reason;
 }
 
-// A task that was offered earlier must not take the last capacity in the entry that frees it, before the other groups
-// have offered theirs.
+// A task that was offered earlier must not take the last capacity in the entry that frees a task of another group,
+// before that one has been offered. It may be parked under this limit, or under another of its limits.
 bool limit_queues::passes_waking_group(const seat& x) {
-  if (context_.format < arrival_format || woken_.count(x.reason) == 0)
+  if (context_.format < arrival_format || woken_.empty())
     return false;
   const auto& queue = *queues_.find(x.reason);
   const auto& own = queue.groups.at(x.group);
   if (queue.groups.size() == 1 || capacity_of(x.reason, own).free != 1)
     return false;
-  const auto fronts = fronts_of(x.reason, queue);
-  return std::any_of(queue.groups.begin(), queue.groups.end(), [&](const auto& other) {
-    const auto& group = other.second;
-    return other.first != x.group && group.offered.empty() && group.importance <= own.importance &&
-           admits_first(x.reason, other.first, group, &fronts);
-  });
+  const auto may_be_passed = [&](const limit_group& y) { return y.offered.empty() && y.importance <= own.importance; };
+  const auto is_rival = [&](const auto& other) { return other.first != x.group && may_be_passed(other.second); };
+  if (std::none_of(queue.groups.begin(), queue.groups.end(), is_rival))
+    return false;
+  const auto is_freed_under = [&](const std::string& reason) {
+    const auto* there = is_line(reason) ? nullptr : queues_.find(reason);
+    if (there == nullptr)
+      return false;
+    const auto fronts = fronts_of(reason, *there);
+    return std::any_of(there->groups.begin(), there->groups.end(), [&](const auto& other) {
+      if (!may_be_passed(other.second) || !admits_first(reason, other.first, other.second, &fronts))
+        return false;
+      if (reason == x.reason)
+        return other.first != x.group;
+      const auto needed = other_limits_of(other.second.first->id, reason).all;
+      return std::any_of(needed.begin(), needed.end(), [&](const shared_limit& y) { return y.reason == x.reason; });
+    });
+  };
+  if (context_.format < lock_order_format || own.is_serial()) // the fronts keep the order under a lock
+    return woken_.count(x.reason) > 0 && is_freed_under(x.reason);
+  return std::any_of(woken_.begin(), woken_.end(), is_freed_under);
 }
 
 std::string limit_queues::overtaken_by(const task_spec& spec) {
