@@ -18,4 +18,5 @@ overwatch_library(system LOOPS
     step_socket.cpp
     thread_limit.cpp
   LINK overwatch::config overwatch::fs overwatch::handlers overwatch::messages)
-overwatch_library(curl_setup SOURCES curl_setup.cpp LINK overwatch::config overwatch::messages CURL::libcurl)
+overwatch_library(curl_setup SOURCES curl_setup.cpp LINK overwatch::config overwatch::messages CURL::libcurl
+  OpenSSL::Crypto)

@@ -3,12 +3,21 @@
 #include "config/settings/url_host.hpp"
 #include "config/text/strings.hpp"
 
+#include <openssl/crypto.h>
 #include <unistd.h>
 
 #include <clocale>
 #include <cstdlib>
 
 namespace overwatch {
+
+namespace {
+
+// Nothing joins the thread of a detached actor, so it may still be ending when the process exits. OpenSSL must not be
+// torn down under it. Only the first initialization decides that, so this one precedes `main`.
+[[maybe_unused]] const auto keeps_openssl_at_exit = OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);
+
+} // namespace
 
 curl_ptr make_curl_handle() {
   static const auto initialized = curl_global_init(CURL_GLOBAL_DEFAULT);

@@ -4,6 +4,12 @@
 #include "tests/platform/system/scoped_variable.hpp"
 
 #include <gmock/gmock.h>
+#include <openssl/crypto.h>
+#include <openssl/err.h>
+
+#include <cstdlib>
+#include <future>
+#include <thread>
 
 using namespace overwatch;
 using overwatch::test::scoped_variable;
@@ -40,4 +46,29 @@ TEST(CurlSetupTest, HeaderLinesAreNormalized) {
   EXPECT_THAT(parse_header_line("Empty:\r\n"), Pair("empty", ""));
   EXPECT_THAT(parse_header_line("Empty:"), Pair("empty", ""));
   EXPECT_THAT(parse_header_line("\r\n"), Pair("", ""));
+}
+
+// Under LeakSanitizer, the exit code also shows whether the thread's state in OpenSSL was freed.
+TEST(CurlSetupTest, AThreadMayEndWhileTheProcessExits) {
+  testing::FLAGS_gtest_death_test_style = "threadsafe";
+  const auto exit_beside_thread = [] {
+    static std::promise<void> has_begun;
+    static std::promise<void> may_end;
+    static std::thread transfer;
+    std::atexit([] { // runs after every handler that is registered later
+      may_end.set_value();
+      transfer.join();
+      if (OPENSSL_init_crypto(0, nullptr) != 1)
+        std::_Exit(2);
+    });
+    transfer = std::thread{[] {
+      make_curl_handle();
+      ERR_clear_error();
+      has_begun.set_value();
+      may_end.get_future().wait();
+    }};
+    has_begun.get_future().wait();
+    std::exit(0);
+  };
+  EXPECT_EXIT(exit_beside_thread(), testing::ExitedWithCode(0), "");
 }
