@@ -23,6 +23,7 @@ overwatch_library(actors_state LOOPS
     limit_waits.cpp
     log_level_setting.cpp
     older_positions.cpp
+    older_ready_tasks.cpp
     outline_block.cpp
     outline_table.cpp
     output_table.cpp

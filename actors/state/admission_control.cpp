@@ -487,6 +487,12 @@ void admission_control::recheck(const task_entry& x) {
     queues_.recheck(x.spec->id);
 }
 
+void admission_control::begin_lock_order(uint32_t previous_format) {
+  queues_.begin_conversion();
+  if (previous_format < queue_format)
+    older_ready_.begin();
+}
+
 void admission_control::return_rates(const task_spec& spec, timestamp started_at) {
   for (const auto& x : shared_limits_of(spec))
     if (x.is_rate() && usage_.return_start(x, started_at))
@@ -542,8 +548,14 @@ void admission_control::settle(applied_entry& out) {
   };
   auto park_for_tenant = [&](const task_id& id) { admit_and_report(*tasks_.lookup(id), task_status::queued, out); };
   size_t parked_for_tenants = 0;
+  const auto older = older_ready_.take_slice();
+  for (const auto& id : older)
+    queues_.recheck(id);
   queues_.settle({[&](const task_id& id) { readmit(id, parked_for_tenants, out); }, set_timer, mark_contested,
                   has_paused_tenant, park_for_tenant});
+  for (const auto& id : older) // the limit may have been contested before the task joined it
+    if (const auto& task = *tasks_.lookup(id); task.state.waits_for.empty() && queues_.is_contested(*task.spec))
+      mark_contested(id);
   queues_.watches().end_entry(out);
   for (const auto& tenant : std::exchange(resuming_tenants_, {}))
     if (paused_tenants_.count(tenant) == 0)

@@ -2,6 +2,7 @@
 
 #include "actors/state/limit_waits.hpp"
 #include "actors/state/older_positions.hpp"
+#include "actors/state/older_ready_tasks.hpp"
 #include "actors/state/scope_set.hpp"
 #include "actors/state/task_table.hpp"
 #include "messages/gate.hpp"
@@ -55,10 +56,10 @@ public:
 
   /// Ends each log entry: queues the parked tasks whose limits have capacity now.
   void settle(applied_entry& out);
-  bool has_work_left() const { return queues_.has_work_left(); }
+  bool has_work_left() const { return queues_.has_work_left() || older_ready_.has_work_left(); }
 
   /// The order under locks; see `limit_queues` and `lock_watches`.
-  void begin_lock_order() { queues_.begin_conversion(); }
+  void begin_lock_order(uint32_t previous_format);
   void step_aside(const step_aside_command& x) { queues_.watches().set_aside(x); }
   void wake_held_up_locks() { queues_.watches().wake_all(); } ///< after a tenant has been paused
   std::vector<blocking_class> blocking_classes() const { return queues_.watches().classes(); }
@@ -135,6 +136,7 @@ private:
   limit_queues queues_{context_, tasks_, usage_, parked_,
                        kept_locks_}; // its tasks are not in `parked_`, `parked_order_`
   older_positions older_positions_{context_, tasks_, queues_};
+  older_ready_tasks older_ready_{context_, tasks_};
   queued_limit_waits queued_waits_{queues_};
   older_limit_waits older_waits_{context_, usage_, parked_, parked_order_};
   std::map<std::string, gate_record, std::less<>> gates_; // closed ones, without history

@@ -109,6 +109,7 @@ enum class limit_table : char {
   blocking_classes = 'b',
   walks = 'x',
   conversion = 'y',
+  older_ready = 'r',
   successors = 's',
   class_turns = 'C',
   tenant_turns = 'T',

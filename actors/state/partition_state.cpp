@@ -203,7 +203,7 @@ command_result partition_state::run(const setting_command& x, applied_entry& out
   if (x.key == format_setting) {
     const auto before = std::exchange(context_.format, format_of(settings_));
     if (before < lock_order_format && context_.format >= lock_order_format)
-      admission_.begin_lock_order();
+      admission_.begin_lock_order(before);
     if (before < kept_parents_format)
       dependencies_.count_waiting_children();
     if (before < owed_undo_format && context_.format >= owed_undo_format)

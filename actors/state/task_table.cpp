@@ -349,6 +349,27 @@ std::vector<task_count> task_table::counts() const {
   return result;
 }
 
+std::vector<std::string> task_table::queued_from(const std::string& first, size_t limit) const {
+  std::vector<std::string> found;
+  for (const auto& [task_type, table] : counts_) {
+    const auto prefix = keys::index_prefix(context_.partition, task_type, task_status::queued);
+    const auto last = keys::after_prefix(prefix);
+    if (first >= last || found.size() == limit)
+      continue;
+    for (auto i = context_.base.scan(key_space::state, std::max(first, prefix), last);
+         i->valid() && found.size() < limit; i->next())
+      if (entries_.count(keys::id_of(i->key())) == 0)
+        found.emplace_back(i->key());
+  }
+  for (const auto& [id, x] : entries_)
+    if (!x.removed && x.state.status == task_status::queued)
+      if (auto key = keys::index(context_.partition, id, x.spec->task_type, task_status::queued); key >= first)
+        found.push_back(std::move(key));
+  std::sort(found.begin(), found.end());
+  found.resize(std::min(found.size(), limit));
+  return found;
+}
+
 bool task_table::set_progress(const task_id& id, const fencing_token& fence, double percent,
                               const std::string& message) {
   auto i = entries_.find(id);

@@ -125,6 +125,9 @@ public:
   std::vector<const task_spec*> running() const;
   std::vector<task_count> counts() const;
 
+  /// The sorted `keys::index` of up to `limit` queued tasks, from `first` on, whether they have been flushed or not.
+  std::vector<std::string> queued_from(const std::string& first, size_t limit) const;
+
   /// The task whose outcome counts for a replaced one. Nothing if the task was not replaced, or that one was deleted.
   std::optional<task_entry> continuation_of(const task_entry& x) const;
   replacement_table& replacements() { return replacements_; }

@@ -293,4 +293,37 @@ TEST(LockUpgradeTest, TasksOfTheEarlierFormatGetTheirOrderAndShareOneQueue) {
   EXPECT_FALSE(x.starts(2 * accounts));
 }
 
+// Each account has an older and a younger task, of two types. The result must not depend on what a node has flushed.
+TEST(LockUpgradeTest, TasksThatWereReadyBeforeTheQueuesJoinTheirLocksInSlices) {
+  constexpr uint64_t accounts = older_ready_tasks::tasks_per_entry + 100;
+  std::vector<std::vector<std::string>> waits;
+  for (const auto restarts : {false, true}) {
+    played_partition x;
+    x.apply({setting_command{std::string{format_setting}, std::to_string(queue_format - 1)}});
+    std::vector<command> submits;
+    for (uint64_t n = 0; n < 2 * accounts; ++n)
+      submits.emplace_back(submit(n + 1, [n](task_spec& spec) {
+        spec.resources.exclusive = {std::to_string(n / 2)};
+        spec.task_type = n % 2 == 0 ? "z" : "a";
+      }));
+    x.apply(submits);
+    command next = setting_command{std::string{format_setting}, std::to_string(lock_order_format)};
+    auto& seen = waits.emplace_back();
+    for (const auto has_work_left : {true, true, false}) {
+      if (restarts) {
+        x.flush();
+        x.restart();
+      }
+      EXPECT_EQ(x.apply({std::exchange(next, continue_command{})}).has_work_left, has_work_left);
+      for (uint64_t n = 1; n <= 2 * accounts; ++n)
+        seen.push_back(x.waits_for(n));
+    }
+    for (uint64_t n = 0; n < accounts; ++n) {
+      ASSERT_FALSE(x.starts(2 * n + 2)) << n;
+      ASSERT_TRUE(x.starts(2 * n + 1)) << n;
+    }
+  }
+  EXPECT_EQ(waits[0], waits[1]);
+}
+
 } // namespace overwatch::test

@@ -155,7 +155,6 @@ protected:
       odds.push_back(dice.below(3) == 0 ? 1 + dice.below(3) : 0);
     common = {};
     choose_common_limits();
-    ready_since_earlier_format.clear();
     replication.standalone = seed % 4 != 1;
     start();
     if (!replication.standalone)
@@ -179,9 +178,6 @@ protected:
       end_attempt();
     }
     wait(2s);
-    for (const auto& [id, task] : model.tasks)
-      if (is_ready(task))
-        ready_since_earlier_format.insert(id);
     is_recovering = has_earlier_format = false;
     replication.standalone = true;
   }
@@ -441,13 +437,7 @@ protected:
 
   // -- checks
 
-  static bool is_ready(const model_task& x) {
-    return x.state.status == task_status::queued && x.state.waits_for.empty();
-  }
-
   void update(model_task& task, model_task next) {
-    if (!is_ready(next))
-      ready_since_earlier_format.erase(next.spec.id);
     if (const auto text = summary_of(next); text != summary_of(task))
       note(text);
     task = std::move(next);
@@ -572,13 +562,12 @@ protected:
     return false;
   }
 
-  // An older task counts if it was queued before the action. The tasks of a resumed tenant return only after it. A task
-  // that was queued before `queue_format` has no place at its locks until its first start is tried.
+  // An older task counts if it was queued before the action. The tasks of a resumed tenant return only after it.
   void check_lock_order(const scheduling_model& before, const model_task& task) {
     auto both = model;
     for (auto& [id, other] : both.tasks)
       if (before.tasks.at(id).state.status != task_status::queued ||
-          before.paused_tenants.count(other.spec.fairness_key) > 0 || ready_since_earlier_format.count(id) > 0)
+          before.paused_tenants.count(other.spec.fairness_key) > 0)
         other.state.status = task_status::pending;
     EXPECT_EQ(has_earlier_format ? "" : both.in_front_of(task, false), "")
       << "task " << task.spec.name << " has passed it under a lock";
@@ -598,7 +587,6 @@ protected:
   bool uniform = false;
   bool is_recovering = false;
   bool has_earlier_format = false;
-  std::set<task_id> ready_since_earlier_format;
   std::map<std::pair<task_id, std::optional<timestamp>>, std::set<task_id>> parked_at_start; // by id and `queued_at`
   uint64_t starts = 0;
   std::string history; // printed after a failure
@@ -624,13 +612,13 @@ TEST_F(SchedulingSimulationTest, TheSchedulerFollowsTheModel) {
 // behind another tenant, a full page or another pool, two contested classes in one queue, a task of an earlier format
 // that lost its lock while it waited for a scope, a start that was refused for a task without a worker, a returning
 // node whose slots were taken before its parked tasks were ready, a refused task of an earlier format that younger
-// ones passed, and a task that was offered and refused without end. The last seed has an order between sizes that is
-// not promised.
+// ones passed, a task that was offered and refused without end, and a ready task of an earlier format that its limit
+// did not know. The last seed has an order between sizes that is not promised.
 TEST_F(SchedulingSimulationTest, SeedsThatFoundFaultsPass) {
   for (const uint64_t seed : {2221,      2385,      770,       3301,      5743,      7509,      23108,     23627,
                               31709,     33010,     33127,     476409127, 473511068, 478005188, 119060191, 783083098,
                               783083497, 783083646, 783084334, 783084501, 783084763, 411000393, 411000671, 512000315,
-                              512000542, 105000705, 105001530, 199210250, 897910905, 247910072, 613000747}) {
+                              512000542, 105000705, 105001530, 199210250, 897910905, 247910072, 247910405, 613000747}) {
     SCOPED_TRACE("seed " + std::to_string(seed));
     run_seed(seed);
   }
