@@ -53,6 +53,10 @@ std::vector<const attempts::attempt*> find_slots_to_keep(const std::vector<conte
   return result;
 }
 
+uint64_t group_hash_of(const start_candidate& x, const ready_limit& limit) {
+  return stable_hash{}.add(queue_hash_of(x.task_type, x.queue)).add(limit.name).value();
+}
+
 } // namespace
 
 bool holds_up(standstill x, const std::string& task_type) {
@@ -86,14 +90,18 @@ fleet::pool* task_starts::pool_for(const std::string& task_type, const ready_key
   return pool == nullptr && ahead ? nodes_.free_pool(task_type, task, true) : pool;
 }
 
-// Most tasks of a contested queue are parked, so a young one in front says nothing about the age of the rest.
+// Most tasks of a contested limit are parked, so a young one in front says nothing about the age of the rest. Those of
+// other limits do not wait behind it.
 double task_starts::risen(const contenders::queue& x, timestamp now) const {
   const auto& id = x.lanes->id();
-  const auto own = ready_.risen(*x.lanes, now);
-  const auto aged = id.is_contested ? aged_groups_.find(queue_hash_of(*x.task_type, id)) : aged_groups_.end();
-  if (aged == aged_groups_.end() || now - aged->second.second > ready_.ageing_step())
-    return own;
-  return std::min(own, ready_.risen(id.importance, aged->second.first, now));
+  auto result = ready_.risen(*x.lanes, now);
+  if (!id.is_contested)
+    return result;
+  for (const auto& limit : x.lanes->next()->limits)
+    if (const auto aged = aged_groups_.find(group_hash_of(x.next(), limit));
+        aged != aged_groups_.end() && now - aged->second.second <= ready_.ageing_step())
+      result = std::min(result, ready_.risen(id.importance, aged->second.first, now));
+  return result;
 }
 
 void task_starts::note_age(const start_candidate& x, timestamp now) {
@@ -102,7 +110,8 @@ void task_starts::note_age(const start_candidate& x, timestamp now) {
     return;
   if (aged_groups_.size() >= max_aged_groups)
     aged_groups_.clear();
-  aged_groups_[queue_hash_of(x.task_type, x.queue)] = {x.task.queued, now};
+  for (const auto& limit : x.task.limits)
+    aged_groups_[group_hash_of(x, limit)] = {x.task.queued, now};
 }
 
 // Returns those whose next task has a pool. `to` gets them, and those without a task in memory.
