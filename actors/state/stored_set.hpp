@@ -24,17 +24,15 @@ public:
   /// The lowest key in [first, last).
   std::optional<std::string> first_in(const std::string& first, const std::string& last) const {
     auto change = changes_.lower_bound(first);
-    for (auto stored = base_.scan(key_space::state, first, last);; ++change) {
-      const auto has_change = change != changes_.end() && change->first < last;
-      if (stored->valid() && (!has_change || stored->key() < change->first))
-        return std::string{stored->key()};
-      if (!has_change)
-        return std::nullopt;
-      if (change->second.present)
-        return change->first;
-      if (stored->valid() && stored->key() == change->first)
-        stored->next();
-    }
+    while (change != changes_.end() && change->first < last && !change->second.present)
+      ++change;
+    const auto has_inserted = change != changes_.end() && change->first < last;
+    // Without this bound, the store would step over every erased key up to the next one that it has itself.
+    if (const auto& bound = has_inserted ? change->first : last; first < bound)
+      for (auto stored = base_.scan(key_space::state, first, bound); stored->valid(); stored->next())
+        if (std::string key{stored->key()}; changes_.count(key) == 0)
+          return key;
+    return has_inserted ? std::optional{change->first} : std::nullopt;
   }
 
 private:

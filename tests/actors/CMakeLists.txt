@@ -167,6 +167,7 @@ overwatch_test(actors
     log/odd_id_search_test.cpp
     state/retry_links_test.cpp
     state/state_tables_test.cpp
+    state/stored_set_test.cpp
     state/replacement_test.cpp
     scheduling/incident_actions_test.cpp
     scheduling/start_bounds_test.cpp
