@@ -87,7 +87,7 @@ private:
   uint32_t format_ = 0;
   start_turns turns_{nodes_};
   limit_races races_{turns_, running_};
-  // By a hash of a contested queue: when its last aged task was queued, and when that one started.
+  // By a hash of a contested queue and a limit: when their last aged task was queued, and when that one started.
   std::map<uint64_t, std::pair<timestamp, timestamp>> aged_groups_;
   bool has_reserved_ = false;
   uint64_t fleet_changes_ = 0; // when the queues that fit no pool were last woken
