@@ -408,36 +408,45 @@ std::string limit_queues::assign(const task_spec& spec, std::string_view refused
   return own.all[place.blocker].reason;
 }
 
-// A task that was offered earlier must not take the last capacity in the entry that frees a task of another group,
-// before that one has been offered. It may be parked under this limit, or under another of its limits.
+// A task that was offered earlier must not take capacity in the entry that frees tasks of another group, before those
+// have been offered. They may be parked under this limit, or under another of their limits. A higher priority claims
+// capacity for as many tasks as are freed, and the same priority claims only the last capacity.
 bool limit_queues::passes_waking_group(const seat& x) {
   if (context_.format < arrival_format || woken_.empty())
     return false;
   const auto& queue = *queues_.find(x.reason);
+  if (queue.groups.size() == 1)
+    return false;
   const auto& own = queue.groups.at(x.group);
-  if (queue.groups.size() == 1 || capacity_of(x.reason, own).free != 1)
+  const auto free = capacity_of(x.reason, own).free;
+  const auto has_claim = [&](const limit_group& y) {
+    return y.offered.empty() && (free == 1 ? y.importance <= own.importance
+                                           : y.importance < own.importance && context_.format >= lock_order_format);
+  };
+  const auto is_rival = [&](const auto& other) { return other.first != x.group && has_claim(other.second); };
+  if (free == 0 || std::none_of(queue.groups.begin(), queue.groups.end(), is_rival))
     return false;
-  const auto may_be_passed = [&](const limit_group& y) { return y.offered.empty() && y.importance <= own.importance; };
-  const auto is_rival = [&](const auto& other) { return other.first != x.group && may_be_passed(other.second); };
-  if (std::none_of(queue.groups.begin(), queue.groups.end(), is_rival))
-    return false;
-  const auto is_freed_under = [&](const std::string& reason) {
+  const auto needs_this_limit = [&](const task_id& id, const std::string& parked_under) {
+    const auto needed = other_limits_of(id, parked_under).all;
+    return std::any_of(needed.begin(), needed.end(), [&](const shared_limit& y) { return y.reason == x.reason; });
+  };
+  const auto freed_under = [&](const std::string& reason) {
+    uint64_t result = 0;
     const auto* there = is_line(reason) ? nullptr : queues_.find(reason);
     if (there == nullptr)
-      return false;
+      return result;
     const auto fronts = fronts_of(reason, *there);
-    return std::any_of(there->groups.begin(), there->groups.end(), [&](const auto& other) {
-      if (!may_be_passed(other.second) || !admits_first(reason, other.first, other.second, &fronts))
-        return false;
-      if (reason == x.reason)
-        return other.first != x.group;
-      const auto needed = other_limits_of(other.second.first->id, reason).all;
-      return std::any_of(needed.begin(), needed.end(), [&](const shared_limit& y) { return y.reason == x.reason; });
-    });
+    for (const auto& [hash, group] : there->groups)
+      if (result < free && has_claim(group) && admits_first(reason, hash, group, &fronts) &&
+          (reason == x.reason ? hash != x.group : needs_this_limit(group.first->id, reason)))
+        result = std::clamp<uint64_t>(capacity_of(reason, group).free, result, result + group.tasks);
+    return result;
   };
   if (context_.format < lock_order_format || own.is_serial()) // the fronts keep the order under a lock
-    return woken_.count(x.reason) > 0 && is_freed_under(x.reason);
-  return std::any_of(woken_.begin(), woken_.end(), is_freed_under);
+    return woken_.count(x.reason) > 0 && freed_under(x.reason) > 0;
+  uint64_t claimed = 0;
+  return std::any_of(woken_.begin(), woken_.end(),
+                     [&](const std::string& reason) { return (claimed += freed_under(reason)) >= free; });
 }
 
 std::string limit_queues::overtaken_by(const task_spec& spec) {

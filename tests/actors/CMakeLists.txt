@@ -168,6 +168,7 @@ overwatch_test(actors
     state/retry_links_test.cpp
     state/state_tables_test.cpp
     state/stored_set_test.cpp
+    state/freed_priority_test.cpp
     state/replacement_test.cpp
     scheduling/incident_actions_test.cpp
     scheduling/start_bounds_test.cpp
