@@ -40,27 +40,32 @@ readonly sanitized_apart=(actors simulation)
 # are here because the sanitized build has none.
 readonly unsanitized='backup\.(LargeTest|CrashTest|ManyFilesTest|CreateTest\.KeepsManyRandomTrees)|storage\.ReplacementCrashTest|user_task\.UserTaskTest\.(Flood|HugeLine)|simulation\.NodeSimulationTest\.(Finds|Nothing|Runs)|mcp\.AgentTest|mcp\.FaultyServerNodeTest'
 # What --ci leaves to --release; a run without options has these too. Each must be in a folder that run_release tests.
-# CTest accepts only nine pairs of parentheses in one expression.
+# The shell expands the alternatives, because CTest accepts only nine pairs of parentheses in one expression.
 readonly long_suites=(
-  'package\.lives$'
-  'clients\.(python_long|python_frameworks|python_django_tasks|typescript\.tools|typescript\.guide|typescript\.orders)$'
-  'page\.(looks|day|jobs|task_views|forms|status_views|public_status|delivery|receivers|routing|orders)$'
-  'scenarios\.(sysadmin|van|upkeep|server_rollouts)$'
-  'cluster\.(original_system|large_values)$'
-  'simulation\.[A-Za-z]*\.(Finds|RunsDoWhatTheyAreFor|SeedsReplayExactly)' # these test the simulations, not the product
+  'package\.'{lives,wrapped}'$'
+  'clients\.python_'{long,frameworks,django_tasks}'$'
+  'clients\.typescript\.'{tools,guide,orders,replay,settling}'$'
+  'page\.'{looks,day,jobs,task_views,forms,status_views,public_status,delivery,receivers,routing,orders}'$'
+  'scenarios\.'{sysadmin,van,upkeep,server_rollouts}'$'
+  'cluster\.'{original_system,large_values}'$'
+  'simulation\.[A-Za-z]*\.'{Finds,RunsDoWhatTheyAreFor,SeedsReplayExactly} # these test the simulations, not the product
+  'actors\.Planted/'                                                       # and these the models
+  'simulation\.RolloutSimulationTest\.'                                    # CI runs its seed in fixed_seeds.txt
   'series\.SeriesStoreTest\.TwoYears'
-  'backup\.(LargeTest|ManyFilesTest)'
+  'backup\.'{LargeTest,ManyFilesTest}
+  'cli\.'{'ManualTest\.TheExamplesOfTheHelp','UsageTest\.EachCommand'}
+  'storage\.'{DiskShareTest,Payloads/FullDiskRecoveryTest,'SharedValuesTest\.'{DiskUse,ReadersAndBackups}}
 )
 # A commit of main that has passed CI, and with that clang-tidy. Raise it when the linter's stage grows.
-readonly linted_commit=262ffc1f
+readonly linted_commit=76354cd1
 readonly threaded=(messages actors http handlers system health user_task)
 # Of these, what needs threads of CAF's: their synchronisation is invisible to it, so its reports would be false.
 readonly real_scheduler='PoolTest|JournalTest\.Checkpoint'
 # Folders that --release leaves out: their tests do not run the node's binary, or (package) make their own package.
 readonly not_for_release=(actors edge rules simulation series snapshots runtime init_system notify cli health_monitor tidy
   package release)
-# Folders that do not run the node's binary but have random tests, which --release runs with a new seed.
-readonly randomized=(actors backup cli http maintenance series snapshots)
+# Folders that do not run the node's binary but have random tests or long suites. --release runs them with a new seed.
+readonly randomized=(actors backup cli http maintenance series snapshots storage)
 # Tests at once. Many wait; still more would make those with real processes wait for each other on a small machine.
 readonly parallel_tests=3
 
@@ -112,6 +117,13 @@ tests_of() {
   printf '^(%s)\.' "$*"
 }
 
+# left_out(expression): the tests that a run leaves out, which with --ci include the long suites. '^$' matches no test.
+left_out() {
+  local IFS='|'
+  ! has bytes || set -- "$@" "${long_suites[@]}"
+  printf '%s' "$*"
+}
+
 # run_tests(preset ctest options...). A failure ends the script; what was printed last is CTest's summary.
 # Random tests get `test_seed`, unless the caller of this script has set their own variable.
 run_tests() {
@@ -129,7 +141,7 @@ run_tests() {
 # test_sanitized(folders...)
 test_sanitized() {
   ASAN_OPTIONS=detect_stack_use_after_return=1:strict_string_checks=1:allocator_may_return_null=1 \
-    UBSAN_OPTIONS=print_stacktrace=1 run_tests asan -R "$(tests_of "$@")" -E "$unsanitized"
+    UBSAN_OPTIONS=print_stacktrace=1 run_tests asan -R "$(tests_of "$@")" -E "$(left_out "$unsanitized")"
 }
 
 run_bytes() {
@@ -159,10 +171,9 @@ whole_folders() {
 }
 
 run_whole() {
-  local folders left_out=()
+  local folders
   mapfile -t folders < <(whole_folders)
-  ! has bytes || left_out=(-E "$(IFS='|' && printf '%s' "${long_suites[*]}")")
-  at_once=4 run_tests once -R "$(tests_of "${folders[@]}")|$unsanitized" -LE benchmark "${left_out[@]}"
+  at_once=4 run_tests once -R "$(tests_of "${folders[@]}")|$unsanitized" -LE benchmark -E "$(left_out '^$')"
 }
 
 # check COMMAND...: notes a failure in the caller's `failed` and goes on, so that one long run shows all of them.
