@@ -25,6 +25,18 @@ void limit_races::put_in_order(const std::vector<entrant>& all, command_batch& e
   for (const auto& x : all)
     for (const auto& limit : x.task.limits)
       by_limit[{limit.is_serial, limit.is_rate, limit.name}].push_back(&x);
+  // An aged task whose lock is owed to a higher priority yields its position to that one. So it goes last under its
+  // other limits, or it would give away the share of the aged tasks that can start.
+  auto may_take_locks = [&](const entrant* x) {
+    auto is_owed = [&](const ready_limit& lock) {
+      const auto& race = by_limit.at({lock.is_serial, lock.is_rate, lock.name});
+      return lock.is_serial && std::any_of(race.begin(), race.end(), [&](const entrant* y) {
+               return y->queue.importance < x->queue.importance && x->risen <= y->risen &&
+                      !lets_aged_pass(lock, y->queue.importance, now);
+             });
+    };
+    return std::none_of(x->task.limits.begin(), x->task.limits.end(), is_owed);
+  };
   std::vector<size_t> position(all.size());
   std::transform(all.begin(), all.end(), position.begin(), [](const entrant& x) { return x.position; });
   auto position_of = [&](const entrant* x) -> size_t& { return position[static_cast<size_t>(x - all.data())]; };
@@ -39,7 +51,11 @@ void limit_races::put_in_order(const std::vector<entrant>& all, command_batch& e
     for (const auto* x : race)
       taken.push_back(position_of(x));
     std::sort(taken.begin(), taken.end());
-    const auto merged = merge_priorities(race, limit, now);
+    const auto yielding =
+      limit.is_serial ? race.end() : std::stable_partition(race.begin(), race.end(), may_take_locks);
+    auto merged = merge_priorities({race.begin(), yielding}, limit, now);
+    const auto last = merge_priorities({yielding, race.end()}, limit, now);
+    merged.insert(merged.end(), last.begin(), last.end());
     for (size_t i = 0; i < merged.size(); ++i)
       position_of(merged[i]) = taken[i];
   }

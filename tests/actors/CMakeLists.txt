@@ -169,6 +169,7 @@ overwatch_test(actors
     state/state_tables_test.cpp
     state/stored_set_test.cpp
     state/freed_priority_test.cpp
+    scheduling/aged_locks_test.cpp
     state/replacement_test.cpp
     scheduling/incident_actions_test.cpp
     scheduling/start_bounds_test.cpp
