@@ -119,8 +119,8 @@ tests_of() {
 
 # left_out(expression): the tests that a run leaves out, which with --ci include the long suites. '^$' matches no test.
 left_out() {
-  local IFS='|'
   ! has bytes || set -- "$@" "${long_suites[@]}"
+  local IFS='|'
   printf '%s' "$*"
 }
 
