@@ -545,6 +545,7 @@ void limit_queues::set_timer(const std::string& reason, const hooks& to) {
 
 void limit_queues::settle(const hooks& to) {
   settling_ = true;
+  read_limits_.emplace();
   convert_slice(to);
   for (auto& reason : watches_.take_woken())
     woken_.insert(std::move(reason));
@@ -579,6 +580,7 @@ void limit_queues::settle(const hooks& to) {
     set_timer(reason, to);
     find_contested(reason, to);
   }
+  read_limits_.reset();
 }
 
 void limit_queues::describe(const std::string& reason, limit_record& x, bool with_fronts) const {

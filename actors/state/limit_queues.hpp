@@ -363,7 +363,8 @@ private:
   void wake_locks(const seats& x);
   other_limits other_limits_of(const task_id& id, const std::string& except) const;
   std::optional<timestamp> time_to_step_aside(const other_limits& x) const;
-  lock_fronts fronts_of(const std::string& reason, const limit_queue& queue, bool of_descendants = false) const;
+  lock_fronts fronts_of(const std::string& reason, const limit_queue& queue, bool of_descendants = false,
+                        std::optional<priority> only = std::nullopt) const;
   bool is_behind_front(const std::string& reason, uint64_t hash, const limit_group& group, const limit_turn& turn,
                        const lock_fronts* known = nullptr);
   bool is_behind_front(const seat& x);
@@ -400,6 +401,10 @@ private:
   std::set<std::string> timed_; // limits whose timer may have to change
   std::vector<task_id> rechecks_;
   bool settling_ = false;
+
+  // All limits of the tasks that `other_limits_of` has read. It exists only during `settle`, which asks for each front
+  // several times and changes no task's limits.
+  mutable std::optional<std::map<task_id, other_limits>> read_limits_;
 };
 
 } // namespace overwatch

@@ -6,6 +6,7 @@
 #include "messages/steps.hpp"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 /// The order of arrival under a lock, across its groups; since `lock_order_format`.
@@ -97,12 +98,17 @@ void limit_queues::wake_locks(const seats& x) {
 // -- fronts --------------------------------------------------------------------
 
 limit_queues::other_limits limit_queues::other_limits_of(const task_id& id, const std::string& except) const {
-  const auto task = tasks_.peek(id);
-  invariant(task.has_value(), "a task that waits for a lock exists");
-  auto limits = shared_limits_of(*task->spec);
-  limits.erase(std::remove_if(limits.begin(), limits.end(), [&](const auto& x) { return x.reason == except; }),
-               limits.end());
-  return {std::move(limits), keeps_order(*task->spec)};
+  other_limits unshared;
+  auto& read = read_limits_ ? (*read_limits_)[id] : unshared;
+  if (read.all.empty()) {
+    const auto task = tasks_.peek(id);
+    invariant(task.has_value(), "a task that waits for a lock exists");
+    read = {shared_limits_of(*task->spec), keeps_order(*task->spec)};
+  }
+  other_limits result{{}, read.keeps_order};
+  std::copy_if(read.all.begin(), read.all.end(), std::back_inserter(result.all),
+               [&](const shared_limit& x) { return x.reason != except; });
+  return result;
 }
 
 // The earliest time at which a task that waits away from this lock can be left out for a `long_lock_hold`. Nothing
@@ -119,7 +125,7 @@ std::optional<timestamp> limit_queues::time_to_step_aside(const other_limits& x)
 
 // A front that is parked here or offered moves to its paused limit by itself, and is away from then on.
 limit_queues::lock_fronts limit_queues::fronts_of(const std::string& reason, const limit_queue& queue,
-                                                  bool of_descendants) const {
+                                                  bool of_descendants, std::optional<priority> only) const {
   lock_fronts result;
   if (context_.format < lock_order_format || is_line(reason))
     return result;
@@ -133,7 +139,7 @@ limit_queues::lock_fronts limit_queues::fronts_of(const std::string& reason, con
   };
   for (const auto& [hash, group] : queue.groups) {
     const auto& standing = standing_of(queue, hash);
-    if (!group.is_serial() || (of_descendants && !standing.has_descendants) ||
+    if (!group.is_serial() || (only && group.importance != *only) || (of_descendants && !standing.has_descendants) ||
         watches_.steps_aside(standing.watched_class))
       continue;
     auto& front = result[static_cast<size_t>(group.importance)];
@@ -156,10 +162,10 @@ bool limit_queues::is_behind_front(const std::string& reason, uint64_t hash, con
     return false;
   const auto& queue = *table_of(reason).find(reason);
   const auto level = static_cast<size_t>(group.importance);
-  auto front = known != nullptr ? (*known)[level] : fronts_of(reason, queue)[level];
+  auto front = known != nullptr ? (*known)[level] : fronts_of(reason, queue, false, group.importance)[level];
   if (front && front->turn < turn && standing_of(queue, hash).has_descendants &&
       waits_for_kept_lock(reason, *front, level))
-    front = fronts_of(reason, queue, true)[level];
+    front = fronts_of(reason, queue, true, group.importance)[level];
   return front && front->turn < turn;
 }
 
