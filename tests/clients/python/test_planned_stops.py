@@ -74,6 +74,24 @@ class BalancerTest(NodeTestCase):
         balancer.target = self.node.url
         self.assertEqual([self.client.submit("moved").result(WAIT) for _ in range(2)], ["here"] * 2)
 
+    def test_a_refused_outcome_or_heartbeat_is_sent_to_the_next_address(self):
+        """The first address accepts the registration, so registering again does not leave it."""
+        refusal = {"error": {"code": "not_found", "message": "no such route"}}
+        for name, member in (("outcome", b'"finish"'), ("heartbeat", b'"heartbeat":')):
+            with self.subTest(name):
+                self.setUp()
+                refusing = Proxy(self.node.url, lambda _, __, body, x=member: refusal if x in body else None)
+                other, may_end = self.enter(Proxy(self.node.url)), threading.Event()
+                self.app.configure([self.enter(refusing).url, other.url], timeout=WAIT)
+                task = self.app.task(f"refused.{name}")(lambda ctx, x=may_end: x.wait(WAIT) and ctx.attempt)
+                if name == "outcome":
+                    may_end.set()
+                self.start_worker(self.app)
+                handle = self.client.submit(task.task_type)
+                eventually(lambda x=member, proxy=other: any(x in body for body in proxy.bodies))
+                may_end.set()
+                self.assertEqual(handle.result(WAIT), 1)
+
     def test_no_connection_to_a_refusing_node_is_used_again(self):
         """That includes one whose request was in flight at the refusal."""
         has_arrived, may_respond = threading.Event(), threading.Event()

@@ -181,6 +181,22 @@ function nodeTests() {
     });
   }
 
+  for (const member of ['finish', 'heartbeat']) {
+    test(`a refused ${member} is sent to the next address, although the first accepts the registration`, async (t) => {
+      const [refusing, other] = [await proxy(t, node.url), await proxy(t, node.url)];
+      const hasMember = ({ body }) => body.includes(`"${member}"`);
+      refusing.reply = (request) => hasMember(request) && [404, { error: { code: 'not_found', message: 'no such route' } }];
+      const [app, late] = [createApp({ url: [refusing.url, other.url] }), gate()];
+      const task = app.task(`refused-${member}`, (ctx) => late.pass().then(() => ctx.attempt));
+      if (member === 'finish') late.open();
+      await start(t, app);
+      const handle = await task.submit();
+      await until(() => other.served.some(hasMember));
+      late.open();
+      assert.equal(await handle.result(), 1);
+    });
+  }
+
   test('a worker behind one address leaves a drained node, and takes its attempt along', async (t) => {
     const [drained, other] = await startCluster(t, 19_140);
     const front = await balancer(t, drained.url);

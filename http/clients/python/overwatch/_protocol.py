@@ -201,13 +201,23 @@ class Session:
             _logger.warning("%s", message)
         self._last_warning = message
 
-    async def _sync(self, members: bytes, wait: float = 0) -> Any:
-        """One try. After a failure the transport uses the next address."""
+    async def _sync(self, members: bytes, wait: float | None = None) -> Any:
+        """One try. Only a request with a claim has `wait`.
+
+        After a failure the transport uses the next address. So it does after a refusal, if the same request follows: a
+        refused claim leads to a new registration instead, and an invalid request is not repeated as it is.
+        """
         body = b'{"worker":%s%s}' % (encode(self._id), members)
-        request = self._transport.request("POST", "/workers/sync", body, retry=False, timeout=self.lease / 3, wait=wait)
-        reply = (await request).body
+        try:
+            response = await self._transport.request(
+                "POST", "/workers/sync", body, retry=False, timeout=self.lease / 3, wait=wait or 0
+            )
+        except ApiError as error:
+            if wait is None and not isinstance(error, InvalidRequestError):
+                self._transport.try_next_address()
+            raise
         self._last_warning = ""
-        return reply
+        return response.body
 
     def _apply_stops(self, stops: Sequence[Mapping[str, Any]]) -> None:
         for stop in stops:
@@ -389,7 +399,7 @@ class Session:
         withdrawal = b',"withdraw":true' if finished and self._standing.outlast_a_child else b""
         sent_at = time.monotonic()
         try:
-            reply = await self._sync(outcomes + withdrawal + claims, wait)
+            reply = await self._sync(outcomes + withdrawal + claims, wait if claims else None)
         except InvalidRequestError as error:
             # A proxy, or a node with a low http.max-body-mb, refuses a whole request for its size.
             if not finished:

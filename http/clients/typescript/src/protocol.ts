@@ -252,13 +252,23 @@ export class Session {
     );
   }
 
-  /** One try. After a failure the transport uses the next address. */
+  /**
+   * One try. Only a request with a claim has `waitMs`.
+   *
+   * After a failure the transport uses the next address. So it does after a refusal, if the same request follows: a
+   * refused claim leads to a new registration instead, and an invalid request is not repeated as it is.
+   */
   async #sync(members: readonly string[], waitMs?: number, signal?: AbortSignal): Promise<SyncReply> {
     const body = [`{"worker":${encode(this.#id)}`, ...members, '}'];
     const request = { body, retry: false, timeoutMs: this.#leaseMs / 3, waitMs, signal, decode: decodeKeepingPayloads };
-    const reply = (await this.#transport.request<SyncReply>('POST', '/workers/sync', request)).body;
-    this.#lastWarning = '';
-    return reply;
+    try {
+      const response = await this.#transport.request<SyncReply>('POST', '/workers/sync', request);
+      this.#lastWarning = '';
+      return response.body;
+    } catch (error) {
+      if (waitMs === undefined && error instanceof ApiError && !(error instanceof InvalidRequestError)) this.#transport.tryNextAddress();
+      throw error;
+    }
   }
 
   #applyStops({ stop }: SyncReply): void {
