@@ -248,7 +248,7 @@ std::vector<route> step_routes() {
     route{"GET", "/api/overwatch/tasks/{id}/steps", needs::viewer, with_id<list_steps>}
       .named("listSteps", "List a task's durable steps, signals and children")
       .details("In the order of their first write, in pages of up to 1,000 steps or 4 MiB. A rollback task shows the "
-               "steps of the task that it rolls back.")
+               "steps of the task that it rolls back. Once that task is deleted, the response is 422.")
       .takes(task_id_parameter())
       .takes(in_query("after", "integer", "`next` of the previous page.").at_least(0).by_default("0"))
       .takes(in_query("marks", "boolean",

@@ -52,6 +52,21 @@ TEST_F(CustomHandlerTest, AnOrderIsChargedOnceAndEndsWithItsSignal) {
   EXPECT_EQ(client_->log_of(id), "charged with key " + id + ":charge\n");
 }
 
+TEST_F(CustomHandlerTest, ARollbackTaskExplainsThatItsStepsWereDeleted) {
+  const auto id = client_->submit(typed_task("order"));
+  ASSERT_TRUE(support::eventually([&] { return text_at(client_->task(id), "waits_for") == "signal:shipped"; }));
+  EXPECT_EQ(client_->post("/tasks/" + id + "/cancel", "{}").status, 200);
+  ASSERT_TRUE(support::eventually([&] { return text_at(client_->task(id), "rollback") == "done"; }));
+  const auto steps = client_->object("/tasks/" + id + "/steps");
+  const auto path = "/tasks/" + text_at(steps, "rollback_task") + "/steps";
+  EXPECT_EQ(client_->object(path).at("steps").as_array().size(), steps.at("steps").as_array().size());
+  support::http_client http{node_->http_port()};
+  ASSERT_LT(http.send(support::http_request_text("DELETE", "/api/overwatch/tasks/" + id)).status, 300);
+  const auto refusal = client_->get(path);
+  EXPECT_EQ(refusal.status, 422);
+  EXPECT_NE(refusal.body.find("the task that this one rolls back was deleted"), std::string::npos) << refusal.body;
+}
+
 TEST_F(CustomHandlerTest, ACancelledOrderIsRefundedAfterAKillAndItsRetryChargesAnew) {
   const auto id = client_->submit(typed_task("order"));
   kill_when_suspended(id);

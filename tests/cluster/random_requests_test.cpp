@@ -137,8 +137,14 @@ protected:
     SCOPED_TRACE(boost::json::serialize(task).substr(0, 3'000));
     EXPECT_TRUE(is_named(priority_names, task.at("priority")) && is_named(task_status_names, task.at("status")));
     EXPECT_TRUE(task.at("payload").is_object());
-    for (const auto* part : {"/logs", "/steps", "/why"})
+    for (const auto* part : {"/logs", "/why"})
       client_->object("/tasks/" + id + part);
+    // A rollback task shows the steps of the task that it rolls back, and a random request may have deleted that one.
+    const auto undone = task.at("rollback_of");
+    const auto has_steps = undone.is_null() || client_->get("/tasks/" + text_at(task, "rollback_of")).status != 404;
+    const auto steps = client_->get("/tasks/" + id + "/steps");
+    EXPECT_EQ(steps.status, has_steps ? 200 : 422) << steps.body;
+    EXPECT_TRUE(boost::json::parse(steps.body).as_object().contains(has_steps ? "steps" : "error"));
   }
 
   size_t read_all_tasks() {
