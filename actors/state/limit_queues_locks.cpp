@@ -240,8 +240,11 @@ bool limit_queues::waits_for_kept_lock(const std::string& reason, const lock_fro
         continue;
       if (kept_.count(other.reason) > 0)
         return true;
-      if (const auto next = fronts_of(other.reason, *queues_.find(other.reason))[level];
-          !is_descendant && next && next->turn < front.turn)
+      if (is_descendant)
+        continue;
+      const auto next =
+        fronts_of(other.reason, *queues_.find(other.reason), false, static_cast<priority>(level))[level];
+      if (next && next->turn < front.turn)
         open.emplace_back(other.reason, *next);
     }
   }
