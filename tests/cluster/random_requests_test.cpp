@@ -140,7 +140,7 @@ protected:
     for (const auto* part : {"/logs", "/why"})
       client_->object("/tasks/" + id + part);
     // A rollback task shows the steps of the task that it rolls back, and a random request may have deleted that one.
-    const auto undone = task.at("rollback_of");
+    const auto& undone = task.at("rollback_of");
     const auto has_steps = undone.is_null() || client_->get("/tasks/" + text_at(task, "rollback_of")).status != 404;
     const auto steps = client_->get("/tasks/" + id + "/steps");
     EXPECT_EQ(steps.status, has_steps ? 200 : 422) << steps.body;
