@@ -92,6 +92,16 @@ class BalancerTest(NodeTestCase):
                 may_end.set()
                 self.assertEqual(handle.result(WAIT), 1)
 
+    def test_steps_that_a_proxy_denies_are_sent_to_the_next_address(self):
+        for status in (401, 403):
+            with self.subTest(status):
+                self.setUp()
+                denying = Proxy(self.node.url, lambda _, path, __, x=status: x if path == "/workers/steps" else None)
+                self.app.configure([self.enter(denying).url, self.node.url], timeout=WAIT)
+                task = self.app.task(f"denied.{status}", max_attempts=1)(lambda ctx: ctx.step("work", lambda: "done"))
+                self.start_worker(self.app)
+                self.assertEqual(task.submit().result(WAIT), "done")
+
     def test_no_connection_to_a_refusing_node_is_used_again(self):
         """That includes one whose request was in flight at the refusal."""
         has_arrived, may_respond = threading.Event(), threading.Event()

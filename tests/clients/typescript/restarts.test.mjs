@@ -197,6 +197,17 @@ function nodeTests() {
     });
   }
 
+  for (const status of [401, 403]) {
+    test(`steps that a proxy denies with ${status} are sent to the next address`, async (t) => {
+      const denying = await proxy(t, node.url);
+      denying.reply = ({ url }) => url.endsWith('/workers/steps') && [status, 'denied'];
+      const app = createApp({ url: [denying.url, node.url] });
+      const task = app.task(`denied-${status}`, { maxAttempts: 1 }, (ctx) => ctx.step('work', () => 'done'));
+      await start(t, app);
+      assert.equal(await (await task.submit()).result(), 'done');
+    });
+  }
+
   test('a worker behind one address leaves a drained node, and takes its attempt along', async (t) => {
     const [drained, other] = await startCluster(t, 19_140);
     const front = await balancer(t, drained.url);

@@ -14,7 +14,7 @@ from typing import Any
 
 from ._async_client import AsyncClient
 from ._bridge import io_loop, new_future
-from ._errors import AccessDeniedError, InvalidRequestError, OverwatchError, UnavailableError, error_from_problem
+from ._errors import InvalidRequestError, OverwatchError, UnavailableError, error_from_problem
 from ._spec import TaskSpec
 
 _REQUEST_ITEMS = 1000
@@ -84,14 +84,13 @@ class StepWriter:
             errors = [x["error"] and error_from_problem(x["error"]) for _, x in zip(batch, replies, strict=True)]
             if all(isinstance(refusal, UnavailableError) for refusal in errors):
                 raise OverwatchError(str(errors[0]))  # a node that is cut off responds, but only with errors
-        except (InvalidRequestError, AccessDeniedError) as error:
-            if isinstance(error, InvalidRequestError) and len(batch) > 1:
+        except InvalidRequestError as error:
+            if len(batch) > 1:
                 # One item that the node cannot parse voids the whole request.
                 await self._request(batch[: len(batch) // 2])
                 await self._request(batch[len(batch) // 2 :])
             else:
-                for pending in batch:
-                    pending.reply.set_exception(error)
+                batch[0].reply.set_exception(error)
             return
         except Exception as error:  # no caller may be left waiting
             if not isinstance(error, UnavailableError):

@@ -2,7 +2,6 @@
 
 import type { Connection } from './connection';
 import {
-  AccessDeniedError,
   errorFromProblem,
   InvalidRequestError,
   messageOf,
@@ -98,7 +97,7 @@ export class StepWriter implements StepStore {
         // One item that the node cannot parse voids the whole request.
         await this.#request(batch.slice(0, batch.length >> 1));
         await this.#request(batch.slice(batch.length >> 1));
-      } else if (error instanceof InvalidRequestError || error instanceof AccessDeniedError) {
+      } else if (error instanceof InvalidRequestError) {
         for (const pending of batch) pending.reject(error);
       } else {
         if (!(error instanceof UnavailableError)) transport.tryNextAddress(); // otherwise it has tried them all
