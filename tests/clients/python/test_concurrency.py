@@ -67,6 +67,17 @@ class SlotsTest(unittest.TestCase):
             started = respond(slots, claim := slots.claim_busy(0), "often")
         self.assertEqual([claim.counts, slots.claim_idle(0).counts], [{"often": 1}, {"once": 1}])
 
+    def test_free_slots_are_claimed_while_the_open_claims_cover_only_the_prefetch(self):
+        """The node gives such claims no task with a lock, so they would stay open until their wait ends."""
+        slots = Slots({"mixed": 4}, None)
+        respond(slots, slots.claim_idle(4), *["mixed"] * 7)
+        claims = [slots.claim_busy(4).counts]
+        for _ in range(6):  # a long task runs on
+            slots.free("mixed")
+            slots.start(0)
+            claims.append(slots.claim_busy(4).counts)
+        self.assertEqual([x.get("mixed", 0) for x in claims], [1, 1, 0, 0, 3, 0, 0])
+
     def test_a_type_in_child_processes_is_claimed_only_for_idle_children(self):
         slots = Slots({"in_child": 5, "in_thread": 5}, None, ["in_child"])
         self.assertEqual(slots.claim_idle(1).counts, {"in_thread": 6})

@@ -5,6 +5,7 @@ import { after, before, describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { App, Client, Worker } from '@overwatch/client';
 import { LocalNode } from '@overwatch/client/testing';
+import { noClaim, Slots } from './node_modules/@overwatch/client/dist/slots.js';
 import { aborted, collect, defer, first, PATIENT_NODE, PATIENT_WORKER, proxy, serve, until } from './support.mjs';
 
 const ONCE = { maxAttempts: 1 };
@@ -169,6 +170,21 @@ describe('prefetch', { concurrency: 4 }, () => {
     assert.equal(await statusOf(exclusive), 'queued');
     open();
     assert.equal(await exclusive.result(), 1);
+  });
+
+  test('claims free slots while the open claims cover only the prefetch, because these get no task with a lock', () => {
+    for (const ahead of [4, 100]) {
+      const slots = new Slots({ mixed: 4 });
+      const attempts = Array.from({ length: 3 + ahead }, () => ({ assignment: { taskType: 'mixed' } }));
+      for (const attempt of attempts) slots.add(attempt, noClaim(), 0);
+      let claimed = slots.claimOthers(ahead).counts.get('mixed');
+      for (const attempt of attempts.slice(1)) {
+        slots.start(0);
+        slots.remove(attempt);
+        claimed += slots.claimAfter([attempt], ahead).counts.get('mixed') ?? 0;
+      }
+      assert.deepEqual([claimed, slots.claims], [ahead + 1, 3]);
+    }
   });
 
   test('is given up with a warning at a node that does not know it', async (t) => {

@@ -33,6 +33,7 @@ class _Lane:
     slots: int
     free: int  # slots that neither hold an attempt nor are part of a claim; prefetching makes it negative
     claims: int = 0
+    claimed: int = 0  # the attempts that these claims ask for
     running: int = 0
     misses: int = 0  # claims since its last attempt
     unfetched: int = 0  # attempts that the node may have started for a claim without sending them
@@ -101,6 +102,7 @@ class Slots:
         for task_type, count in claim.counts.items():
             lane = self._lanes[task_type]
             lane.free += count
+            lane.claimed -= count
             lane.claims -= 1
             lane.misses += 1
             if not claim.brought:
@@ -114,7 +116,9 @@ class Slots:
         lane = self._lanes[task_type]
         lacking = lane.slots - lane.running - self.idle_children if task_type in self._process_types else 0
         wanted = lane.free - lacking if lacking > 0 else lane.free + ahead  # a prefetched attempt needs a child too
-        return max(min(wanted, CLAIM_LIMIT), 0) if lane.claims < _CLAIMS_PER_TYPE else 0
+        # A task that cannot be prefetched starts only when the open claims exceed the prefetch.
+        opens_a_slot = lane.claimed <= ahead < lane.claimed + wanted
+        return max(min(wanted, CLAIM_LIMIT), 0) if lane.claims < _CLAIMS_PER_TYPE or opens_a_slot else 0
 
     def _wanted_while_idle(self, task_type: str, ahead: int) -> int:
         return self._wanted(task_type, ahead)
@@ -124,6 +128,7 @@ class Slots:
             claim.counts[task_type] = count
             lane = self._lanes[task_type]
             lane.free -= count
+            lane.claimed += count
             lane.claims += 1
             lane.unfetched = max(lane.unfetched, count)
 

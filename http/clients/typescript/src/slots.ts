@@ -22,6 +22,8 @@ export interface Lane {
   /** Slots that neither hold an attempt nor are part of a claim. Prefetching makes it negative. */
   free: number;
   claims: number;
+  /** The attempts that these claims ask for. */
+  claimed: number;
   running: number;
   /** The attempts without a slot, oldest first, each with the time at which it is released. */
   readonly waiting: Map<Attempt, number>;
@@ -58,7 +60,7 @@ export class Slots {
     protected readonly concurrency = Number.POSITIVE_INFINITY,
   ) {
     for (const [taskType, slots] of Object.entries(types)) {
-      const lane = { taskType, slots, free: slots, claims: 0, running: 0, waiting: new Map() };
+      const lane = { taskType, slots, free: slots, claims: 0, claimed: 0, running: 0, waiting: new Map() };
       this.#lanes.set(taskType, lane);
       this.unclaimed.add(lane);
     }
@@ -108,6 +110,7 @@ export class Slots {
     for (const [taskType, count] of counts) {
       const lane = this.#lane(taskType);
       lane.free += count;
+      lane.claimed -= count;
       lane.claims--;
       if (served && !served.has(taskType)) this.busy.delete(lane);
       if (!this.busy.has(lane)) this.unclaimed.add(lane);
@@ -117,13 +120,14 @@ export class Slots {
   }
 
   protected wanted(lane: Lane, ahead: number): number {
+    if (hidesFreeSlot(lane, ahead)) return Math.min(lane.free + ahead, CLAIM_LIMIT);
     return lane.claims < CLAIMS_PER_TYPE ? Math.max(Math.min(lane.free + ahead, shareOf(lane, ahead)), 0) : 0;
   }
 
   /** Only a full share is worth a second request. A smaller one can wait for outcomes to take it along. */
   #wantedAlone(lane: Lane, ahead: number): number {
     const count = this.wanted(lane, ahead);
-    return lane.claims && count < shareOf(lane, ahead) ? 0 : count;
+    return lane.claims && count < shareOf(lane, ahead) && !hidesFreeSlot(lane, ahead) ? 0 : count;
   }
 
   protected reserve({ kind, counts }: Claim, lane: Lane, count: number): void {
@@ -132,6 +136,7 @@ export class Slots {
     if (!counts.size && kind === 'idle') this.#idleClaims++;
     counts.set(lane.taskType, count);
     lane.free -= count;
+    lane.claimed += count;
     lane.claims++;
   }
 
@@ -217,7 +222,12 @@ function firstRelease({ waiting }: Lane): number {
   return waiting.values().next().value ?? 0;
 }
 
-/** The most that one claim asks for. */
+/** Whether a further claim is needed for a free slot. A task that cannot be prefetched starts only when the open claims exceed the prefetch. */
+function hidesFreeSlot({ claims, claimed, free }: Lane, ahead: number): boolean {
+  return claims > 0 && claimed <= ahead && claimed + free > 0;
+}
+
+/** The most that one claim usually asks for. */
 function shareOf({ slots }: Lane, ahead: number): number {
   const all = slots + ahead;
   return all < SPLIT_SLOTS ? all : Math.min(Math.ceil(all / CLAIMS_PER_TYPE), CLAIM_LIMIT);
