@@ -40,6 +40,7 @@ P = ParamSpec("P")
 R = TypeVar("R")
 T = TypeVar("T")
 Middleware = TypeVar("Middleware", bound=Callable[[Context], Iterator[None] | AsyncIterator[None]])
+Wrapping = TypeVar("Wrapping", bound=Iterator[None] | AsyncIterator[None])
 SubmitHook = TypeVar("SubmitHook", bound=Callable[[dict[str, Any]], object])
 ProcessHook = TypeVar("ProcessHook", bound=Callable[[], object])
 Rule = TypeVar("Rule", bound=Callable[[], Iterable[TaskSpec] | None])
@@ -432,11 +433,16 @@ class App(Registry):
 
         return register
 
-    def middleware(self, function: Middleware) -> Middleware:
+    @overload
+    def middleware(self, function: Middleware) -> Middleware: ...
+    @overload
+    def middleware(self, function: Callable[[C], Wrapping]) -> Callable[[C], Wrapping]: ...
+    def middleware(self, function: Callable[[Any], Any]) -> Callable[[Any], Any]:
         """Registers a generator function that wraps every attempt, like one for `contextlib.contextmanager`.
 
         It runs in the handler's thread or asyncio task. The first one registered is the outermost.
         An `async def` may await. It runs on the worker's event loop, also around a `def` handler.
+        To declare the members that it adds to the context, annotate that with a subclass of `Context`.
         """
         self._middleware.append(wrapper_of(function))
         self._origins.note()

@@ -37,6 +37,7 @@ from ._step_place import new_message_id, new_task_ids, place_in
 from ._submitter import Submission, Submitter
 from ._task_waits import FINAL, TaskWaits
 from ._text import encode
+from ._tracebacks import details_of
 from ._transport import Response, Settings, Transport
 from ._unset_nulls import keeping_entry
 from ._values import from_json, in_mode, to_json
@@ -781,8 +782,8 @@ async def _deliver_events(reader: EventReader, deliver: _Deliver) -> None:
             event = await reader.next()
             try:
                 await deliver(event)
-            except Exception:
-                _logger.exception("the callback for the event %s failed", event["kind"])
+            except Exception as error:
+                _logger.error("the callback for the event %s failed", event["kind"], exc_info=details_of(error))
     except Exception:
         _logger.exception("the event subscription has ended")
     finally:

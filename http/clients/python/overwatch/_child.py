@@ -21,6 +21,7 @@ from ._bridge import run_inline
 from ._executor import LOG_FORMAT, Executor, Run
 from ._log_capture import capture_logging
 from ._process_hooks import Hook, process_hooks
+from ._tracebacks import details_of
 
 # It ends a blocking call of the main thread. A process without a terminal has no other use for it, and ignores it by
 # default, so it does no harm if the application resets its handler.
@@ -137,8 +138,9 @@ def _load_app(config: Mapping[str, Any]) -> App:
     for name in config["modules"]:
         try:
             importlib.import_module(name)
-        except Exception:  # such as a test module; the worker ends only if a task type is missing
-            _logger.exception("a child process runs without the module %s, which its worker has imported", name)
+        except Exception as error:  # such as a test module; the worker ends only if a task type is missing
+            message = "a child process runs without the module %s, which its worker has imported"
+            _logger.error(message, name, exc_info=details_of(error))
     settings = config["settings"]
     app.configure(settings["urls"], key=settings["key"], ca_file=settings["ca_file"], timeout=settings["timeout"])
     return app

@@ -95,6 +95,7 @@ class Context:
         self._counts = claimed_counts(attempt) if reader else counts_of(attempt)
         self._loop: asyncio.AbstractEventLoop | None = None  # of the worker
         self._has_result = False  # only the middleware is still running
+        self._result: Any = None
         self._has_held_limit = False  # in this attempt
         self._is_failure_logged = False  # the worker has given up on the handler
         self._warned: set[str] = set()  # the topics
@@ -123,6 +124,11 @@ class Context:
     def replaying(self) -> bool:
         """Whether the calling code has already run in an earlier attempt. Use it only to avoid repeated output."""
         return self._is_replaying()
+
+    @_Computed
+    def result(self) -> Any:
+        """For middleware: what the handler has returned. It is None before that, after a failure and in a rollback."""
+        return self._result
 
     def progress(self, percent: float, message: str = "") -> None:
         """Reports progress, clamped to 0..100. The newest value is sent with the next heartbeat."""

@@ -11,13 +11,14 @@ from urllib.parse import unquote
 
 from ._async_client import AsyncClient
 from ._context import current_context
-from ._errors import ConflictError, InvalidRequestError, NotFoundError, OverwatchError, describe, traceback_of
+from ._errors import ConflictError, InvalidRequestError, NotFoundError, OverwatchError, describe
 from ._failures import log_failure
 from ._memory_run import FakeContext, run_task
 from ._records import TaskInfo
 from ._registry import Registry
 from ._spec import TaskSpec, check_signal
 from ._step_errors import leaves
+from ._tracebacks import traceback_of
 from ._transport import Response
 
 _KEPT_TASKS = 10_000

@@ -2,11 +2,9 @@
 
 from __future__ import annotations
 
-import traceback
 from collections.abc import Mapping, Sequence
 from datetime import timedelta
-from types import TracebackType
-from typing import Any, cast
+from typing import Any
 
 from ._text import encode
 
@@ -133,20 +131,6 @@ def message_of(error: BaseException) -> str:
         return str.__str__(str(error))  # not a subclass, whose methods might raise too
     except BaseException:
         return ""
-
-
-def frames_of(error: BaseException) -> TracebackType | None:
-    """Runs none of the error's own code."""
-    return cast(TracebackType | None, vars(BaseException)["__traceback__"].__get__(error))
-
-
-def traceback_of(error: BaseException) -> str:
-    """Never raises. If the error or one of its causes cannot be printed, it has only the error's own frames."""
-    try:
-        return "".join(traceback.format_exception(error)).rstrip()
-    except BaseException:
-        frames = traceback.format_tb(frames_of(error))
-        return "".join(["Traceback (most recent call last):\n", *frames, describe(error)])
 
 
 def describe(error: BaseException) -> str:

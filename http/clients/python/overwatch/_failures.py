@@ -10,7 +10,7 @@ from collections.abc import Mapping
 from contextlib import suppress
 from typing import Any, NamedTuple
 
-from ._errors import frames_of
+from ._tracebacks import details_of
 from ._transport import Transport
 
 EXCUSED_STOPS = ("cancelled", "shutdown", "stale")  # the task does not fail, however such an attempt ends
@@ -64,5 +64,5 @@ def log_failure(attempt: int, name: str, task_id: str, message: str, last_error:
     """`last_error` is None unless the attempt was the last one. Error trackers report only a record that has it."""
     level = logging.WARNING if last_error is None else logging.ERROR
     with suppress(BaseException):  # the application's filters and handlers of log records run here
-        details = None if last_error is None else (type(last_error), last_error, frames_of(last_error))
+        details = None if last_error is None else details_of(last_error)
         _logger.log(level, "attempt %d of task %s (%s) failed: %s", attempt, name, task_id, message, exc_info=details)

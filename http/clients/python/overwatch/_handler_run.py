@@ -9,12 +9,13 @@ from typing import Any
 
 from ._bridge import call_any, wait_at_most
 from ._context import Context, current_context
-from ._errors import ConversionError, NonRetryableError, TaskCancelledError, TaskFailedError, describe, traceback_of
+from ._errors import ConversionError, NonRetryableError, TaskCancelledError, TaskFailedError, describe
 from ._middleware import run_wrapped
 from ._registry import FunctionHandler, Handler, Registry, Rollback
 from ._step_place import inside
 from ._step_rollback import roll_back
 from ._text import encode, shorten
+from ._tracebacks import traceback_of
 from ._unset_nulls import read_entry
 from ._values import to_result
 
@@ -34,6 +35,7 @@ async def with_handler(app: Registry, ctx: Context, action: Callable[[Handler, C
     """Calls `action` with the task's handler, inside the middleware."""
     ctx._steps.choose_rules(ctx.task_type, app._is_strict(ctx.task_type))
     ctx._unset = read_entry(ctx._unset_entry, ctx.task_type, ctx.payload)
+    ctx._result = None  # the attempts of an eager task share one context
     registration = app._types[ctx.task_type]
 
     async def choose_and_act() -> bytes:
@@ -87,7 +89,7 @@ async def _run_handler(handler: Handler, ctx: Context) -> bytes:
         except (ConversionError, NonRetryableError) as error:
             raise ctx._steps.rules.refusal(str(error)) from None
         await ctx._steps.run_defers()
-        ctx._has_result = True
+        ctx._has_result, ctx._result = True, result
         return encoded
     except BaseException as error:
         if await ctx._steps.hold_after(error):

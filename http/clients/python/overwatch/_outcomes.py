@@ -10,10 +10,11 @@ from typing import cast
 from ._attempt import SUSPENDED, failure, members
 from ._bridge import wait_at_most
 from ._context import Context
-from ._errors import RetryAfterError, describe, traceback_of
+from ._errors import RetryAfterError, describe
 from ._failures import EXCUSED_STOPS, is_last_attempt, log_failure
 from ._step_errors import RetryOn, is_retryable, leaves
 from ._text import shorten
+from ._tracebacks import traceback_of
 
 _logger = logging.getLogger("overwatch.worker")
 

@@ -8,6 +8,8 @@ import logging
 from collections.abc import AsyncIterator, Awaitable, Callable, Sequence
 from contextlib import asynccontextmanager
 
+from ._tracebacks import details_of
+
 Hook = Callable[[], object]
 
 _logger = logging.getLogger("overwatch.worker")
@@ -32,5 +34,5 @@ async def process_hooks(
         for hook in reversed(on_stop):
             try:
                 await call(hook)
-            except Exception:
-                _logger.exception("the stop hook %r failed", hook)
+            except Exception as error:
+                _logger.error("the stop hook %r failed", hook, exc_info=details_of(error))

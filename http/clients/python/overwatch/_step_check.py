@@ -30,13 +30,21 @@ def check_replay(app: Registry, export: Mapping[str, Any]) -> list[str]:
     fields = {**task, "attempt": 1, "token": "0.0", "parents": [], "limit": 0, "resumed": True, "steps_protocol": 2}
     ctx = Context({"context": {}, "tags": [], **fields, "rollback_of": None}, lambda *_: None, store)
     steps, run = ctx._steps, DryRun(None, True)
+    lacks_result = False
 
     async def replay(handler: Handler, ctx: Context) -> bytes:
+        nonlocal lacks_result
         await steps.replay(functools.partial(handler.execute, ctx), run)
+        lacks_result = bool(run.error or run.guessed or steps.order.halted)
+        ctx._result = None if lacks_result else run.result
         return b""
 
     run_inline(steps.load())
-    run_inline(with_handler(app, ctx, replay))
+    try:
+        run_inline(with_handler(app, ctx, replay))
+    except Exception:
+        if not lacks_result:  # otherwise the middleware has failed on a `ctx.result` that no worker would give it
+            raise
     if error := steps.order.divergence or steps.order.suspicion:
         return [describe(error)]
     differences = [f"the stored {_KIND_NAMES.get(kind, kind)} {name!r} is not called" for kind, name in steps.uncalled]

@@ -8,11 +8,11 @@ import threading
 import uuid
 from collections.abc import Awaitable, Callable, Iterable
 
-from ._errors import traceback_of
 from ._step_errors import ReplayError, error_details, stored_error
 from ._step_history import History, Key, Record, note_of
 from ._step_names import Item, check_name
 from ._step_rules import Rules
+from ._tracebacks import traceback_of
 
 STRICT_MARK = "mark", "strict"
 

@@ -60,6 +60,7 @@ class DryRun:
         self.guessed: list[str] = []  # the calls that got a placeholder
         self.added: list[str] = []  # those of them that came before a call with a record
         self.error: BaseException | None = None  # that ended the handler
+        self.result: object = None  # of the handler; it may contain placeholders
         self._truth = truth
 
     @property

@@ -34,7 +34,6 @@ from ._errors import (
     Suspended,
     describe,
     encode_result,
-    traceback_of,
 )
 from ._kept_handlers import FEWEST_RECORDS, Keeper
 from ._spec import Duration, TaskSpec
@@ -65,6 +64,7 @@ from ._step_undos import (
 from ._step_values import Publications
 from ._stop_request import StopRequest
 from ._text import digest
+from ._tracebacks import traceback_of
 from ._values import Reading, in_mode, to_json
 
 _DRY_RUN_GRACE_SECONDS = 1.0  # for branches that await something other than a step before they reach their undo
@@ -400,7 +400,7 @@ class Steps:
         """Runs the handler without running a step, until it has reached what `dry_run` wants. Returns how it ended."""
         self._restart(dry_run)
         try:
-            await self._call_handler(handler)
+            dry_run.result = await self._call_handler(handler)
             ending = "returned without it"
         except BaseException as error:
             ending = f"ended with {describe(error)}"

@@ -29,9 +29,10 @@ from django.utils.module_loading import import_string
 
 from .._client import TaskHandle
 from .._context import Context
-from .._errors import NotFoundError, traceback_of
+from .._errors import NotFoundError
 from .._registry import Handler
 from .._spec import TaskSpec, check_options, merged_options
+from .._tracebacks import traceback_of
 from . import _outbox
 from ._app import app
 from ._task_paths import report_unserved, task_type_of
