@@ -43,7 +43,7 @@ readonly unsanitized='backup\.(LargeTest|CrashTest|ManyFilesTest|CreateTest\.Kee
 # The shell expands the alternatives, because CTest accepts only nine pairs of parentheses in one expression.
 readonly long_suites=(
   'package\.'{lives,wrapped}'$'
-  'clients\.python_'{long,frameworks,django_tasks}'$'
+  'clients\.python_'{long,frameworks,django_tasks,middleware}'$'
   'clients\.typescript\.'{tools,guide,orders,replay,settling}'$'
   'page\.'{looks,day,jobs,task_views,forms,status_views,public_status,delivery,receivers,routing,orders}'$'
   'scenarios\.'{sysadmin,van,upkeep,server_rollouts}'$'

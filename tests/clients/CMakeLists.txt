@@ -20,7 +20,9 @@ set_tests_properties(clients.python_frameworks PROPERTIES LABELS process TIMEOUT
 # Django 6 needs a newer Python than Debian 12 has, so the script installs both.
 add_test(NAME clients.python_django_tasks COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/python/django_tasks/run.sh
   $<TARGET_FILE:overwatch>)
-set_tests_properties(clients.python_django_tasks PROPERTIES LABELS process SKIP_RETURN_CODE 77 TIMEOUT 600)
+# The same holds for OpenTelemetry, the typed SQLAlchemy and pyright.
+add_test(NAME clients.python_middleware COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/python/middleware/run.sh $<TARGET_FILE:overwatch>)
+set_tests_properties(clients.python_django_tasks clients.python_middleware PROPERTIES LABELS process SKIP_RETURN_CODE 77 TIMEOUT 600)
 
 # Heady's pages, with their client from npm: skipped where it is missing.
 add_test(NAME clients.heady COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/heady_clients.sh

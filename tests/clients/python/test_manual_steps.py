@@ -68,6 +68,7 @@ def programs() -> Iterator[tuple[str, str]]:
     for path in [ROOT / "README.md", *ROOT.glob("docs/*.md"), *ROOT.glob("examples/**/*.py")]:
         text = path.read_text()
         blocks = [text] if path.suffix == ".py" else re.findall(r"```python\n(.*?)```", text, re.DOTALL)
+        blocks = [x for x in blocks if "@app.middleware" not in x]  # see `middleware/`
         if path.name != "entities.md":
             yield from ((str(path.relative_to(ROOT)), x) for x in blocks if HAS_STEPS.search(x))
         if path.suffix == ".md":

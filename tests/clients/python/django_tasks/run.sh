@@ -7,21 +7,12 @@ here=$(cd -- "$(dirname -- "${BASH_SOURCE[0]}")" && pwd)
 readonly here
 readonly prefix=$here/../../../../.build/django-6.0
 
-has_django_tasks() {
-  "$1" -c 'import django.tasks' 2>/dev/null
-}
+# shellcheck source=tests/support/conda.sh
+source "$here/../../../support/conda.sh"
 
 python=python3
-if ! has_django_tasks "$python"; then
+if ! "$python" -c 'import django.tasks' 2>/dev/null; then
+  conda_environment "$prefix" python=3.12 django=6.0
   python=$prefix/bin/python
-  if ! has_django_tasks "$python"; then
-    if ! command -v micromamba >/dev/null; then
-      echo "SKIPPED: install micromamba, or Django 6 for python3"
-      exit 77
-    fi
-    rm -rf -- "$prefix"
-    micromamba create --yes --quiet --prefix "$(realpath -m -- "$prefix")" --override-channels --channel conda-forge \
-      python=3.12 django=6.0
-  fi
 fi
 exec "$python" -B "$here/../run.py" "$1" django_tasks
