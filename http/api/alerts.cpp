@@ -1,18 +1,28 @@
+#include "config/text/strings.hpp"
 #include "http/api/described_bodies.hpp"
 #include "http/api/shared_parameters.hpp"
 #include "http/json/monitor_json.hpp"
 #include "http/json/task_json.hpp"
 #include "messages/delivery.hpp"
 
-/// Alerts: list, get, acknowledge, resolve.
+#include <algorithm>
+
+/// Alerts: list and search, get, acknowledge, resolve.
 namespace overwatch::http {
 
 namespace {
 
+constexpr uint32_t max_listed_alerts = 1'000;
+
+// True if entries after the first one may have been dropped.
+bool has_timeline_gap(const alert_record& x) {
+  return x.story.size() == max_edge_story || x.story.size() >= max_alert_story;
+}
+
 // An alert that fires again soon continues, and its `started_at` moves. The timeline still has the earlier times.
 std::vector<std::pair<timestamp, timestamp>> earlier_outages_of(const alert_record& x) {
   std::vector<std::pair<timestamp, timestamp>> result;
-  const auto has_gap = x.story.size() == max_edge_story || x.story.size() >= max_alert_story; // after its first entry
+  const auto has_gap = has_timeline_gap(x);
   const alert_entry* begin = nullptr;
   for (const auto& entry : x.story) {
     if (entry.step == alert_step::raised && !(has_gap && &entry == &x.story.front()))
@@ -59,18 +69,88 @@ response no_such_alert(const request& x) {
   return error_response(404, "not_found", "no alert has the id \"" + x.values.front() + "\"; an id is a UUID");
 }
 
+/// The conditions of a list that the leader does not evaluate.
+struct alert_search {
+  std::vector<std::string> words; ///< in lower case
+  std::optional<timestamp> from;
+  std::optional<timestamp> to;
+
+  bool is_empty() const { return words.empty() && !from && !to; }
+
+  bool overlaps(timestamp begin, std::optional<timestamp> end) const {
+    return (!to || begin < *to) && (!from || !end || *end >= *from);
+  }
+
+  // The alert counts as open during a gap in its timeline, so that no outage is overlooked.
+  bool was_open(const alert_record& x) const {
+    auto periods = earlier_outages_of(x);
+    if (has_timeline_gap(x))
+      periods.emplace_back(x.story.front().time, periods.empty() ? x.started_at : periods.front().first);
+    return overlaps(x.started_at, x.resolved_at) || std::any_of(periods.begin(), periods.end(), [&](const auto& one) {
+             return overlaps(one.first, one.second);
+           });
+  }
+
+  bool matches(const alert_record& x) const {
+    const auto text = strings::lower(x.message + ' ' + x.monitor + ' ' + x.resource_type + ' ' + x.resource_id + ' ' +
+                                     x.metric + ' ' + x.node);
+    const auto is_in_text = [&](const std::string& word) { return text.find(word) != std::string::npos; };
+    return std::all_of(words.begin(), words.end(), is_in_text) && was_open(x);
+  }
+};
+
+alert_search read_alert_search(const query& parameters, error_list& errors) {
+  const place root{place::document::query};
+  alert_search result;
+  std::string text;
+  read_text({json::value(parameters.text("q")), root.child("q"), errors}, 0, max_search_text_bytes, text);
+  result.words = strings::words(strings::lower(text), " \t");
+  parameters.read_time("from", result.from, errors);
+  parameters.read_time("to", result.to, errors);
+  if (result.from && result.to && *result.from >= *result.to)
+    input{json::value(parameters.text("from")), root.child("from"), errors}.refuse("a time before `to`");
+  return result;
+}
+
+// The leader keeps a bounded number of alerts, so a search reads at most about twenty of its pages.
+caf::expected<alert_page> find_alerts(service& s, alerts_request list, const alert_search& search) {
+  if (search.is_empty())
+    return s.ask<alert_page>(std::move(list));
+  const auto limit = std::exchange(list.limit, max_listed_alerts);
+  alert_page found;
+  for (auto has_more = true; has_more;) {
+    auto page = s.ask<alert_page>(list);
+    if (!page)
+      return page;
+    found.open = page->open;
+    for (auto& alert : page->alerts) {
+      if (!search.matches(alert))
+        continue;
+      if (found.alerts.size() == limit) {
+        found.next = found.alerts.back().id;
+        return found;
+      }
+      found.alerts.push_back(std::move(alert));
+    }
+    list.before = page->next;
+    has_more = page->next.has_value();
+  }
+  return found;
+}
+
 response list_alerts(service& s, const request& x) {
   error_list errors;
   alerts_request list;
   x.parameters.read_names("state", alert_state_names, list.states, errors);
-  x.parameters.read_integer("limit", 1, 1'000, list.limit, errors);
+  x.parameters.read_integer("limit", 1, max_listed_alerts, list.limit, errors);
   list.before = x.parameters.read_cursor(errors);
+  const auto search = read_alert_search(x.parameters, errors);
   if (!errors.empty())
     return error_response(errors);
   list.resource_type = x.parameters.text("resource_type");
   list.resource_id = x.parameters.text("resource_id");
   list.monitor = x.parameters.text("monitor");
-  auto page = s.ask<alert_page>(std::move(list));
+  auto page = find_alerts(s, std::move(list), search);
   if (!page)
     return error_response(page.error());
   response out;
@@ -109,6 +189,7 @@ std::vector<route> alert_routes() {
   std::vector<route> rows{
     route{"GET", "/api/overwatch/alerts", needs::viewer, list_alerts}
       .named("listAlerts", "List alerts, newest first")
+      .details("Resolved alerts are kept for 30 days, and at most 10,000 of them. To search them, set `state`.")
       .takes(in_query(
         "state", "AlertState[]",
         "Filter by state; default: all unresolved alerts. Repeat the parameter or separate values with commas."))
@@ -116,6 +197,12 @@ std::vector<route> alert_routes() {
                       "Filter by resource type. `*` is a wildcard, here and in the following filters."))
       .takes(in_query("resource_id", "string", "Filter by resource id."))
       .takes(in_query("monitor", "string", "Filter by monitor."))
+      .takes(in_query("q", "string",
+                      "Words that all occur in the message, monitor, resource, metric or node, ignoring ASCII case.")
+               .at_most(256))
+      .takes(in_query("from", "TimeInput", "Only alerts that were unresolved at some time from this one on.")
+               .example(R"("-7d")"))
+      .takes(in_query("to", "TimeInput", "Only alerts that were unresolved at some time before this one."))
       .takes(in_query("limit", "integer", "Maximum number of alerts per page.").between(1, 1000).by_default("100"))
       .takes(cursor_parameter())
       .returns(200, "Alerts", "One page of alerts."),

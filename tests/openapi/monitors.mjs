@@ -112,7 +112,9 @@ export function monitorChecks({ api, call }) {
     if (open.length !== 2) return api.report("GET alerts", `two values are bad, and ${open.length} alerts are open`);
     const page = (await call("GET", path, { query: "limit=1&state=open,acknowledged&state=resolved" })).value;
     await call("GET", path, { query: `cursor=${page.next}&monitor=x` });
-    for (const query of ["limit=0", "limit=1001", "state=x", "cursor=x"])
+    const found = (await call("GET", path, { query: "q=ORDERS+waiting&from=-1h&to=%2B1h" })).value.alerts;
+    if (found.length === 0) api.report("GET alerts", "a search does not find an open alert");
+    for (const query of ["limit=0", "limit=1001", "state=x", "cursor=x", "from=x", "from=-1h&to=-2h"])
       await call("GET", path, { query, expect: 422 });
     const one = path + "/{id}";
     const [{ id }] = open;

@@ -28,6 +28,26 @@ protected:
     node->alerts[x.id] = x;
     return to_string(x.id);
   }
+
+  template <class Change>
+  std::string add_resolved(Change change) {
+    auto id = add(alert_state::resolved);
+    const std::lock_guard lock{node->mutex};
+    change(node->alerts[*parse_task_id(id)]);
+    return id;
+  }
+
+  std::vector<std::string> found(const std::string& query) {
+    const auto page = json_of(call("GET", "/alerts?state=open,resolved&" + query));
+    std::vector<std::string> ids;
+    for (const auto& x : page.at("alerts").as_array())
+      ids.emplace_back(x.at("id").as_string());
+    return ids;
+  }
+
+  static timestamp on_day(int day) { return timestamp{std::chrono::hours{24 * (day - 1)}}; } // of January 1970
+
+  using ids = std::vector<std::string>;
 };
 
 } // namespace
@@ -74,6 +94,60 @@ TEST_F(AlertsTest, FiltersReachTheNode) {
   EXPECT_EQ(error_field(call("GET", "/alerts?state=closed")), "state");
   EXPECT_EQ(error_field(call("GET", "/alerts?limit=1001")), "limit");
   EXPECT_EQ(error_field(call("GET", "/alerts?cursor=x")), "cursor");
+}
+
+TEST_F(AlertsTest, ASearchNeedsEveryWordInAnyCaseAndTakesItLiterally) {
+  const auto web = add();
+  const auto shop = add_resolved([](alert_record& x) {
+    x.monitor = "Shop";
+    x.message = "HTTP 503";
+  });
+  EXPECT_EQ(found("q=503+shop"), ids{shop});
+  EXPECT_EQ(found("q=WEB"), ids{web});
+  EXPECT_EQ(found("q=127.0.0.1"), (ids{shop, web}));
+  EXPECT_EQ(found("q=503+web"), ids{});
+  EXPECT_EQ(found("q=*"), ids{});
+  EXPECT_EQ(error_field(call("GET", "/alerts?q=" + std::string(257, 'x'))), "q");
+}
+
+TEST_F(AlertsTest, ASearchFillsItsPagesFromAllAlerts) {
+  const auto rare = [](alert_record& x) { x.message = "rare"; };
+  const auto oldest = add_resolved(rare);
+  for (int i = 0; i < 2'500; ++i)
+    add();
+  const auto newest = add_resolved(rare);
+  EXPECT_EQ(found("q=rare"), (ids{newest, oldest}));
+  const auto first = json_of(call("GET", "/alerts?state=open,resolved&q=rare&limit=1"));
+  EXPECT_EQ(first.at("open").to_number<int>(), 2'500);
+  const auto rest = "q=rare&limit=1&cursor=" + std::string{first.at("next").as_string()};
+  EXPECT_EQ(found(rest), ids{oldest});
+  EXPECT_TRUE(json_of(call("GET", "/alerts?state=open,resolved&" + rest)).at("next").is_null());
+}
+
+TEST_F(AlertsTest, APeriodSelectsTheAlertsThatWereOpenInIt) {
+  const auto twice = add_resolved([](alert_record& x) {
+    x.story = {{on_day(2), alert_step::raised, {}, {}, {}}, {on_day(4), alert_step::resolved, {}, {}, {}}};
+    x.started_at = on_day(10);
+    x.resolved_at = on_day(12);
+  });
+  const auto open = add();
+  EXPECT_EQ(found("from=1970-01-03T00:00:00Z&to=1970-01-03T01:00:00Z"), ids{twice});
+  EXPECT_EQ(found("from=1970-01-05T00:00:00Z&to=1970-01-10T00:00:00Z"), ids{});
+  EXPECT_EQ(found("from=1970-01-11T00:00:00Z"), (ids{open, twice}));
+  EXPECT_EQ(found("from=-7d"), ids{open});
+  EXPECT_EQ(found("to=1970-01-02T00:00:00Z"), ids{});
+  EXPECT_EQ(error_field(call("GET", "/alerts?from=yesterday")), "from");
+  EXPECT_EQ(error_field(call("GET", "/alerts?from=-1d&to=-2d")), "from");
+}
+
+TEST_F(AlertsTest, AnAlertCountsAsOpenWhereItsTimelineHasAGap) {
+  const auto id = add_resolved([](alert_record& x) {
+    x.story.assign(max_alert_story, {on_day(11), alert_step::told, {}, {}, {}});
+    x.story.front() = {on_day(2), alert_step::raised, {}, {}, {}};
+    x.started_at = on_day(10);
+    x.resolved_at = on_day(12);
+  });
+  EXPECT_EQ(found("from=1970-01-05T00:00:00Z&to=1970-01-06T00:00:00Z"), ids{id});
 }
 
 TEST_F(AlertsTest, OneHasItsStory) {
