@@ -1,3 +1,4 @@
+#include "config/text/run_note.hpp"
 #include "http/api/retries.hpp"
 #include "http/api/shared_parameters.hpp"
 #include "http/json/json_text.hpp"
@@ -8,6 +9,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <tuple>
 #include <utility>
 
@@ -18,6 +20,8 @@ namespace {
 
 constexpr int64_t default_failure_groups = 100;
 constexpr milliseconds text_scan_time{2'000}; // reading output takes far longer than reading tasks
+constexpr size_t max_recovered_runs = 5'000;  // older failed runs are not read, and so do not count as recovered
+constexpr uint32_t recovered_runs_per_page = 1'000;
 
 bool read_failure_query(const query& parameters, failures_request& out, error_list& errors) {
   const place root{place::document::query};
@@ -70,12 +74,71 @@ caf::expected<std::map<std::string, uint64_t>> count_held(service& s, failures_r
   return counts;
 }
 
+// Nil unless the run that decides about the schedule has completed. A failure on any node stays in front of it.
+task_id recovering_run_of(const schedule_record& x) {
+  for (const auto& slot : x.history) {
+    const auto run = slot.task.is_nil() ? std::nullopt : read_run_note(slot.note);
+    if (run && run->status == name_of(task_status::completed))
+      return slot.task;
+    if (slot.how == slot_outcome::refused || (run && run->status == name_of(task_status::failed)))
+      break;
+  }
+  return {};
+}
+
+// By group: the failed runs of schedules that have succeeded since. `groups` is the result of `search`.
+caf::expected<std::map<std::string, uint64_t>> count_recovered_runs(service& s, const failures_request& search,
+                                                                    const std::vector<failure_group>& groups) {
+  std::map<std::string, uint64_t> counts;
+  if (groups.empty() || search.filter.origin.value_or(origin_kind::schedule) != origin_kind::schedule)
+    return counts;
+  const auto schedules = s.ask<schedules_reply>(schedules_request{});
+  if (!schedules)
+    return schedules.error();
+  std::map<std::string, task_id> recovering_runs;
+  std::set<std::string> scheduled_types;
+  for (const auto& x : schedules->schedules)
+    if (const auto run = recovering_run_of(x); !run.is_nil() && x.definition.task.spec) {
+      recovering_runs.emplace(x.name, run);
+      scheduled_types.insert(x.definition.task.spec->task_type);
+    }
+  list_request list{search.filter, recovered_runs_per_page, std::nullopt, search.level};
+  list.filter.statuses = {task_status::failed};
+  list.filter.origin = origin_kind::schedule;
+  list.filter.task_types.clear(); // only these are read, so the failures of a busy queue cost nothing
+  for (const auto& group : groups)
+    if (list.filter.task_types.size() < task_limits::list_entries && scheduled_types.erase(group.task_type) > 0)
+      list.filter.task_types.push_back(group.task_type);
+  if (list.filter.task_types.empty())
+    return counts;
+  for (size_t read = 0; read < max_recovered_runs; read += list.limit) {
+    const auto page = s.ask<task_page>(list);
+    if (!page)
+      return page.error();
+    for (const auto& task : page->tasks) {
+      const auto run = recovering_runs.find(task.spec.origin.id);
+      const auto& error = task.state.error;
+      if (run != recovering_runs.end() && task.spec.id < run->second && is_open_failure(task.spec))
+        ++counts[failure_group_id(task.spec.task_type, error.kind, error_pattern(error.message))];
+    }
+    if (!page->next || page->cut_short)
+      break;
+    list.before = page->next;
+  }
+  return counts;
+}
+
 response list_failures(service& s, const request& x) {
   error_list errors;
   failures_request search;
   search.time = now();
   auto limit = default_failure_groups;
   x.parameters.read_integer("limit", 1, failure_limits::groups, limit, errors);
+  auto hides_recovered = false;
+  x.parameters.read_boolean("hide_recovered", hides_recovered, errors);
+  if (hides_recovered && x.parameters.find("q") != nullptr)
+    errors.add(place{place::document::query}.child("hide_recovered"), "value_error",
+               "true cannot be combined with `q`; omit one of them");
   if (!read_failure_query(x.parameters, search, errors))
     return error_response(errors);
   if (auto refusal = read_consistency(x, search.level))
@@ -90,6 +153,15 @@ response list_failures(service& s, const request& x) {
     if (!counts)
       return error_response(counts.error());
     held = std::move(*counts);
+  }
+  if (hides_recovered && page->complete) { // a lower bound says nothing about all tasks of a group
+    auto runs = count_recovered_runs(s, search, groups);
+    if (!runs)
+      return error_response(runs.error());
+    const auto has_recovered = [&](const failure_group& one) {
+      return held[one.id] == 0 && (*runs)[one.id] == one.count;
+    };
+    groups.erase(std::remove_if(groups.begin(), groups.end(), has_recovered), groups.end());
   }
   std::sort(groups.begin(), groups.end(), [](const failure_group& a, const failure_group& b) {
     return std::tie(b.count, b.newest.front().time, b.id) < std::tie(a.count, a.newest.front().time, a.id);
@@ -130,6 +202,10 @@ std::vector<route> failure_routes() {
         in_query("scan_time", "DurationInput",
                  "Time limit of the search, up to 20 s. Default: 120 ms, or 2 s with `q`. It does not apply if only "
                  "`task_type`, `group` and the creation time are filtered, because an index answers such requests."))
+      .takes(in_query("hide_recovered", "boolean",
+                      "Leave out a group if each of its tasks is a failed run of a schedule that has succeeded since. "
+                      "Only the newest 5,000 failed runs are read. It cannot be combined with `q`.")
+               .by_default("false"))
       .takes(in_query("limit", "integer", "Maximum number of groups.").between(1, 1000).by_default("100"))
       .returns(200, "Failures", "The groups, largest first."),
   };

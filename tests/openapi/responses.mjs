@@ -139,7 +139,8 @@ async function checkFailures() {
   const path = root + "/failures";
   await ended((await create({ name: "late", task_type: "noop", scheduled_at: "+1h", deadline: "+1ms" })).id);
   const [group] = (await call("GET", path, { query: "task_type=noop&q=late&scan_time=20&limit=1" })).value.groups;
-  for (const query of ["limit=0", "group=x", "scan_time=21"]) await call("GET", path, { query, expect: 422 });
+  await call("GET", path, { query: "hide_recovered=true" });
+  for (const query of ["limit=0", "group=x", "scan_time=21", "hide_recovered=true&q=x"]) await call("GET", path, { query, expect: 422 });
   const retry = path + "/{group}/retry";
   await call("POST", retry, { values: [group.id], content: { fresh: true, cursor: null } });
   await call("GET", root + "/tasks/{id}", { values: [group.example.id] });
