@@ -48,6 +48,10 @@ response get_silence(service& s, const request& x) {
 }
 
 response store_silence(service& s, const request& x, std::string name) {
+  error_list errors;
+  auto with_matches = true;
+  if (!x.parameters.read_boolean("matches", with_matches, errors))
+    return error_response(errors);
   silence what;
   const auto read = [&, time = now()](const input& in) {
     const auto is_complete = read_members(in, {{fields::silence_fields(), what}}, time);
@@ -60,7 +64,7 @@ response store_silence(service& s, const request& x, std::string name) {
     return std::move(*error);
   what.by = author(x.who, std::move(what.by));
   const auto stored = put_definition(s, x, put_silence_request{std::move(name), std::move(what)});
-  return silence_response(stored, stored ? silence_scope::read(s) : std::nullopt);
+  return silence_response(stored, stored && with_matches ? silence_scope::read(s) : std::nullopt);
 }
 
 response put_silence(service& s, const request& x) { return store_silence(s, x, x.values.front()); }
@@ -76,6 +80,9 @@ response remove_silence(service& s, const request& x) {
 } // namespace
 
 std::vector<route> silence_routes() {
+  const auto matches =
+    in_query("matches", "boolean", "Add what the silence applies to, and warnings. This reads every monitor.")
+      .by_default("true");
   std::vector<route> rows{
     route{"GET", "/api/overwatch/silences", needs::viewer, list_silences}
       .named("listSilences", "List silences")
@@ -84,6 +91,7 @@ std::vector<route> silence_routes() {
     route{"POST", "/api/overwatch/silences", needs::operator_, add_silence}
       .named("addSilence", "Create a silence")
       .details("Suppresses alert notifications; monitors keep running. The name is generated.")
+      .takes(matches)
       .needs_body("NewSilence")
       .example("window", R"({"monitor": "web*", "reason": "upgrade", "by": "ann", "ends_at": "+2h"})")
       .example("weekly", R"({"monitor": "*", "reason": "maintenance window", "hours": [{"days": ["sun"],
@@ -99,7 +107,7 @@ std::vector<route> silence_routes() {
     route{"PUT", "/api/overwatch/silences/{name}", needs::operator_, definition_handler<put_silence>}
       .ignores_reply_fields()
       .named("putSilence", "Create or replace a silence")
-      .takes({dry_run_parameter(), if_match_parameter(), if_none_match_parameter()})
+      .takes({dry_run_parameter(), if_match_parameter(), if_none_match_parameter(), matches})
       .needs_body("NewSilence")
       .example("window", R"({"monitor": "web*", "reason": "upgrade", "by": "ann", "ends_at": "+2h"})")
       .example("weekly", R"({"monitor": "*", "reason": "maintenance window", "hours": [{"days": ["sun"],

@@ -97,6 +97,16 @@ bool silence_affects(const silence& x, const monitor_record& monitor) {
          (silences_whole_monitors(x) || std::any_of(monitor.resources.begin(), monitor.resources.end(), fits));
 }
 
+bool is_same_maintenance(const public_maintenance& x, const public_maintenance& y) {
+  const auto is_same_window = [](const time_window& a, const time_window& b) {
+    return a.days == b.days && a.from == b.from && a.to == b.to;
+  };
+  return x.starts_at == y.starts_at && x.ends_at == y.ends_at && x.message == y.message && x.active == y.active &&
+         x.time_zone == y.time_zone &&
+         std::equal(x.hours.begin(), x.hours.end(), y.hours.begin(), y.hours.end(), is_same_window);
+}
+
+// The web UI saves one silence for each monitor of a maintenance. They become one entry.
 void add_public_maintenance(public_status& out, const silence_record& record,
                             const std::vector<monitor_record>& published) {
   const auto& x = record.what;
@@ -113,8 +123,17 @@ void add_public_maintenance(public_status& out, const silence_record& record,
     if (record.active && silences_whole_monitors(x))
       out.services[i].state = public_state::maintenance;
   }
-  if (!entry.services.empty())
+  if (entry.services.empty())
+    return;
+  const auto same = std::find_if(out.maintenance.begin(), out.maintenance.end(),
+                                 [&](const auto& other) { return is_same_maintenance(other, entry); });
+  if (same == out.maintenance.end()) {
     out.maintenance.push_back(std::move(entry));
+    return;
+  }
+  for (auto& name : entry.services)
+    if (std::find(same->services.begin(), same->services.end(), name) == same->services.end())
+      same->services.push_back(std::move(name));
 }
 
 template <class Value>

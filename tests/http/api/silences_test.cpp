@@ -76,4 +76,9 @@ TEST_F(SilencesTest, ReportWhatTheyMatchAndWarnIfItIsNothing) {
   EXPECT_PRED2(has, added(R"("monitor":"wbe")"), "matches no monitor");
   EXPECT_PRED2(has, added(R"("monitor":"web","metric":"latncy")"), "matches no monitor");
   EXPECT_PRED2(has, call("GET", "/silences?matches=true").body, R"("count":0)");
+  const auto* body = R"({"monitor":"wbe","reason":"r","ends_at":"+1h"})";
+  const auto plain = call("PUT", "/silences/plain?matches=false", body);
+  EXPECT_EQ(plain.status, 200);
+  EXPECT_FALSE(has(plain.body, "matches"));
+  EXPECT_EQ(error_field(call("POST", "/silences?matches=few", body)), "matches");
 }

@@ -140,6 +140,18 @@ TEST_F(PublicStatusTest, OnlyAnActivePublicSilenceOfTheWholeMonitorReplacesAnOut
   EXPECT_EQ(status().maintenance.back().message, "upgrade");
 }
 
+TEST_F(PublicStatusTest, SilencesWithTheSameMessageAndTimesAreOneMaintenance) {
+  auto wiki = monitor;
+  wiki.name = "wiki";
+  wiki.definition.options = {{"public-name", "Wiki"}};
+  for (const auto* pattern : {"web", "wiki", "w*"})
+    add_silence("public: upgrade").what.monitor = pattern;
+  add_silence("public: upgrade").what.starts_at = time;
+  const auto all = public_status_of({monitor, wiki}, alerts, silences, time).maintenance;
+  ASSERT_EQ(all.size(), 2U);
+  EXPECT_THAT(all.front().services, testing::ElementsAre("Shop", "Wiki"));
+}
+
 TEST_F(PublicStatusTest, DaysWithoutSamplesHaveNoUptimeAndDowntimeIsNeverRoundedAway) {
   public_service x;
   const auto start = public_history_start(time);
