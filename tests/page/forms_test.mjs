@@ -120,7 +120,8 @@ for (const { noun, list, body, fill = {}, create = `${list}?new=1`, edit = `${li
 test("a silence is created with a local end time, and editing detects a concurrent change", async () => {
   await visit("#/health/silences");
   await press("New silence");
-  for (const [name, value] of Object.entries({ node: "db-*", ends_at: "2030-06-01 12:00", reason: "upgrade" })) await field(name).fill(value);
+  await page.getByText("Advanced", { exact: true }).click();
+  for (const [name, value] of Object.entries({ node: "db-*", ends_at: "2030-06-01T12:00", reason: "upgrade" })) await field(name).fill(value);
   await press("Create silence");
   await page.getByRole("link", { name: "Edit" }).click();
   await field("reason").fill("mine");
@@ -134,7 +135,9 @@ test("a silence is created with a local end time, and editing detects a concurre
 test("a silence can be planned for later, and reports that it matches nothing", async () => {
   await visit("#/health/silences");
   await press("New silence");
-  for (const [name, value] of Object.entries({ schedule: "ofsite", starts_at: "2030-06-01 22:00", ends_at: "1h30m", reason: "move" })) await field(name).fill(value);
+  await page.getByText("Advanced", { exact: true }).click();
+  for (const [name, value] of Object.entries({ schedule: "ofsite", starts_at: "2030-06-01T22:00", ends_at: "2030-06-01T23:30", reason: "move" })) await field(name).fill(value);
+  await page.getByRole("status", { name: "Preview" }).getByText("Nothing matches now.").waitFor();
   await press("Create silence");
   await page.getByRole("row").filter({ hasText: "Schedule: ofsite" }).getByText("matches nothing").waitFor();
   const silence = (await site.call("GET", "silences")).silences.find((x) => x.reason === "move");

@@ -42,6 +42,7 @@ async function fillOperations() {
   await put("receivers/infrastructure_oncall", { kind: "slack", paused: true, options: { url: "https://hooks.example.org/services/T0/B0/x", from: "critical", tags: "production" } });
   await put("silences/kernel_upgrade", { monitor: "customer_*", reason: "Kernel upgrade of the database servers", by: "ann", starts_at: "+2h", ends_at: "+4h" });
   await put("silences/weekly", { monitor: "misspelt", reason: "Maintenance window", hours: [{ days: ["sun"], from: "02:00", to: "04:00" }], time_zone: "Europe/Berlin" });
+  for (const monitor of ["checkout_frontend", "postgres_basebackup"]) await put(`silences/move-${monitor}`, { monitor, reason: "Move to the new rack", starts_at: "+3d", ends_at: "+4d" });
   await put("keys/pricing/exchange_rates", { value: '{"EUR": 1, "USD": 1.08}' });
   await site.call("POST", "access/keys", { name: "continuous_deployment", role: "operator" });
   await Worker.attach(site, { regenerate_product_thumbnails: 2 }, "thumbnailer-frankfurt-1");
@@ -135,6 +136,8 @@ test("no view cuts off a control or breaks a name", async () => {
   await look(page, site, views.silences);
   await page.getByRole("button", { name: "New silence" }).click();
   await page.getByRole("button", { name: "Recurring" }).click();
+  await page.getByRole("checkbox", { name: "production" }).check();
+  await page.getByText("Advanced", { exact: true }).click();
   found.push(...(await faultsAtEachWidth("silence-new")));
   await page.keyboard.press("Escape");
   deepStrictEqual(found, []);

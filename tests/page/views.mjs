@@ -30,6 +30,7 @@ export const viewsOf = (here) => ({
     metrics: "#/health/metrics",
     logs: "#/health/logs",
     alerts: "#/health/alerts",
+    "alerts-between": "#/health/alerts?from=2020-01-01T00:00:00Z&to=2100-01-01T00:00:00Z",
     monitor: "#/health/monitors/system",
     "monitor-new": "#/health/new-monitor",
     silences: "#/health/silences",

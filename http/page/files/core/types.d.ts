@@ -115,6 +115,28 @@ export interface Resource {
   readings: {name: string; value: number | null; status: string}[];
 }
 
+export interface Monitor {
+  name: string;
+  kind: string;
+  status: string;
+  paused: boolean;
+  created_at: string | null;
+  resources: Resource[];
+}
+
+/** An entry of a schedule's history. */
+export interface Run { time: string; outcome: 'submitted' | 'missed' | 'skipped' | 'waiting' | 'refused'; status: string | null }
+
+export interface Schedule {
+  name: string;
+  cron: string | null;
+  paused: boolean;
+  next: string | null;
+  task: {tags?: string[]};
+  last_run: Run | null;
+  history?: Run[];
+}
+
 export interface Edge {
   name: string;
   status: 'online' | 'offline' | 'overdue';

@@ -147,16 +147,18 @@ export function Dialog({title, onClose, children, wide}) {
       <button class="plain end" aria-label="Close" onClick=${onClose}>✕</button></header>${children}</div></dialog>`;
 }
 
+/** Lets the browser save `text` as a file. */
+export function saveFile(name, text, type) {
+  const link = Object.assign(document.createElement('a'), {href: URL.createObjectURL(new Blob([text], {type})), download: name});
+  link.click();
+  URL.revokeObjectURL(link.href);
+}
+
 /** JSON as people read it; long ones at first in part, the rest as a file. */
 export function Json({value, name = 'value'}) {
   const most = 64 * 1024;
   const text = typeof value === 'string' ? value : JSON.stringify(value, null, 2) ?? '';
-  const file = () => {
-    const link = Object.assign(document.createElement('a'), {
-      href: URL.createObjectURL(new Blob([text], {type: 'application/json'})), download: `${name}.json`});
-    link.click();
-    URL.revokeObjectURL(link.href);
-  };
+  const file = () => saveFile(`${name}.json`, text, 'application/json');
   return html`<pre tabindex="0">${text.slice(0, most)}</pre>
     <p class="row"><${Copy} text=${text} />${text.length > most &&
       html`<button onClick=${file}>Download all (${Math.ceil(text.length / 1024)} KB)</button>`}</p>`;

@@ -1,15 +1,16 @@
 // Alerts: the list, and one alert with its timeline.
 import {get, post} from '../core/api.js';
 import {alertTitle} from '../core/format.js';
-import {Notice, PageHeader, Panel} from '../core/layout.js';
+import {Empty, Notice, PageHeader, Panel} from '../core/layout.js';
 import {useMay} from '../core/me.js';
 import {link} from '../core/route.js';
 import {length, useZone} from '../core/time.js';
 import {Action, html, Loaded, say, Status, Table, Time, useData} from '../core/ui.js';
+import {AlertFilters, allStates} from './alert_filters.js';
 import {wallTime} from './inputs.js';
-import {Choices, linkWith, Show} from './parts.js';
+import {DateTime, linkWith} from './parts.js';
 import {Range, rangeOf, Series} from './series.js';
-import {NewSilence} from './silences.js';
+import {SilenceButton} from './silences.js';
 import {rank, useStill} from './values.js';
 
 const live = {wants: (x) => x.kind.startsWith('alert_'), every: 30000};
@@ -21,13 +22,9 @@ function Buttons({alert, reload, primary}) {
     say(text);
     reload();
   };
-  const silence = (close) => html`<${NewSilence} first=${{resource_type: alert.resource_type, resource_id: alert.resource_id, metric: alert.metric}} done=${() => {
-    close();
-    reload();
-  }} />`;
   return html`<span class="row">${alert.state === 'open' && html`
       <${Action} class=${primary ? 'main' : ''} act=${act('ack', 'Alert acknowledged')} title="Stops reminders and escalation, unless the severity rises">Acknowledge</${Action}>`}
-    <${Show} button="Silence…" title="New silence">${silence}</${Show}>
+    <${SilenceButton} button="Silence…" title="New silence" first=${{resource_type: alert.resource_type, resource_id: alert.resource_id, metric: alert.metric}} reload=${reload} />
     <${Action} act=${act('resolve', 'Alert resolved')} ask=${{text: 'Resolve this alert?', detail: 'It is raised again if it gets worse, if another run fails or is missed, or if it still fails after 24 hours.', yes: 'Resolve'}}>Resolve</${Action}></span>`;
 }
 
@@ -40,15 +37,15 @@ const shownOutages = 5;
 
 function Outages({alert}) {
   const all = outagesOf(alert);
-  return html`${all.slice(0, shownOutages).map((x) => html`<div class="outage"><${Time} value=${x.started_at} />${' '}<span class="quiet">${
+  return html`${all.slice(0, shownOutages).map((x) => html`<div class="outage"><${DateTime} value=${x.started_at} />${' '}<span class="quiet">${
     x.resolved_at ? `lasted ${length(secondsOf(x))}` : `open for ${length(secondsOf(x))}`}</span></div>`)}${all.length > shownOutages && html`
     <a class="small" href=${link(['health', 'alerts', alert.id])}>${all.length - shownOutages} earlier</a>`}`;
 }
 
-export function AlertList({alerts, reload}) {
+export function AlertList({alerts, reload, none = 'No alerts match these filters.'}) {
   const {rows, hold} = useStill(alerts, (x) => ({...x, state: 'resolved'}));
   const may = useMay('operator');
-  return html`<div ...${hold}><${Table} label="Alerts" rows=${rows} none="No alerts match these filters." columns=${[
+  return html`<div ...${hold}><${Table} label="Alerts" rows=${rows} none=${none} columns=${[
     {name: 'Alert', sort: alertTitle, of: (x) => html`<a href=${link(['health', 'alerts', x.id])}>${alertTitle(x)}</a>${
       x.held_by && html`<div class="quiet small">${suppression(x)}</div>`}`},
     {name: 'Severity', class: 'bare', sort: rank, of: (x) => html`<${Status} value=${x.severity} />`},
@@ -59,17 +56,17 @@ export function AlertList({alerts, reload}) {
   ]} /></div>`;
 }
 
-const states = [['', 'Active'], ['open', 'Open'], ['acknowledged', 'Acknowledged'], ['resolved', 'Resolved'], ['open,acknowledged,resolved', 'All']];
-
 export function Alerts({path, query}) {
   const asked = Object.fromEntries(query);
+  const zone = useZone();
   const found = useData((signal) => get('alerts', {limit: 50, ...asked}, signal), [query.toString()], live);
-  return html`<div class="toolbar"><${Choices} path=${path} query=${query} name="state" label="State" options=${states} />
-      ${['monitor', 'resource_type', 'resource_id'].filter((x) => asked[x]).map((x) => html`<a class="chip on" title="Remove this filter"
-        href=${linkWith(path, query, {[x]: '', cursor: ''})}>${x.replace('_', ' ')}: ${asked[x]} ✕</a>`)}</div>
-    <${Loaded} of=${found}>${found.data && html`<${AlertList} key=${`${query} ${found.loading}`} alerts=${found.data.alerts} reload=${found.reload} />
+  const none = asked.q && !asked.state ? html`<${Empty} title="No active alerts match this search."><a href=${linkWith(path, query, {state: allStates})}>Search resolved alerts too</a></${Empty}>` : undefined;
+  return html`<${AlertFilters} path=${path} query=${query} />
+    <${Loaded} of=${found}>${found.data && html`<${AlertList} key=${`${query} ${found.loading}`} alerts=${found.data.alerts} reload=${found.reload} none=${none} />
       <p class="row">${asked.cursor && html`<a class="button" href=${linkWith(path, query, {cursor: ''})}>Newest</a>`}
-      ${found.data.next && html`<a class="button" href=${linkWith(path, query, {cursor: found.data.next})}>Older</a>`}</p>`}</${Loaded}>`;
+      ${found.data.next && html`<a class="button" href=${linkWith(path, query, {cursor: found.data.next})}>Older</a>`}</p>
+      <p class="quiet small">Resolved alerts are kept for 30 days, and at most 10,000 of them. Times are in ${zone}. An alert starts and ends when a check confirms the change,
+        ${' '}so it can lag by the monitor's interval and confirmations.</p>`}</${Loaded}>`;
 }
 
 // For each step of a timeline: the status that it looks like, and its label.
@@ -116,8 +113,8 @@ export function Alert({name: id, path, query}) {
       return html`<li><time datetime=${y.time}>${wallTime(y.time, zone)}</time><span><strong><${Status} plain value=${status} word=${label} /></strong>${
         y.by && ` by ${y.by}`}${y.text && `: ${y.text}`} ${y.task && html`<a href=${link(['tasks', y.task])}>View task</a>`}</span></li>`;
     })}</ol></${Panel}>
-    <${Panel} title="Details"><dl class="facts"><dt>Started</dt><dd><${Time} value=${x.started_at} /></dd>
-      ${x.resolved_at && html`<dt>Resolved</dt><dd><${Time} value=${x.resolved_at} /></dd>`}
+    <${Panel} title="Details"><dl class="facts"><dt>Started</dt><dd><${DateTime} value=${x.started_at} /></dd>
+      ${x.resolved_at && html`<dt>Resolved</dt><dd><${DateTime} value=${x.resolved_at} /></dd>`}
       <dt>Duration</dt><dd>${length(secondsOf(x))}${!x.resolved_at && ' so far'}</dd>
       ${x.reopens_at && html`<dt>Raised again</dt><dd><${Time} value=${x.reopens_at} /> if it still fails, or as soon as it gets worse</dd>`}
       ${x.monitor && html`<dt>Monitor</dt><dd><a href=${link(['health', 'monitors', x.monitor])}>${x.monitor}</a></dd>`}

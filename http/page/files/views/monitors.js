@@ -9,16 +9,17 @@ import {AlertList} from './alerts.js';
 import {apiPath, breadcrumb, Delete, Editor} from './editor.js';
 import {exactDuration, labelLines} from './inputs.js';
 import {MonitorForm, monitorKinds, Problem} from './monitor_form.js';
+import {Outages} from './outages.js';
 import {Choices, linkWith, matches, Named, Search} from './parts.js';
 import {Notified} from './routing.js';
 import {Range, rangeOf, Series} from './series.js';
+import {useMaintenance} from './silences.js';
 import {HeartbeatBar, mainReadings, periods, Trend, uptimeText} from './uptime.js';
-import {amount, rank, unitOf, Value, word, worstFirst} from './values.js';
+import {amount, rank, tagsOf, unitOf, Value, word, worstFirst} from './values.js';
 
 const kind = {noun: 'monitor', title: 'Monitors', list: ['health', 'monitors']};
 const statusOf = (x) => (x.paused ? 'paused' : x.status);
 const kindOf = (x) => monitorKinds[x.kind]?.[0] ?? x.kind;
-const tagsOf = (x) => x.options?.tags?.match(/[^, \t]+/g) ?? [];
 const ofAlerts = (event) => event.kind.startsWith('alert_');
 const uptimeTone = (value) => (typeof value !== 'number' || value >= 99 ? undefined : value >= 90 ? 'warn' : 'bad');
 
@@ -110,6 +111,7 @@ export function Monitor({name, path, query}) {
   const found = useData((signal) => getTagged(at, signal), [name], {every: 5000, wants: ofAlerts});
   const alerts = useData((signal) => get('alerts', {monitor: name, state: 'open,acknowledged,resolved', limit: 5}, signal), [name], {every: 30000, wants: ofAlerts});
   const [result, setResult] = useState(null);
+  const maintenance = useMaintenance(`monitor/${name}`);
   const may = useMay('operator');
   const {value: x, tag} = found.data ?? {};
   const togglePause = async () => {
@@ -122,10 +124,10 @@ export function Monitor({name, path, query}) {
   return html`<${PageHeader} title=${name} parent=${breadcrumb(kind)} badge=${x && html`<${Status} value=${statusOf(x)} />`}
       meta=${x && [kindOf(x), x.target, x.description].filter(Boolean).join(' · ')}>
     ${may && x && html`${x.kind !== 'heartbeat' && html`<${Action} act=${async () => setResult(await post('monitors/test', {name}))}>Check now</${Action}>`}
-      <${Action} act=${togglePause}>${x.paused ? 'Resume' : 'Pause'}</${Action}><a class="button" href=${link(['health', 'new-monitor'], {like: name})}>Edit</a>
+      <${Action} act=${togglePause}>${x.paused ? 'Resume' : 'Pause'}</${Action}>${maintenance.button}<a class="button" href=${link(['health', 'new-monitor'], {like: name})}>Edit</a>
       <${Delete} kind=${kind} name=${name} tag=${tag} detail="Its alerts are resolved." />`}</${PageHeader}>
     <${Loaded} of=${found}>${x && html`<div class="stack">${!x.paused && html`<${Problems} resources=${x.resources} />`}
-    <${Notified} noun="monitor" receivers=${x.receivers} />
+    ${maintenance.notice}<${Notified} noun="monitor" receivers=${x.receivers} />
     <${Panel} title="Availability" actions=${html`<div class="toolbar bare"><${Choices} path=${path} query=${query} name="period" label="Period of the bars"
         options=${periods.map(([value, title]) => [value, title])} /></div>`}>
       <div class="wide-strip"><${HeartbeatBar} monitor=${x} period=${query.get('period') || ''} slots=${query.get('period') === '30d' ? 60 : 48} ends /></div></${Panel}>
@@ -134,6 +136,7 @@ export function Monitor({name, path, query}) {
       <${Stat} label="Last check" value=${html`<${Time} value=${checked} />`} hint=${expectedText(x)} /></div>
     ${x.ping_path && html`<${PingUrl} monitor=${x} />`}
     ${x.heartbeat && html`<${Pings} heartbeat=${x.heartbeat} />`}
+    <${Outages} monitor=${x} path=${path} query=${query} />
     <${Charts} monitor=${x} path=${path} query=${query} />
     ${alerts.data?.alerts.length > 0 && html`<${Panel} title="Recent alerts" flush
       actions=${html`<a href=${link(['health', 'alerts'], {monitor: name, state: 'open,acknowledged,resolved'})}>All alerts</a>`}>

@@ -1,5 +1,5 @@
 // @ts-check
-// The start page: what needs attention, how the queue is doing, the task types, and the fullest resources.
+// The start page: what needs attention, whether everything is up, how the queue is doing, the task types, and the fullest resources.
 import {get, post} from '../core/api.js';
 import {Meter} from '../core/charts.js';
 import {count, percent, plural} from '../core/format.js';
@@ -11,11 +11,12 @@ import {length} from '../core/time.js';
 import {Action, Copy, html, Loaded, Status, Table, useData} from '../core/ui.js';
 import {Attention} from './overview_attention.js';
 import {QueueCharts} from './overview_charts.js';
+import {StatusBoard, useStatuses} from './overview_status.js';
 import {ReceiverNotice} from './receiver_notice.js';
 import {amount, useStill} from './values.js';
 
 /** @import {Column} from '../core/table.js' */
-/** @import {Data, FailurePage, Resource, Stats, ViewProps} from '../core/types.js' */
+/** @import {Data, FailurePage, Monitor, Resource, Stats, ViewProps} from '../core/types.js' */
 /**
  * @typedef {object} TypeRow
  * @property {string} id the task type
@@ -111,9 +112,8 @@ function Highest({title, resources, types, metric, limit}) {
   })}</ol>`;
 }
 
-function Resources() {
-  /** @type {Data<{monitors: {resources: Resource[]}[]}>} */
-  const found = useData((signal) => get('monitors', {}, signal), [], {every: 15000});
+/** @param {{found: Data<{monitors: Monitor[]}>}} props */
+function Resources({found}) {
   const resources = found.data?.monitors.flatMap((monitor) => monitor.resources) ?? [];
   return html`<${Panel} title="Resources" actions=${html`<a href=${link(['health'])}>Health</a>`}><${Loaded} of=${found}>
     <${Highest} title="Fullest disks" resources=${resources} types=${['disk', 'filesystem']} metric="used_percent" limit=${4} />
@@ -138,12 +138,14 @@ function FirstTask() {
 /** @param {ViewProps} props */
 export default function Overview({query}) {
   const found = useData(loadTypes, [], {every: 5000});
+  const statuses = useStatuses();
   const {stats, types = [], fresh} = found.data ?? {};
   const ended = stats ? stats.total_completed + stats.total_failed : 0;
   const summary = stats && [plural(stats.total_submitted, 'task'), `${count(stats.currently_running)} running`,
     ended > 0 && `success rate ${percent(100 * stats.total_completed / ended)}`].filter(Boolean).join(' · ');
   return html`<${PageHeader} title="Overview" badge=${html`<span class="quiet">${summary}</span>`} />
-    <div class="stack"><${ReceiverNotice} withGaps /><${Attention} types=${types} reloadTypes=${found.reload} />
+    <div class="stack"><${ReceiverNotice} withGaps /><${Attention} types=${types} reloadTypes=${found.reload} onChange=${statuses.reload} />
+      <${StatusBoard} ...${statuses} />
       <${Loaded} of=${found}>${fresh && html`<${FirstTask} />`}${Boolean(stats?.total_submitted) && html`<${QueueCharts} range=${query.get('range')} />`}
-        <div class="with-aside"><${TaskTypes} types=${types} reload=${found.reload} /><${Resources} /></div></${Loaded}></div>`;
+        <div class="with-aside"><${TaskTypes} types=${types} reload=${found.reload} /><${Resources} found=${statuses.monitors} /></div></${Loaded}></div>`;
 }

@@ -5,7 +5,7 @@ import {alertTitle, count, failureTitle, plural} from '../core/format.js';
 import {Loading, Panel} from '../core/layout.js';
 import {useMay} from '../core/me.js';
 import {link} from '../core/route.js';
-import {Action, html, Status, Time, useData} from '../core/ui.js';
+import {Action, html, Status, Time, useData, useEffect, useRef} from '../core/ui.js';
 import {exactDuration} from './inputs.js';
 import {ResumeWorkflow, RetryGroup} from './task_actions.js';
 import {loadPausedTenants, ResumeTenant} from './tenants.js';
@@ -68,7 +68,7 @@ async function alerts(signal) {
 /** @type {Source} */
 async function failures(signal) {
   /** @type {FailurePage} */
-  const page = await get('failures', {limit: perSource}, signal);
+  const page = await get('failures', {limit: perSource, hide_recovered: true}, signal);
   return firstOf(page.groups.map((group) => ({
     id: group.id, status: group.retrying === group.count ? 'retrying' : 'failed',
     kind: Object.entries({failed: group.count - group.held, held: group.held}).filter(([, n]) => n > 0)
@@ -124,10 +124,16 @@ const stalledTypes = (types, may) => firstOf(types.filter((type) => type.queued 
   action: (done) => may && type.paused && html`<${Action} class="small"
     act=${() => post(`task-types/${encodeURIComponent(type.id)}/resume`).then(done)}>Resume</${Action}>`})), link(['nodes', 'pools']), 'stalled task type');
 
-/** @param {{types: TypeRow[], reloadTypes: () => void}} props */
-export function Attention({types, reloadTypes}) {
+/** `onChange` is called when problems come or go. @param {{types: TypeRow[], reloadTypes: () => void, onChange: () => void}} props */
+export function Attention({types, reloadTypes, onChange}) {
   /** @type {Data<Findings[]>} */
   const found = useData(loadFindings, [], {every: 10000, wants: (event) => event.kind === 'alert_raised' || event.kind === 'alert_resolved'});
+  const ids = found.data?.flatMap(({problems}) => problems.map(({id}) => id)).join();
+  const before = useRef(ids);
+  useEffect(() => {
+    if (before.current !== undefined && before.current !== ids) onChange();
+    before.current = ids;
+  }, [ids]);
   const findings = [...found.data ?? [], stalledTypes(types, useMay('operator'))];
   const done = () => {
     found.reload();

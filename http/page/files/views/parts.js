@@ -4,6 +4,7 @@ import {useCommands} from '../core/commands.js';
 import {count} from '../core/format.js';
 import {Empty, PageHeader, Tabs} from '../core/layout.js';
 import {go, link} from '../core/route.js';
+import {full, useZone} from '../core/time.js';
 import {Action, Dialog, Field, html, say, Status, useData, useState} from '../core/ui.js';
 import {Form, Select} from './form.js';
 
@@ -46,6 +47,13 @@ export const Choices = ({path, query, name, label, options}) => html`<nav class=
 /** A row's name as a link, with a line below it. */
 export const Named = ({href, name, detail}) => html`<div class="named">${href ? html`<a href=${href}>${name}</a>` : html`<strong>${name}</strong>`}${
   detail && html`<div class="quiet small">${detail}</div>`}</div>`;
+
+/** A date and a time to the minute, in the selected zone. A narrow column breaks only between the two. */
+export function DateTime({value, weekday}) {
+  const text = full(value, useZone());
+  const day = weekday ? `${new Date(text.slice(0, 10)).toUTCString().slice(0, 3)} ` : '';
+  return html`<time class="date" datetime=${new Date(value).toISOString()} title=${text}><span>${day}${text.slice(0, 10)}</span> ${text.slice(11, 16)}</time>`;
+}
 
 /** The end of a form from `useForm`: its remaining errors and its buttons. */
 export const Submit = ({form, label, back, children}) => html`<div>${form.problem}<div class="row">

@@ -1,6 +1,5 @@
 // Schedules with their recent outcomes and upcoming runs.
 import {get, getTagged, post} from '../core/api.js';
-import {Strip} from '../core/charts.js';
 import {percent, plural} from '../core/format.js';
 import {Empty, Notice, PageHeader, Panel, Stat} from '../core/layout.js';
 import {useMay} from '../core/me.js';
@@ -13,6 +12,8 @@ import {exactDuration, wallTime} from './inputs.js';
 import {Choices, matches, Named, Search} from './parts.js';
 import {Notified} from './routing.js';
 import {missedPolicies, overlapPolicies, ScheduleForm} from './schedule_form.js';
+import {failureOf, outcomeOf, Runs, stateOf} from './schedule_runs.js';
+import {useMaintenance} from './silences.js';
 import {TemplateFacts} from './template.js';
 
 const kind = {noun: 'schedule', title: 'Schedules', list: ['plans', 'schedules']};
@@ -21,29 +22,10 @@ const stripRuns = 20;
 const inWords = (x) => (x.cron ? describeCron(x.cron) || x.cron : `Every ${exactDuration(x.interval)}`);
 const expression = (x) => x.cron && html`<code>${x.cron}</code> ${x.time_zone}`;
 
-// Only a task that completed is green. A submitted run has no outcome yet.
-const outcomes = {submitted: ['running', 'in progress'], missed: ['degraded', 'missed'], skipped: ['skipped', 'skipped'],
-  waiting: ['waiting', 'waiting'], refused: ['failed', 'rejected']};
-const outcomeOf = (run) => (run.status ? [run.status === 'unknown' ? 'no_data' : run.status, run.status] : outcomes[run.outcome]);
 const Outcome = ({run}) => html`<${Status} value=${outcomeOf(run)[0]} word=${outcomeOf(run)[1]} />`;
 
-/** The newest run that completed, failed or was rejected, if it did not complete. */
-function failureOf(x) {
-  const newest = [...x.history ?? [], x.last_run].find((run) => run && ['completed', 'failed'].includes(outcomeOf(run)[0]));
-  return newest?.status === 'completed' ? undefined : newest;
-}
-
 const states = {failing: 'failed', active: 'healthy', paused: 'paused', ended: 'cancelled'};
-const stateOf = (x) => (x.paused ? 'paused' : failureOf(x) ? 'failing' : x.next || x.cron === '@reboot' ? 'active' : 'ended');
 const State = ({of: x}) => html`<${Status} value=${states[stateOf(x)]} word=${stateOf(x)} />`;
-
-function Runs({schedule: x, slots}) {
-  const zone = useZone();
-  const runs = (x.history ?? []).slice(0, slots);
-  const failed = runs.filter((run) => outcomeOf(run)[0] === 'failed').length;
-  return html`<${Strip} slots=${slots} label=${`${plural(runs.length, 'recent run')}, ${failed} failed`} items=${runs.reverse().map((run) => ({
-    status: outcomeOf(run)[0], title: `${wallTime(run.time, zone)}: ${outcomeOf(run)[1]}`}))} />`;
-}
 
 function Buttons({schedule: x, done, look}) {
   const act = (what, text) => async () => {
@@ -74,17 +56,18 @@ function Details({name}) {
     const [{value, tag}, next] = await Promise.all([getTagged(apiPath(kind, name), signal), get(`${apiPath(kind, name)}/next`, {count: 5}, signal)]);
     return {x: value, tag, slots: next.slots};
   }, [name], {every: 5000, wants: (e) => e.task?.origin?.id === name && !['task_log', 'task_progress'].includes(e.kind)});
+  const maintenance = useMaintenance(`schedule/${name}`);
   const {x, tag, slots} = all.data || {};
   const failure = x && failureOf(x);
   const policy = (all, value) => all.find(([key]) => key === value)[1];
   return html`<${PageHeader} title=${name} parent=${breadcrumb(kind)} badge=${x && html`<${State} of=${x} />`}
       meta=${x && [inWords(x) + (x.cron ? ` (${x.time_zone})` : ''), x.description].filter(Boolean).join(' · ')}>
-    ${may && x && html`<${Buttons} schedule=${x} done=${all.reload} /><a class="button" href=${link([...kind.list, name], {edit: 1})}>Edit</a>
+    ${may && x && html`<${Buttons} schedule=${x} done=${all.reload} />${maintenance.button}<a class="button" href=${link([...kind.list, name], {edit: 1})}>Edit</a>
       <${Delete} kind=${kind} name=${name} tag=${tag} detail="Its tasks are kept." />`}</${PageHeader}>
     <${Loaded} of=${all}>${x && html`<div class="stack">
     ${failure && html`<${Notice} tone="bad"><p><strong>The last run ${failure.status ? 'failed' : 'was rejected'}:</strong> ${failure.error || failure.note}${' '}
       ${failure.task && failure.status && html`<a href=${link(['tasks', failure.task])}>View output</a>`}</p></${Notice}>`}
-    <${Notified} noun="schedule" receivers=${x.receivers} />
+    ${maintenance.notice}<${Notified} noun="schedule" receivers=${x.receivers} />
     <${Numbers} schedule=${x} />
     <div class="split"><${Panel} title="History" flush actions=${html`<a href=${link(['tasks'], {origin: 'schedule', origin_id: name})}>All tasks</a>`}>
       ${x.history.length > 0 && html`<div class="wide-strip inset"><${Runs} schedule=${x} slots=${50} /></div>`}

@@ -57,6 +57,9 @@ export const worst = (all) => (all.length ? order[Math.min(...all.map(rank))] : 
 export const isOfVehicle = (name) => (x) => x.resource_type === 'vehicle' && (x.resource_id.startsWith(`${name}:`) // an edge node of this name
   || [name, `${x.node}:${name}`].some((id) => x.resource_id === id || x.resource_id.startsWith(`${id}/`)));
 
+/** A monitor's tags. */
+export const tagsOf = (x) => x.options?.tags?.match(/[^, \t]+/g) ?? [];
+
 /** The resources of these monitors. Those of a paused monitor have the status `paused`, because their last one is stale. */
 export const resourcesOf = (monitors) => monitors.flatMap((x) => (x.paused ? x.resources.map((y) => ({...y, status: 'paused'})) : x.resources));
 

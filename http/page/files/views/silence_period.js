@@ -1,0 +1,70 @@
+// @ts-check
+// The fields for when a silence applies: the browser's date fields, in the zone that the menu selects, and recurring hours.
+import {currentZone, length} from '../core/time.js';
+import {Field, html, useState} from '../core/ui.js';
+import {readTime, wallTime} from './inputs.js';
+import {ZoneField} from './parts.js';
+
+/** @import {Silence} from './maintenance.js' */
+
+const hourMs = 3_600_000;
+const usualHours = [1, 2, 4, 24, 168];
+
+/**
+ * `fields(wrong)` renders the period, `text` describes it, and `read(sent)` returns it. Further time windows of `old` are kept.
+ * @param {Partial<Silence>} old
+ */
+export function usePeriod(old) {
+  const [zone] = useState(currentZone);
+  const fieldText = (/** @type {string | number} */ time) => wallTime(time, zone).slice(0, 16).replace(' ', 'T');
+  const [shown] = useState(() => ({start: fieldText(old.starts_at ?? Date.now()), end: old.ends_at ? fieldText(old.ends_at) : ''}));
+  const [recurring, setRecurring] = useState(Boolean(old.hours?.length));
+  const [start, setStart] = useState(shown.start);
+  // A number is a duration, so the end follows the start until the user enters it.
+  const [ending, setEnding] = useState(/** @type {string | number} */ (old.starts_at ? shown.end : 2 * hourMs));
+  const [window, ...others] = old.hours ?? [];
+  const isNow = !start || (start === shown.start && !old.starts_at);
+  const timeOf = (/** @type {string} */ text) => {
+    try {
+      return Date.parse(readTime(text, '', zone));
+    } catch { // it is reported when the form is sent
+      return Number.NaN;
+    }
+  };
+  const begin = isNow ? Date.now() : timeOf(start);
+  const end = typeof ending === 'string' ? ending : Number.isNaN(begin) ? '' : fieldText(begin + ending);
+  const lasting = typeof ending === 'number' ? ending : timeOf(end) - begin;
+
+  // "Now" and a duration from now go by the node's clock. An unchanged time keeps its seconds.
+  const read = (/** @type {Record<string, string>} */ sent) => {
+    const from = isNow ? undefined : start === shown.start ? old.starts_at : readTime(start, 'starts_at', zone);
+    const to = typeof ending === 'string' ? (end === shown.end ? old.ends_at : readTime(end, 'ends_at', zone))
+      : from ? new Date(Date.parse(from) + ending).toISOString() : `+${ending}ms`;
+    return {starts_at: from, ends_at: to || null,
+      ...(recurring && {time_zone: sent.time_zone, hours: [{days: sent.days.replaceAll(' ', '') || undefined, from: sent.from, to: sent.to}, ...others]})};
+  };
+  const choose = (/** @type {boolean} */ next) => {
+    setRecurring(next);
+    if (next ? typeof ending === 'number' : !ending) setEnding(next ? '' : 2 * hourMs);
+  };
+  /** @type {(set: (text: string) => void) => (event: {target: HTMLInputElement}) => void} */
+  const typed = (set) => (event) => set(event.target.value);
+  const fields = (/** @type {(name: string) => string} */ wrong) => html`
+    <div class="chips" role="group" aria-label="Timing">${[false, true].map((x) => html`
+      <button type="button" class="chip" aria-pressed=${x === recurring} onClick=${() => choose(x)}>${x ? 'Recurring' : 'One time'}</button>`)}
+      <span class="quiet small end" title="The menu selects the time zone">${zone}</span></div>
+    ${recurring && html`<div class="pair"><${Field} name="Days" hint="Such as mon-fri, sun. Empty: every day" error=${wrong('hours')}>
+        <input name="days" defaultValue=${window?.days.join(', ')} /></${Field}>
+      <${ZoneField} value=${window ? old.time_zone : zone} error=${wrong('time_zone')} />
+      <${Field} name="From"><input name="from" type="time" required defaultValue=${window?.from ?? '02:00'} /></${Field}>
+      <${Field} name="To"><input name="to" type="time" required defaultValue=${window?.to ?? '04:00'} /></${Field}></div>`}
+    <div class="pair"><${Field} name="Starts" error=${wrong('starts_at')}>
+        <input name="starts_at" type="datetime-local" max="9999-12-31T23:59" value=${start} onInput=${typed(setStart)} /></${Field}>
+      <${Field} name="Ends" hint=${recurring && 'Empty: never'} error=${wrong('ends_at')}>
+        <input name="ends_at" type="datetime-local" max="9999-12-31T23:59" required=${!recurring} value=${end} onInput=${typed(setEnding)} /></${Field}></div>
+    ${!recurring && html`<div class="chips" role="group" aria-label="Duration">${usualHours.map((hours) => html`
+      <button type="button" class="chip" aria-pressed=${lasting === hours * hourMs} onClick=${() => setEnding(hours * hourMs)}>${length(hours * 3600)}</button>`)}</div>`}`;
+  const text = `${recurring ? 'In the recurring hours, from' : 'From'} ${isNow ? 'now' : start.replace('T', ' ')}${end ? ` until ${end.replace('T', ' ')}` : ' on'}${
+    !recurring && lasting >= 60_000 ? ` (${length(Math.round(lasting / 60_000) * 60)})` : ''}.`;
+  return {fields, text, read};
+}
