@@ -31,10 +31,11 @@ const config = `commands {
 `;
 
 export class Site {
-  // `options`: of `overwatch start`. A last one may be `{ config }`, with more text for the configuration file.
+  // `options`: of `overwatch start`. A last one may be `{ config, env }`, with more text for the configuration file and more
+  // environment variables.
   static async start(...options) {
-    const more = typeof options.at(-1) === "object" ? options.pop().config : "";
-    const site = new Site();
+    const { config: more = "", env } = typeof options.at(-1) === "object" ? options.pop() : {};
+    const site = Object.assign(new Site(), { env });
     site.directory = mkdtempSync(join(tmpdir(), "overwatch-page-"));
     writeFileSync(join(site.directory, "overwatch.conf"), config + more);
     process.on("exit", () => site.child?.kill("SIGKILL")); // also when a check throws
@@ -52,6 +53,7 @@ export class Site {
     fixed.push("--generation-interval", "0s"); // otherwise the node adds tasks every minute, and tests count tasks
     this.child = spawn(binary, ["start", ...fixed, "--http", address, "--log-format", "json", ...options], {
       stdio: ["ignore", "ignore", "pipe"],
+      env: { ...process.env, ...this.env },
     });
     const log = [];
     this.node = await new Promise((done, fail) => {

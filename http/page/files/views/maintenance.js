@@ -98,7 +98,7 @@ export async function saveMaintenance(targets, body, saved) {
     throw new Error('Not saved: someone else changed or deleted these silences after you opened them. Close this dialog and open it again.');
   const needed = targets.filter((x) => !saved.has(x)).length;
   if (silences.length + needed > mostSilences)
-    throw fieldError('targets', `This needs ${plural(needed, 'new silence')}, but only ${count(Math.max(0, mostSilences - silences.length))} of ${count(mostSilences)} are free. `
+    throw fieldError('targets', `This needs ${plural(needed, 'new silence')}, but the limit is ${count(mostSilences)}${silences.length ? ` and ${count(silences.length)} exist` : ''}. `
       + 'Select fewer, delete expired silences, or use a pattern under Advanced.');
   let times = {};
   let done = 0;
