@@ -23,6 +23,7 @@ from ._compat import is_like_0_2, resolve_strict
 from ._context import Context
 from ._middleware import wrapper_of
 from ._origins import Origins, codec_origins
+from ._recorder import Recorder
 from ._registry import Annotations, FunctionHandler, Handler, Registration, Registry, Rollback
 from ._schedules import Missed, Overlap, definition
 from ._spec import TaskOptions, TaskSpec, check_options, merged_options, signal_field
@@ -264,6 +265,7 @@ class App(Registry):
         self._schedules: dict[str, dict[str, Any]] = {}
         self._background: list[Callable[[], Coroutine[Any, Any, None]]] = []  # each worker runs these
         self._submit_hooks: list[Callable[[dict[str, Any]], object]] = []
+        self._recorder = Recorder()
         self._start_hooks: list[Callable[[], object]] = []
         self._stop_hooks: list[Callable[[], object]] = []
         self.configure(url, key=key, ca_file=ca_file, timeout=timeout, eager=eager)
@@ -284,6 +286,7 @@ class App(Registry):
         self.client = Client(url, key=key, ca_file=ca_file, timeout=timeout, strict=self._strict)
         self.async_client = AsyncClient(url, key=key, ca_file=ca_file, timeout=timeout, strict=self._strict)
         self.client._core._submit_hooks = self.async_client._submit_hooks = self._submit_hooks
+        self.client._core._recorder = self.async_client._recorder = self._recorder
         if check_switch("eager", eager):
             from ._eager import EagerClient, EagerTasks  # only tests need it
 

@@ -31,6 +31,7 @@ from ._errors import (
     TaskHeldError,
 )
 from ._events import EventReader
+from ._recorder import Recorder
 from ._records import Event, KeyValue, LogEntry, RollbackStatus, SignalReceipt, Step, TaskInfo, Workflow
 from ._spec import Duration, TaskOptions, TaskSpec, Time, api_fields, task_fields
 from ._step_place import new_message_id, new_task_ids, place_in
@@ -308,6 +309,7 @@ class AsyncClient:
         self._call: Call = call_async
         self._new_signal: Callable[[], Signal] = AsyncSignal
         self._submit_hooks: Sequence[Callable[[dict[str, Any]], object]] = ()
+        self._recorder = Recorder()
         self._connections = _Connections(self._settings)
 
     # Tasks
@@ -321,7 +323,7 @@ class AsyncClient:
     async def submit_many(self, specs: Iterable[TaskSpec]) -> list[AsyncTaskHandle[Any]]:
         """Submits independent tasks. Raises `BatchError` if any is not stored; the others stay stored."""
         specs = list(specs)
-        results = await self._submit(specs)
+        results = await self._submit_or_record(specs)
         if errors := [x for x in results if isinstance(x, OverwatchError)]:
             raise BatchError(f"{len(errors)} of {len(results)} submits failed; the first: {errors[0]}", results)
         return [AsyncTaskHandle(self, str(x), spec._result_type) for x, spec in zip(results, specs, strict=True)]
@@ -372,7 +374,8 @@ class AsyncClient:
 
     async def declare_task_type(self, task_type: str) -> None:
         """Lets the cluster accept tasks of a type before its first worker starts. A `Task` does this by itself."""
-        await self._call(self._io.declare(task_type))
+        if not self._recorder.is_active:
+            await self._call(self._io.declare(task_type))
 
     async def pause_task_type(self, task_type: str) -> None:
         """Starts no more attempts of this type. Running ones continue, and submits are accepted."""
@@ -406,7 +409,10 @@ class AsyncClient:
         specs, content = [*tasks.values(), *undos.values()], [name, list(tasks), list(undos)]
         workflow_id = await self._id_in_step("workflows", specs, content) or await self._call(self._io.new_id())
         body = {"id": workflow_id, "name": name, "compensate": compensate or bool(undos), "tasks": [*steps.values()]}
-        stored = await self._send_specs("POST", "/workflows", body, specs)
+        if self._recorder.is_active:
+            stored = self._recorder.add_workflow(body)
+        else:
+            stored = await self._send_specs("POST", "/workflows", body, specs)
         handles: dict[str, AsyncTaskHandle[Any]]
         handles = {x["name"]: AsyncTaskHandle(self, x["id"], tasks[x["name"]]._result_type) for x in stored["tasks"]}
         return Workflow(stored["id"], handles)
@@ -603,6 +609,12 @@ class AsyncClient:
             self._connections = _Connections(self._settings)
         return self._connections
 
+    @property
+    def _cluster(self) -> _Connections:
+        """`_io` for the client's own requests."""
+        self._recorder.refuse_requests()
+        return self._io
+
     async def _send(
         self,
         method: str,
@@ -617,10 +629,10 @@ class AsyncClient:
         if parameters:
             pairs = {name: str(x).lower() if isinstance(x, bool) else x for name, x in parameters.items()}
             path += "?" + urlencode(pairs, doseq=True, quote_via=quote)
-        return await self._call(self._io.request(method, path, b"" if body is None else encode(body), idempotent))
+        return await self._call(self._cluster.request(method, path, b"" if body is None else encode(body), idempotent))
 
     async def _wait(self, task_id: str, timeout: float | None) -> TaskInfo | None:
-        return await self._call(self._io.waits.wait(task_id, timeout))
+        return await self._call(self._cluster.waits.wait(task_id, timeout))
 
     async def _object(self, method: str, path: str, body: object = None, **options: Any) -> dict[str, Any]:
         return cast(dict[str, Any], (await self._send(method, path, body, **options)).body)
@@ -631,7 +643,7 @@ class AsyncClient:
             return await self._object(method, path, body, **options)
 
     async def _wait_for_value(self, path: str, after: int, seconds: float) -> dict[str, Any]:
-        return cast(dict[str, Any], (await self._call(self._io.wait_for_value(path, after, seconds))).body)
+        return cast(dict[str, Any], (await self._call(self._cluster.wait_for_value(path, after, seconds))).body)
 
     async def _delete(self, path: str, version: int | None = None) -> None:
         with suppress(NotFoundError):
@@ -693,15 +705,20 @@ class AsyncClient:
 
     async def _has_failed(self, path: str) -> bool:
         try:
-            return _is_failed(await self._object("GET", path))
+            return not self._recorder.is_active and _is_failed(await self._object("GET", path))
         except (NotFoundError, AccessDeniedError):  # a worker's key may still submit through an outbox
             return False
 
     async def _submit_one(self, spec: TaskSpec) -> AsyncTaskHandle[Any]:
-        [result] = await self._submit([spec])
+        [result] = await self._submit_or_record([spec])
         if isinstance(result, OverwatchError):
             raise result
         return AsyncTaskHandle(self, result, spec._result_type)
+
+    async def _submit_or_record(self, specs: Sequence[TaskSpec]) -> list[str | OverwatchError]:
+        if self._recorder.is_active:
+            return [self._recorder.add(await self._submit_fields(spec)) for spec in specs]
+        return await self._submit(specs)
 
     async def _submit(self, specs: Sequence[TaskSpec]) -> list[str | OverwatchError]:
         tasks = [Submission(await self._submit_fields(spec, parses_payload=bool(self._submit_hooks))) for spec in specs]
@@ -717,7 +734,7 @@ class AsyncClient:
 
     async def _store(self, tasks: Sequence[Submission]) -> list[str | OverwatchError]:
         done = self._new_signal()
-        ticket = self._io.submitter.submit(tasks, done.set)
+        ticket = self._cluster.submitter.submit(tasks, done.set)
         try:
             await done.wait()
         finally:
@@ -739,7 +756,7 @@ class AsyncClient:
 
     async def _open_events(self, kinds: Sequence[str], task_id: str | None, after: str | None) -> EventReader:
         query = api_fields({"kinds": ",".join(kinds) or None, "task": task_id})
-        reader = EventReader(self._io.transport, query, after or None)
+        reader = EventReader(self._cluster.transport, query, after or None)
         await self._call(reader.open())
         return reader
 

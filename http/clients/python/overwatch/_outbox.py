@@ -23,7 +23,7 @@ from typing import Any
 
 from ._async_client import AsyncClient
 from ._errors import ApiError, InvalidRequestError, OverwatchError, UnavailableError
-from ._spec import TaskSpec, check_signal, parse_duration
+from ._spec import TaskSpec, check_submit, parse_duration
 from ._submitter import Submission
 from ._text import encode, shorten
 
@@ -31,7 +31,6 @@ TABLE = "overwatch_outbox"
 BATCH_ROWS = 100
 MOST_ROWS = 2000  # of one submit, with those that other relays have locked
 
-_PAYLOAD_BYTES = 1 << 20
 _POLL_SECONDS = 0.25
 _OUTAGE_POLL_SECONDS = 1.0
 _MAX_RETRY_SECONDS = 60
@@ -74,11 +73,7 @@ async def new_row(client: AsyncClient, spec: TaskSpec) -> Row:
     if not isinstance(spec, TaskSpec):
         raise TypeError(f"expected a TaskSpec, such as send_mail.spec(...), not {spec!r}")
     fields = await client._submit_fields(spec)
-    for name, data in ("payload", fields["payload"]), ("signal/data", fields.get("signal", {}).get("data")):
-        if (size := len(encode(data))) > _PAYLOAD_BYTES:
-            message = f"/{name}: expected at most {_PAYLOAD_BYTES} bytes of JSON, got {size}"
-            raise InvalidRequestError(message, "invalid")
-    check_signal(fields)
+    check_submit(fields)
     fields.setdefault("id", client._io.submitter.new_id())
     for name in ("scheduled_at", "deadline"):
         is_relative = isinstance(when := fields.get(name), str) and when.startswith("+")

@@ -12,6 +12,7 @@ from datetime import datetime, timedelta, timezone
 from typing import TYPE_CHECKING, Any, Literal, TypedDict, cast
 
 from ._errors import InvalidRequestError
+from ._text import encode
 from ._unset_nulls import Path, add_entry
 from ._values import plain_text, to_json
 
@@ -21,6 +22,7 @@ if TYPE_CHECKING:
 Duration = float | timedelta | str  # seconds, or a string such as "5m"
 Time = datetime | timedelta | str  # a timedelta counts from now; a naive datetime is local time
 
+_PAYLOAD_BYTES = 1 << 20
 _UNIT_SECONDS = {"ms": 0.001, "s": 1, "m": 60, "min": 60, "h": 3600, "d": 86400, "w": 604800}
 _DURATION_PART = re.compile(r"(\d+(?:\.\d+)?)(ms|min|s|m|h|d|w)")
 _DURATION = re.compile(f"(?:{_DURATION_PART.pattern})+")
@@ -161,6 +163,15 @@ def check_signal(fields: Mapping[str, Any]) -> None:
             raise InvalidRequestError("/signal: needs a unique_key, which finds the task to signal", "invalid")
         if fields.keys() & {"unique_for", "cache"} or fields.get("on_conflict", "keep") != "keep":
             raise InvalidRequestError("/signal: not with unique_for, cache, or on_conflict other than keep", "invalid")
+
+
+def check_submit(fields: Mapping[str, Any]) -> None:
+    """Like `check_signal`, and for the sizes of the payload and the signal."""
+    for name, data in ("payload", fields["payload"]), ("signal/data", fields.get("signal", {}).get("data")):
+        if (size := len(encode(data))) > _PAYLOAD_BYTES:
+            message = f"/{name}: expected at most {_PAYLOAD_BYTES} bytes of JSON, got {size}"
+            raise InvalidRequestError(message, "invalid")
+    check_signal(fields)
 
 
 def check_options(options: Mapping[str, object]) -> None:

@@ -26,14 +26,16 @@ def lifespan(app: App | str, **options: Any) -> Callable[[object], AbstractAsync
 
     The arguments are those of `Worker`. Async handlers run on the server's event loop, and shutdown drains the worker.
     Startup fails if the cluster refuses the worker. If the cluster is unreachable, the server starts after 5 s and the
-    worker attaches later. A worker that fails afterwards is logged and replaced. An eager app gets no worker.
+    worker attaches later. A worker that fails afterwards is logged and replaced. An app that is eager or records
+    its submits gets no worker.
     """
     if not isinstance(app, App | str):
         raise TypeError(f"expected an overwatch.App, not {app!r}; write FastAPI(lifespan=lifespan(app))")
 
     @asynccontextmanager
     async def run(_server: object) -> AsyncIterator[None]:
-        if (import_app(app) if isinstance(app, str) else app)._is_eager:
+        instance = import_app(app) if isinstance(app, str) else app
+        if instance._is_eager or instance._recorder.is_active:
             yield
             return
         worker = Worker(app, **options)

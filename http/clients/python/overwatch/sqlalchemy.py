@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import inspect
+import json
 import time
 from typing import Any
 
@@ -70,7 +71,8 @@ class Outbox:
         if inspect.iscoroutinefunction(session.execute):
             raise TypeError(f"{type(session).__name__} is asynchronous; use `await outbox.submit_async(...)`")
         row = run_inline(new_row(self._app.client._core, spec))
-        session.execute(self._insert(row))
+        if not self._records(row):
+            session.execute(self._insert(row))
         return row.task_id
 
     async def submit_async(self, session: Any, spec: TaskSpec) -> str:
@@ -79,8 +81,13 @@ class Outbox:
         if not inspect.iscoroutinefunction(session.execute):
             raise TypeError(f"{type(session).__name__} is not asynchronous; use `outbox.submit(...)`")
         row = await new_row(self._app.async_client, spec)
-        await session.execute(self._insert(row))
+        if not self._records(row):
+            await session.execute(self._insert(row))
         return row.task_id
+
+    def _records(self, row: Row) -> bool:
+        """Whether a test has taken the task, so that it needs no row."""
+        return self._app._recorder.is_active and bool(self._app._recorder.add(json.loads(row.task)))
 
     def _insert(self, row: Row) -> Any:
         values = {"task_id": row.task_id, "task": row.task, "declares_type": row.declares_type}

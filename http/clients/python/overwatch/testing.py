@@ -1,4 +1,4 @@
-"""Aids for tests and local development: a throwaway node, and running a handler without one."""
+"""Aids for tests and local development: a throwaway node, and running handlers or submits without one."""
 
 from __future__ import annotations
 
@@ -10,21 +10,34 @@ import subprocess
 import tempfile
 import time
 from collections.abc import Mapping
-from contextlib import suppress
+from contextlib import AbstractContextManager, suppress
 from pathlib import Path
 from typing import Any, cast
 
 from ._app import App
+from ._async_client import AsyncClient
 from ._bridge import on_event_loop, run_inline
 from ._client import Client, TaskHandle
 from ._errors import InvalidRequestError, OverwatchError, UnavailableError
 from ._memory_run import FakeContext, off_the_loop, run_task
 from ._step_check import check_replay
 
-__all__ = ["FakeContext", "LocalNode", "export_task", "replay_task", "run_task"]
+__all__ = ["FakeContext", "LocalNode", "export_task", "record_submits", "replay_task", "run_task"]
 
 _START_SECONDS = 60.0
 _STOP_SECONDS = 30.0
+
+
+def record_submits(source: App | Client | AsyncClient) -> AbstractContextManager[list[dict[str, Any]]]:
+    """Within its `with` block, the submits of an app or a client are appended to a list, and no task is sent or runs.
+
+    Each entry has the task's `id` and its REST fields after the submit hooks, such as `task_type` and `payload`.
+    That includes workflows and outboxes, in every thread. Calls that need a node raise `OverwatchError`.
+    """
+    core = source._core if isinstance(source, Client) else source
+    if not isinstance(core, App | AsyncClient):
+        raise TypeError(f"record_submits needs an App, a Client or an AsyncClient, not {source!r}")
+    return core._recorder.recording()
 
 
 def export_task(handle: TaskHandle[Any]) -> dict[str, Any]:

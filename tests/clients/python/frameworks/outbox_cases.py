@@ -149,6 +149,15 @@ class OutboxCases:
         errors = self.transaction("submit(record.with_signal('message').spec('no key'))", code=1)
         self.assertIn("/signal: needs a unique_key", " ".join(errors))
 
+    def test_a_recorded_submit_writes_no_row(self):
+        body = (
+            "from overwatch.testing import record_submits\n"
+            "with record_submits(app) as submits: task_id = submit(record.spec('recorded'))\n"
+            "print(task_id, *(x for task in submits for x in (task['id'], task['payload']['text'])))"
+        )
+        task_id, *recorded = self.transaction(body)
+        self.assertEqual((recorded, self.outbox(), self.exists(task_id)), ([task_id, "recorded"], [], False))
+
     def test_an_oversized_payload_is_refused_in_the_transaction(self):
         errors = self.transaction("submit(record.spec('x' * 2**20))", code=1)
         self.assertIn("/payload: expected at most 1048576 bytes", " ".join(errors))

@@ -32,6 +32,24 @@ class FastApiTest(ApplicationTestCase):
         proxy.fault = lambda *_: None
         self.assertEqual(post(self.url), "true")
 
+    def test_an_app_that_records_its_submits_gets_no_worker(self):
+        program = """if True:
+            import asyncio
+            from fastapi_app import app
+            from overwatch.fastapi import lifespan
+            from overwatch.testing import record_submits
+
+            async def serve():
+                async with lifespan(app)(None):
+                    pass
+
+            with record_submits(app):
+                asyncio.run(serve())
+        """
+        proxy = self.enter(Proxy(self.node.url))
+        self.python("-c", program, OVERWATCH_URL=proxy.url)
+        self.assertEqual(proxy.requests, [])
+
     def test_a_failed_worker_is_replaced(self):
         server = self.serve()
         eventually(lambda: listens(self.port))
