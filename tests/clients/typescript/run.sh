@@ -51,11 +51,28 @@ run_guide() {
     exec "$here/../../docs/run_page.py" "$OVERWATCH_BINARY" "$here/../../../docs/guide-typescript.md"
 }
 
-# npm empties node_modules, so the library is copied into it afterwards.
+# add_packages DIRECTORY FOLDER: npm empties node_modules, so the library is copied into it afterwards.
+add_packages() {
+  install_packages "$here/$2" "$PWD"
+  cp -a "$1/project/node_modules/@overwatch" node_modules
+}
+
+# examples_of SECTION: the code below that heading of the manual, after what it takes for granted
+examples_of() {
+  cat "$here/libraries/shop.ts"
+  awk -v heading="$1" '/^#+ / { wanted = $0 == heading } /^```/ { inside = /ts$/; next } wanted && inside' "$here/../../../docs/typescript.md"
+}
+
+install_libraries() {
+  add_packages "$1" libraries
+  examples_of "$2" >manual.ts
+  cp "$here"/libraries/*.ts .
+  compile "$1" manual.ts "${@:3}"
+}
+
 install_tools() {
   need_node 20.9.0 # for Next.js
-  install_packages "$here/tools" "$PWD"
-  cp -a "$1/project/node_modules/@overwatch" node_modules
+  add_packages "$1" tools
   cp "$here"/tools/*.{cjs,ts} .
   awk '/^```/ { inside = /ts$/; next } inside' "$here/../../../docs/migrating.md" >nest.ts
   compile "$1" --experimentalDecorators --emitDecoratorMetadata nest.ts
@@ -68,7 +85,12 @@ run_suite() {
   [[ $2 != guide ]] || run_guide
   enter_temporary_project
   cp -a "$1/project/." .
-  [[ $2 != tools ]] || install_tools "$1"
+  [[ ! $2 =~ ^(tools|outbox|middleware)$ ]] || compgen -G '/usr/lib/postgresql/*/bin/postgres' >/dev/null || skip "postgresql is not installed"
+  case $2 in
+    tools) install_tools "$1" ;;
+    outbox) install_libraries "$1" '## The outbox' ;;
+    middleware) install_libraries "$1" '### Middleware' context.ts ;;
+  esac
   cp "$here"/*.mjs "$here/../step_cases.json" "$here"/../../../docs/{typescript,migrating,entities}.md .
   cp "$here/../../../examples/typescript_service/src/tasks.ts" service.txt
   if [[ -f $here/../scenario/$2.test.mjs ]]; then

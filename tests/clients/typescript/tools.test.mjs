@@ -13,8 +13,9 @@ import { generateText, stepCountIs, tool, wrapLanguageModel } from 'ai';
 import { MockLanguageModelV3 } from 'ai/test';
 import { buildSync } from 'esbuild';
 import * as z from 'zod';
-import { AppModule, History, Queues } from './nest.js';
+import { AppModule, Comments, CommentsModule, Database, History, Queues } from './nest.js';
 import { Pages } from './pages.js';
+import { Postgres } from './postgres.mjs';
 import { codeBlocks, exampleApp, start } from './step_examples.mjs';
 import { defer, PATIENT_NODE, proxy, stepsProtocol, until } from './support.mjs';
 
@@ -120,6 +121,29 @@ test('the NestJS recipe boots while the node is down, saves every edit, and stop
   await nest.get(Queues).app.client.submit('audit');
   await nest.close();
   assert.ok(front.served.some(({ method }) => method === 'DELETE'));
+});
+
+test('the NestJS recipe with an outbox commits while the node is down, and notifies of each stored comment', async (t) => {
+  const postgres = await Postgres.create();
+  defer(t, () => postgres.remove());
+  const unique = 'UNIQUE (text) DEFERRABLE INITIALLY DEFERRED'; // it fails the commit, after the submit
+  await postgres.column(`CREATE TABLE comments (id serial, text text, ${unique})`);
+  const front = await proxy(t, node.url);
+  front.reply = () => [503, {}];
+  Object.assign(process.env, { OVERWATCH_URL: front.url, DATABASE_URL: postgres.url });
+  const nest = await NestFactory.createApplicationContext(CommentsModule, { logger: ['fatal'], abortOnError: false }).finally(() => {
+    process.env.OVERWATCH_URL = node.url;
+  });
+  const close = () => nest.get(Database).pool.ended || nest.close();
+  defer(t, close);
+  const comments = nest.get(Comments);
+  const first = await comments.add('first');
+  await assert.rejects(comments.add('first'), /duplicate key/);
+  const last = await comments.add('last');
+  front.reply = () => false;
+  await until(() => nest.get(Pages).notified.includes(last));
+  await close();
+  assert.deepEqual(nest.get(Pages).notified.sort(), [first, last]);
 });
 
 test("the manual's tool loop of the AI SDK survives kills, a retry and a replay", async (t) => {

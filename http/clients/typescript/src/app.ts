@@ -1,4 +1,5 @@
 import { inspect } from 'node:util';
+import { Background } from './background';
 import { Client } from './client';
 import type { Context } from './context';
 import { scheduleBody } from './declared-schedules';
@@ -7,6 +8,7 @@ import { TaskHandle } from './handle';
 import { type TaskHandler, withConversion } from './handlers';
 import { childId } from './ids';
 import { CLIENT_OPTIONS, type OptionNames, warnOfUnknownOptions } from './known-options';
+import { Recorder } from './recorder';
 import { checkSchema, OUTPUT, prepareValue, type Schema, withInput } from './schemas';
 import type { ClientOptions, Duration, TaskOptions, TaskSpec, Timing } from './types';
 
@@ -121,7 +123,10 @@ export class App {
   readonly schedules: Record<string, Fields> = {};
   /** @internal The running workers, which cannot take up a later definition. */
   readonly onDefinition = new Set<(kind: 'task type' | 'schedule', name: string) => void>();
+  /** @internal */
+  readonly background = new Background();
   readonly name: string | undefined;
+  readonly #recorder = new Recorder();
   readonly #submitHooks: ((spec: TaskSpec) => void)[] = [];
   readonly #strict: boolean;
   #client!: Client;
@@ -151,6 +156,7 @@ export class App {
     this.#client.connection.ownTypes = this.types;
     this.#client.connection.submitHooks = this.#submitHooks;
     this.#client.connection.givesMessageIds = this.#strict;
+    this.#client.recorder = this.#recorder; // last, because it may replace the connection
   }
 
   /**

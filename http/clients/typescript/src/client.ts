@@ -1,10 +1,12 @@
 import { Connection } from './connection';
+import { AccessDeniedError } from './errors';
 import { openEvents } from './events';
 import { checkDuration, type Fields, fromApi, pathOf, taskFields, toApi } from './fields';
 import { cancel, TaskHandle } from './handle';
 import { newId } from './ids';
 import { BULK_RETRY_OPTIONS, CLIENT_OPTIONS, EVENT_OPTIONS, RETRY_OPTIONS, warnOfUnknownOptions } from './known-options';
 import { idOfOwnSubmit, noteReading } from './own-submits';
+import { OfflineConnection, Recorder } from './recorder';
 import { outputOf } from './schemas';
 import type * as api from './types';
 
@@ -42,14 +44,23 @@ interface StoredKey {
  */
 export class Client {
   /** @internal */
-  readonly connection: Connection;
+  recorder = new Recorder();
+  readonly #connection: Connection;
+  #offline: Connection | undefined;
 
   constructor(options?: api.ClientOptions);
   /** @internal For an owner that has further options. */
   constructor(options: api.ClientOptions, owner: string, known: object);
   constructor(options: api.ClientOptions = {}, owner = 'Client', known: object = CLIENT_OPTIONS) {
-    this.connection = new Connection(options);
+    this.#connection = new Connection(options);
     warnOfUnknownOptions(owner, options, known, this.connection.onWarning);
+  }
+
+  /** @internal */
+  get connection(): Connection {
+    if (!this.recorder.isActive) return this.#connection;
+    this.#offline ??= new OfflineConnection(this.#connection);
+    return this.#offline;
   }
 
   /**
@@ -64,12 +75,25 @@ export class Client {
     const spec = Object.assign({}, options, { taskType, payload }); // several times faster than a spread
     const { connection } = this;
     const fields = connection.taskFields(spec);
-    const id = fields.id === undefined && fields.origin ? this.#idOfOwnSubmit('tasks', taskType, [fields]) : undefined;
+    const id = this.idOfTaskInStep(fields);
+    if (this.recorder.isActive) return new TaskHandle(connection, this.recorder.add(fields, id && (await id)), outputOf(spec));
     return new TaskHandle(connection, await connection.submitter.submit(fields, id), outputOf(spec));
   }
 
+  /** @internal Returns the id that a task without one must have, if the caller is a step that may run twice. */
+  idOfTaskInStep(fields: Fields): Promise<string> | undefined {
+    return fields.id === undefined && fields.origin ? this.#idOfOwnSubmit('tasks', fields.task_type as string, [fields]) : undefined;
+  }
+
   #idOfOwnSubmit(collection: 'tasks' | 'workflows', name: string, tasks: readonly Fields[]): Promise<string> | undefined {
-    return idOfOwnSubmit(name, tasks, (id) => this.connection.callIfExists('GET', pathOf(collection, id)));
+    return idOfOwnSubmit(name, tasks, async (id) => {
+      try {
+        return this.recorder.isActive ? undefined : await this.connection.callIfExists('GET', pathOf(collection, id));
+      } catch (error) {
+        if (error instanceof AccessDeniedError) return undefined; // a worker's key may still submit through an outbox
+        throw error;
+      }
+    });
   }
 
   /** Returns a handle for an existing task. It sends no request. */
@@ -125,10 +149,12 @@ export class Client {
       const compensation = undo && this.connection.taskFields({ ...undo, name: undo.name ?? `undo ${step}` });
       return { ...this.connection.taskFields({ ...spec, name: step }), compensation };
     });
+    const isRecorded = this.recorder.isActive;
     const id = options.id ?? this.#idOfOwnSubmit('workflows', name, steps.map(({ compensation: _, ...task }) => task)) ?? newId();
     const body = { ...options, id: await id, name, tasks: steps };
     const send = () => this.connection.send<api.WorkflowInfo>('POST', '/workflows', { body });
-    const stored = (await this.connection.withTypes([...Object.values(tasks), ...undos.values()], send)).body;
+    const specs = [...Object.values(tasks), ...undos.values()];
+    const stored = isRecorded ? this.recorder.addWorkflow(body) : (await this.connection.withTypes(specs, send)).body;
     const handles = Object.fromEntries(
       stored.tasks.map((task) => [task.name, new TaskHandle(this.connection, task.id, outputOf(tasks[task.name]))]),
     );

@@ -52,6 +52,8 @@ export {
 } from './errors';
 export type { TaskHandle } from './handle';
 export type { TaskHandler } from './handlers';
+export { Outbox } from './outbox';
+export type { OutboxConnection, OutboxPool, OutboxQuery } from './outbox-table';
 export type { Schema } from './schemas';
 export { ReplayError, StepTimeoutError } from './step-errors';
 export type * from './types';

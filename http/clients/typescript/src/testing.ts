@@ -1,4 +1,4 @@
-// Aids for tests and local development: a throwaway node, and running a handler without one.
+// Aids for tests and local development: a throwaway node, and running handlers or submits without one.
 
 import { type ChildProcess, spawn } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
@@ -6,14 +6,17 @@ import { closeSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { App } from './app';
+import { inspect } from 'node:util';
+import { App } from './app';
 import type { Assignment, Report } from './attempt';
+import { Client } from './client';
 import type { Parent } from './context';
 import { NonRetryableError, OverwatchError } from './errors';
 import { decode, encode } from './json';
 import { type OptionNames, warnOfUnknownOptions } from './known-options';
 import { type Completed, type Ending, MemorySteps, type Surroundings } from './memory-steps';
 import { isError } from './realms';
+import type { RecordedSubmit } from './recorder';
 import { Run } from './run';
 import { outputOf, readValue } from './schemas';
 import { ReplayError, stemsFromRefusedCall } from './step-errors';
@@ -24,6 +27,7 @@ import type { LogLevel, Progress, TaskSpec, Unsettled } from './types';
 import { fromJson, toJson } from './values';
 
 export { type ExportedTask, exportTask, replayTask } from './replay-testing';
+export type { RecordedSubmit };
 
 const MAX_GENERATIONS = 1000;
 const START_MS = 60_000;
@@ -167,6 +171,17 @@ async function checkReplay(app: App, assignment: Assignment, store: MemorySteps)
   const differences = await replay.findDifferences(app, 'whole');
   if (!differences.length) return;
   throw new ReplayError(`a replay takes another path: ${differences.join('; ')}; read values that can change inside a step`);
+}
+
+/**
+ * Awaits `action`, and resolves with what the app or client has submitted in that time, also in workflows and through an
+ * outbox. No task is sent or runs, no worker starts, and calls that need a node reject.
+ */
+export async function recordSubmits(source: App | Client, action: () => unknown): Promise<RecordedSubmit[]> {
+  const client = source instanceof App ? source.client : source;
+  if (!(client instanceof Client)) throw new TypeError(`recordSubmits needs an App or a Client, not ${inspect(source, { depth: 0 })}`);
+  if (typeof action !== 'function') throw new TypeError(`action is ${inspect(action)}; give a function that runs the code under test`);
+  return client.recorder.record(action);
 }
 
 export interface LocalNodeOptions {

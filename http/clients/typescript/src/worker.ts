@@ -127,7 +127,7 @@ export class Worker {
     }
     if (this.#started) throw new OverwatchError('this worker was already started; create a new one');
     this.#started = true;
-    if (this.#stopping) return;
+    if (this.#stopping || this.#client.recorder.isActive) return;
     const supervisor = supervisorFile();
     const { port1: port, port2 } = new MessageChannel();
     this.#port = port;
@@ -153,6 +153,7 @@ export class Worker {
     const endExitLog = logLossesAtExit({ running: () => executor.assignments, warn: this.#client.connection.onWarning });
     for (const taskType of this.#app.types.keys()) if (!Object.hasOwn(identity.types, taskType)) this.#warnOfLate('task type', taskType);
     this.#app.onDefinition.add(this.#warnOfLate);
+    const stopBackground = this.#app.background.start(this.#client.connection);
     await new Promise<void>((resolve) => {
       receive = (message) => {
         if (message.kind === 'started') resolve();
@@ -168,7 +169,7 @@ export class Worker {
         this.#failure = error;
         this.#onError(error);
       });
-      this.#stopped = new Promise((exited) => thread.on('exit', exited)).then(() => {
+      this.#stopped = new Promise((exited) => thread.on('exit', exited)).then(async () => {
         endExitLog();
         this.#app.onDefinition.delete(this.#warnOfLate);
         sender.stopClaiming();
@@ -176,7 +177,7 @@ export class Worker {
         port.close();
         executor.stopAll('stale');
         resolve();
-        return failures.flush();
+        await Promise.all([failures.flush(), stopBackground()]);
       });
     });
     if (this.#failure) throw this.#failure;

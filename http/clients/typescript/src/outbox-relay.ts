@@ -1,0 +1,148 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Connection } from './connection';
+import { ApiError, messageOf, OverwatchError, UnavailableError } from './errors';
+import { encode } from './json';
+import { RowSender } from './outbox-sender';
+import { ignoreErrors, type OutboxPool, OutboxTable, type Row, TABLE } from './outbox-table';
+import { shorten } from './text';
+
+const BATCH_ROWS = 100;
+const MOST_ROWS = 2000; // of one batch, with those that other relays have locked
+const REQUEST_ROWS = 1000;
+const REQUEST_BYTES = 990_000; // below the default body limit of nginx
+const POLL_MS = 250;
+const OUTAGE_POLL_MS = 1000;
+const REPORT_REPEAT_MS = 60_000;
+const RECOUNT_MS = 10_000;
+const MAX_RETRY_SECONDS = 60;
+
+interface Batch {
+  lockedRows: number;
+  /** Whether it has had a row that is refused, or was earlier. */
+  hasRefusals: boolean;
+  /** The cluster cannot store some of its tasks now. Their rows and the later ones stay as they are. */
+  outage?: UnavailableError;
+}
+
+/**
+ * Moves the committed rows of an outbox to the cluster, for one worker.
+ *
+ * A row has its task's id, and is deleted only after the cluster has stored that task. A relay that dies in between leaves
+ * the row for the next one, whose submit of the same id has no effect. A relay also submits the older rows that other
+ * relays have locked, in front of its own. So no row overtakes another, and a relay that hangs delays no later row.
+ */
+export class Relay {
+  readonly #sender: RowSender;
+  /** When to count the refused rows again, because someone may delete them. */
+  #recountAt = Number.POSITIVE_INFINITY;
+
+  constructor(
+    private readonly connection: Connection,
+    private readonly pool: OutboxPool,
+    private readonly appName: string | undefined,
+    private readonly signal: AbortSignal,
+  ) {
+    this.#sender = new RowSender(connection.transport, signal);
+  }
+
+  /** Relays until the signal aborts. It reports a lasting failure once a minute, and never rejects. */
+  async run(): Promise<void> {
+    const stopIgnoring = ignoreErrors(this.pool); // the relay keeps an idle connection there
+    let workedAt = performance.now();
+    let reportedAt = Number.NEGATIVE_INFINITY;
+    while (!this.signal.aborted) {
+      let pauseMs = OUTAGE_POLL_MS;
+      try {
+        pauseMs = (await this.#relayBatch()) < BATCH_ROWS ? POLL_MS : 0;
+        workedAt = performance.now();
+        reportedAt = Number.NEGATIVE_INFINITY;
+      } catch (cause) {
+        const now = performance.now();
+        const mayBeRestart = cause instanceof UnavailableError && now - workedAt < this.connection.settings.timeoutMs / 2;
+        if (!this.signal.aborted && !mayBeRestart && now - reportedAt >= REPORT_REPEAT_MS) {
+          reportedAt = now;
+          this.#report(`cannot relay the table ${TABLE}; trying again: ${messageOf(cause)}`, cause);
+        }
+      }
+      await sleep(pauseMs, undefined, { signal: this.signal }).catch(() => {}); // the abort ends the loop
+    }
+    stopIgnoring();
+  }
+
+  /** Returns how many rows it has locked. */
+  async #relayBatch(): Promise<number> {
+    const { lockedRows, hasRefusals, outage } = await OutboxTable.transaction(this.pool, (table) => this.#relayRows(table));
+    if (outage) {
+      this.connection.transport.tryNextAddress();
+      throw outage;
+    }
+    if (hasRefusals || performance.now() >= this.#recountAt) await this.#pushRefusedRows();
+    return lockedRows;
+  }
+
+  async #relayRows(table: OutboxTable): Promise<Batch> {
+    const ids = await table.lock(BATCH_ROWS);
+    const [locked, lastId] = [new Set(ids), ids.at(-1)];
+    const batch: Batch = { lockedRows: locked.size, hasRefusals: false };
+    for (const request of requestsOf(lastId ? await table.listDue(lastId, MOST_ROWS) : [])) {
+      const stored: string[] = [];
+      for (const [row, error] of await this.#sender.send(await table.read(request))) {
+        if (error instanceof UnavailableError) batch.outage = error;
+        else if (locked.has(row.id)) {
+          batch.hasRefusals ||= error !== undefined || row.refusals !== '0';
+          if (error) await this.#keepRefused(table, row, error);
+          else stored.push(row.id);
+        }
+      }
+      await table.delete(stored);
+      if (batch.outage) break;
+    }
+    return batch;
+  }
+
+  /** The row is tried again later, because a key, a task type or the row itself can be repaired. */
+  async #keepRefused(table: OutboxTable, row: Row, refusal: OverwatchError): Promise<void> {
+    const seconds = Math.min(2 ** Number(row.refusals), MAX_RETRY_SECONDS);
+    const reason = shorten(refusal.message);
+    await table.postpone(row.id, reason, seconds);
+    this.#report(`the cluster refused task ${row.task_id}: ${reason}. It stays in ${TABLE} as row ${row.id} and is submitted again in ${seconds} s`, refusal);
+  }
+
+  /** The metric raises a warning from 1 on. */
+  async #pushRefusedRows(): Promise<void> {
+    this.#recountAt = performance.now() + RECOUNT_MS;
+    const value = await OutboxTable.transaction(this.pool, (table) => table.countRefused());
+    const resource = this.appName ? `outbox.${this.appName}` : 'outbox';
+    const body = encode({ resource_id: resource, name: 'refused_rows', value, warning: 1, bad_when: 'high' });
+    try {
+      await this.connection.transport.request('POST', '/monitors/values', { body, signal: this.signal });
+    } catch (error) {
+      if (!(error instanceof ApiError)) throw error;
+      this.#report(`cannot report the ${value} refused rows of ${TABLE}: ${error.message}`, error);
+    }
+    if (!value) this.#recountAt = Number.POSITIVE_INFINITY;
+  }
+
+  #report(message: string, cause: unknown): void {
+    try {
+      this.connection.onError(new OverwatchError(message, { cause }));
+    } catch {
+      console.error(`overwatch: ${message}`); // the application's callback must not end the relay
+    }
+  }
+}
+
+/** Divides rows into the lists of ids that fit in one request each, so that only one of them is in memory at a time. */
+function* requestsOf(rows: readonly { id: string; bytes: number }[]): Generator<string[]> {
+  let ids: string[] = [];
+  let size = 0;
+  for (const { id, bytes } of rows) {
+    if (ids.length >= REQUEST_ROWS || (ids.length && size + bytes > REQUEST_BYTES)) {
+      yield ids;
+      [ids, size] = [[], 0];
+    }
+    ids.push(id);
+    size += bytes;
+  }
+  if (ids.length) yield ids;
+}
