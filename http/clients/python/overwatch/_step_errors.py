@@ -50,6 +50,18 @@ def leaves(error: BaseException) -> Iterator[BaseException]:
         yield error
 
 
+def error_chain(error: BaseException) -> Iterator[BaseException]:
+    """Yields the error, the members of its groups, and all that led to them, once each. It runs none of their code."""
+    seen: set[int] = set()
+    pending = [error]
+    while pending:
+        if id(current := pending.pop()) not in seen:
+            seen.add(id(current))
+            yield current
+            earlier = (vars(BaseException)[name].__get__(current) for name in ("__cause__", "__context__"))
+            pending += [*leaves(current), *(x for x in earlier if x is not None)]
+
+
 def is_retryable(error: BaseException, retry_on: RetryOn | None) -> bool:
     """Whether a task may get another attempt after the error. It runs none of the error's own code."""
     wanted: Any = BaseException if retry_on is None else (retry_on, RetryAfterError)

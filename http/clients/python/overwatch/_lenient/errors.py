@@ -9,7 +9,7 @@ from collections.abc import Iterable, Mapping
 from typing import Any
 
 from .._errors import OverwatchError, message_of
-from .._step_errors import class_name, leaves, lost_attribute_error, subclasses
+from .._step_errors import class_name, error_chain, lost_attribute_error, subclasses
 from .._step_history import Record, note_of
 from .._text import encode
 
@@ -18,19 +18,13 @@ _UNANSWERED = re.compile("connect|time(d)?out|deadline|network|transport|protoco
 
 def is_refusal(error: BaseException) -> bool:
     """Whether nothing in the error, or in those that led to it, suggests a request whose outcome is unknown."""
-    seen: set[int] = set()
-    pending = [error]
-    while pending:
-        if id(current := pending.pop()) in seen:
-            continue
-        seen.add(id(current))
+    for current in error_chain(error):
         if isinstance(current, OSError) or any(_UNANSWERED.search(x.__name__) for x in type(current).__mro__):
             return False
         fields = {**vars(type(current)), **getattr(vars(current).get("response"), "__dict__", {}), **vars(current)}
         statuses = (fields.get(name) for name in ("status", "status_code", "http_status", "code"))
         if any(isinstance(status, int) and 500 <= status < 600 for status in statuses):
             return False
-        pending += [*leaves(current), *filter(None, [current.__cause__, current.__context__])]
     return True
 
 
