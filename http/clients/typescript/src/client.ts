@@ -45,22 +45,22 @@ interface StoredKey {
 export class Client {
   /** @internal */
   recorder = new Recorder();
-  readonly #connection: Connection;
-  #offline: Connection | undefined;
+  private readonly online: Connection;
+  private offline: Connection | undefined;
 
   constructor(options?: api.ClientOptions);
   /** @internal For an owner that has further options. */
   constructor(options: api.ClientOptions, owner: string, known: object);
   constructor(options: api.ClientOptions = {}, owner = 'Client', known: object = CLIENT_OPTIONS) {
-    this.#connection = new Connection(options);
+    this.online = new Connection(options);
     warnOfUnknownOptions(owner, options, known, this.connection.onWarning);
   }
 
   /** @internal */
   get connection(): Connection {
-    if (!this.recorder.isActive) return this.#connection;
-    this.#offline ??= new OfflineConnection(this.#connection);
-    return this.#offline;
+    if (!this.recorder.isActive) return this.online;
+    this.offline ??= new OfflineConnection(this.online);
+    return this.offline;
   }
 
   /**
