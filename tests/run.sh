@@ -44,7 +44,7 @@ readonly unsanitized='backup\.(LargeTest|CrashTest|ManyFilesTest|CreateTest\.Kee
 readonly long_suites=(
   'package\.'{lives,wrapped}'$'
   'clients\.python_'{long,frameworks,django_tasks,middleware}'$'
-  'clients\.typescript\.'{tools,guide,orders,replay,settling,middleware}'$'
+  'clients\.typescript\.'{tools,guide,orders,replay,settling}'$'
   'page\.'{looks,day,jobs,task_views,forms,status_views,public_status,delivery,receivers,routing,orders}'$'
   'scenarios\.'{sysadmin,van,upkeep,server_rollouts}'$'
   'cluster\.'{original_system,large_values}'$'

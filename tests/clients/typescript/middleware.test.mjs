@@ -16,7 +16,7 @@ test('the compiled examples are all that the manual has', () => {
   assert.deepEqual(blocks.filter((code) => code.includes('app.use(') && !compiled.includes(code)), []);
 });
 
-test('a step keeps its write through a sleep and a retry, and only failed attempts are errors in the trace', async (t) => {
+test('a step keeps its write through a sleep and a retry, and only failed or stopped attempts are errors in the trace', async (t) => {
   const [node, postgres] = await Promise.all([LocalNode.start({ args: PATIENT_NODE }), Postgres.create()]);
   defer(t, () => Promise.all([node.stop(), postgres.remove()]));
   await stepsProtocol(node);
@@ -27,7 +27,10 @@ test('a step keeps its write through a sleep and a retry, and only failed attemp
   const { app, pool } = await import('./manual.js');
   const { order } = await import('./context.js');
   defer(t, () => pool.end());
-  const hangs = app.task('hangs', { timeout: '2s' }, (ctx) => aborted(ctx.signal));
+  const hangs = app.task('hangs', async (ctx) => {
+    await app.client.handle(ctx.id).cancel();
+    await aborted(ctx.signal);
+  });
   await start(t, app);
 
   const [request, handle] = await trace.getTracer('test').startActiveSpan('request', async (span) => [span, await order.submit()]);
