@@ -79,7 +79,16 @@ void silence_scope::describe(const silence& what, bool warns, object_writer& jso
   std::vector<const subject*> first;
   size_t count = 0;
   const subject* left_out = nullptr; // although a receiver with this pattern would select it
-  for (const auto& x : subjects_) {
+  auto begin = subjects_.begin();
+  auto end = subjects_.end();
+  // A list may have a silence for each of 1,000 monitors. The subjects are sorted by kind and name.
+  if (!warns && !what.monitor.empty() && what.monitor.find_first_of("*?") == std::string::npos) {
+    begin = std::partition_point(begin, end,
+                                 [&](const subject& x) { return x.kind == "monitor" && x.source.name < what.monitor; });
+    end = begin == end ? end : std::next(begin);
+  }
+  for (auto i = begin; i != end; ++i) {
+    const auto& x = *i;
     if (!applies(what, x)) {
       if (warns && has_only_name && left_out == nullptr && !x.alerts.empty() &&
           x.alerts.front().resource_type != receiver_resource_type && selects_source(by_name, x.source))

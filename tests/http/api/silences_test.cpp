@@ -76,6 +76,11 @@ TEST_F(SilencesTest, ReportWhatTheyMatchAndWarnIfItIsNothing) {
   EXPECT_PRED2(has, added(R"("monitor":"wbe")"), "matches no monitor");
   EXPECT_PRED2(has, added(R"("monitor":"web","metric":"latncy")"), "matches no monitor");
   EXPECT_PRED2(has, call("GET", "/silences?matches=true").body, R"("count":0)");
+  for (const auto* name : {"/monitors/api", "/monitors/zone"})
+    ASSERT_EQ(call("PUT", name, R"({"kind":"heartbeat","interval":60})").status, 200);
+  added(R"("monitor":"zone")");
+  EXPECT_PRED2(has, call("GET", "/silences?matches=true").body,
+               R"("count":1,"first":[{"kind":"monitor","name":"zone"}])");
   const auto* body = R"({"monitor":"wbe","reason":"r","ends_at":"+1h"})";
   const auto plain = call("PUT", "/silences/plain?matches=false", body);
   EXPECT_EQ(plain.status, 200);
