@@ -40,8 +40,9 @@ export function clockAt(time) {
   return { LD_PRELOAD: library, FAKETIME: `${Math.round((time - Date.now()) / 1000)}`, FAKETIME_DONT_FAKE_MONOTONIC: "1" };
 }
 
-export async function restart(site, env) {
+export async function restart(site, env, meanwhile = () => {}) {
   await site.end();
+  meanwhile();
   site.env = env;
   await site.run();
 }
@@ -79,13 +80,9 @@ export async function startWeek() {
   const isAlerting = async (name) => (await site.call("GET", `alerts?monitor=${name}`)).alerts.length > 0;
   for (const name of ["shop", "wiki"]) {
     const [{ start, length }] = outages[name];
-    services.down.add(name);
-    await restart(site, clockAt(start));
+    await restart(site, clockAt(start), () => services.down.add(name));
     await until(() => isAlerting(name));
-    await site.end();
-    services.down.delete(name);
-    site.env = clockAt(start + length);
-    await site.run();
+    await restart(site, clockAt(start + length), () => services.down.delete(name));
     await until(async () => !(await isAlerting(name)));
   }
   await restart(site, {});
