@@ -18,6 +18,8 @@ overwatch_library(actors_state LOOPS
     limit_queues_lanes.cpp
     limit_queues_locks.cpp
     limit_queues_older.cpp
+    limit_queues_rebuild.cpp
+    line_name.cpp
     lock_watches.cpp
     limit_usage.cpp
     limit_waits.cpp
@@ -73,3 +75,4 @@ overwatch_library(actors_state LOOPS
     wrong_clock.cpp
     described_checks.cpp
   LINK overwatch::actors_seams overwatch::messages overwatch::config)
+target_link_libraries(overwatch_actors_state PRIVATE dep::sodium)

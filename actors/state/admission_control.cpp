@@ -544,7 +544,8 @@ void admission_control::settle(applied_entry& out) {
       tasks_.touch_and_report(change_kind::parked, *task, task_status::queued, out);
   };
   auto has_paused_tenant = [&](const task_id& id) {
-    return !paused_tenants_.empty() && paused_tenants_.count(tasks_.lookup(id)->spec->fairness_key) > 0;
+    const auto* task = paused_tenants_.empty() ? nullptr : tasks_.lookup(id); // an older line can name a deleted one
+    return task != nullptr && paused_tenants_.count(task->spec->fairness_key) > 0;
   };
   auto park_for_tenant = [&](const task_id& id) { admit_and_report(*tasks_.lookup(id), task_status::queued, out); };
   size_t parked_for_tenants = 0;

@@ -12,6 +12,8 @@ namespace overwatch {
 /// FNV-1a over a sequence of values. Its results are stored, so it never changes.
 class stable_hash {
 public:
+  stable_hash() = default;
+  explicit stable_hash(uint64_t value) : hash_{value} {} ///< continues the sequence that had this value
   stable_hash& add(uint64_t x);
   stable_hash& add(std::string_view x);
   uint64_t value() const { return hash_.value(); }

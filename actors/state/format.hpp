@@ -59,7 +59,8 @@ inline constexpr uint32_t step_keys_format = 15;    ///< a retry keeps the key o
 inline constexpr uint32_t order_changes_format = 15; ///< a node gets only the changes to the monitors that it checks
 inline constexpr uint32_t lock_order_format = 15;    ///< locks go by arrival; a limit offers a task of each tenant
 inline constexpr uint32_t slices_format = 15;        ///< the dependents of one task change over several log entries
-inline constexpr uint32_t newest_format = 15;
+inline constexpr uint32_t line_names_format = 16;    ///< tasks with different limits never share a line
+inline constexpr uint32_t newest_format = 16;
 
 inline constexpr std::string_view format_setting = "format";
 

@@ -53,6 +53,7 @@
 /// | state | partition `W` `L` reason group fairness key rank since id | - (parked) | limit_queues | the same |
 /// | state | partition `W` `a` reason group rank since id | - (waits outside this lock) | limit_queues | the same |
 /// | state | partition `W` `y` | the next `p` row of an earlier format | limit_queues | the same at start |
+/// | state | partition `W` `z` | line_rebuild | limit_queues | the same at start |
 /// | state | partition `W` `b` class | blocking_class | lock_watches | the same at start |
 /// | state | partition `W` `w` class group reason | - | lock_watches | the same |
 /// | state | partition `W` `x` | the `w` keys that are yet to be woken | lock_watches | the same at start |
@@ -109,6 +110,7 @@ enum class limit_table : char {
   blocking_classes = 'b',
   walks = 'x',
   conversion = 'y',
+  rebuild = 'z',
   older_ready = 'r',
   successors = 's',
   class_turns = 'C',

@@ -1,6 +1,7 @@
 #include "actors/state/limit_queues.hpp"
 
 #include "actors/state/constraint_class.hpp"
+#include "actors/state/line_name.hpp"
 #include "messages/lock_order.hpp"
 #include "messages/task_rank.hpp"
 
@@ -13,8 +14,6 @@ namespace overwatch {
 namespace {
 
 using limit_stage = limit_place::stage;
-
-constexpr std::string_view line_reason = "line:"; // a hash of its limits follows; no task shows it
 
 size_t offered_before(const limit_group& group, const limit_turn& turn) {
   return static_cast<size_t>(std::lower_bound(group.offered.begin(), group.offered.end(), turn) -
@@ -31,28 +30,29 @@ const size_t limit_queues::max_line_leaders = 32;
 limit_queues::limit_queues(partition_context& context, const task_table& tasks, limit_usage& usage,
                            const parked_counts& older, const kept_locks& kept)
   : context_{context}, tasks_{tasks}, usage_{usage}, older_{older}, kept_{kept},
-    unconverted_{context.base.get(key_space::state, keys::limits(context.partition, keys::limit_table::conversion))} {}
+    unconverted_{context.base.get(key_space::state, keys::limits(context.partition, keys::limit_table::conversion))},
+    rebuild_{read_stored<line_rebuild>(context.base, keys::limits(context.partition, keys::limit_table::rebuild),
+                                       "the position of the lines' rebuild is readable")} {}
 
 // -- groups --------------------------------------------------------------------
 
-bool limit_queues::is_line(std::string_view reason) { return reason.substr(0, line_reason.size()) == line_reason; }
-
 // They stay the same from `join` to `leave`, except for what `set_turns` sets.
-limit_queues::seats limit_queues::find_seats(const task_spec& spec, const limit_place& place) {
+limit_queues::seats limit_queues::find_seats(const task_spec& spec, const limit_place& place) const {
   seats result{shared_limits_of(spec), {}};
   stable_hash common;
   common.add(spec.task_type).add(static_cast<uint64_t>(place.importance)).add(constraint_class_of(spec));
-  // A sum, because the order in which a task names its limits has no meaning.
-  uint64_t line = (place.has_lanes ? 1U : 0U) + (keeps_order(spec) ? 2U : 0U);
+  line_identity line{{}, place.has_lanes, keeps_order(spec)};
   for (const auto& x : result.limits) {
     auto group = stable_hash{common}.add(x.limit).add(static_cast<uint64_t>(x.per.count()));
     if (place.is_descendant && x.is_serial())
       group.add(uint64_t{1});
     result.all.emplace_back(x.reason, group.value(), spec);
-    line += group.add(x.reason).add(x.reason).value();
+    if (result.limits.size() > 1)
+      line.limits.push_back({x.reason, group.value()});
   }
-  if (result.limits.size() > 1)
-    result.all.emplace_back(std::string{line_reason} + std::to_string(line), common.value(), spec);
+  if (!line.limits.empty())
+    result.all.emplace_back(has_exact_line(spec.id) ? line_name_of(std::move(line)) : older_line_name_of(line),
+                            common.value(), spec);
   return result;
 }
 
@@ -87,7 +87,7 @@ const std::string& limit_queues::row_of(const task_id& id) {
 }
 
 stored_table<limit_queue>& limit_queues::table_of(const std::string& reason) {
-  return is_line(reason) ? lines_ : queues_;
+  return is_line_name(reason) ? lines_ : queues_;
 }
 
 const limit_group* limit_queues::find_group(const std::string& reason, uint64_t group) {
@@ -107,7 +107,7 @@ limit_group& limit_queues::edit_group(const seat& x) {
 
 // A line is a limit of one parked task.
 limit_usage::capacity limit_queues::capacity_of(const std::string& reason, const limit_group& group) {
-  if (is_line(reason))
+  if (is_line_name(reason))
     return {1};
   if (older_.has(reason) || yields_to_reservation(reason, group))
     return {};
@@ -181,7 +181,7 @@ void limit_queues::offer(const seat& x) {
   if (context_.format >= lock_order_format && group.is_serial() && table_of(x.reason).find(x.reason)->groups.size() > 1)
     wake(x.reason); // for `watch_fronts`
   // The scheduler goes by tenants' turns, so it must not have a younger task of a serial limit as well.
-  if (!is_line(x.reason) && group.is_serial())
+  if (!is_line_name(x.reason) && group.is_serial())
     for (size_t i = capacity_of(x.reason, group).free; i < group.offered.size(); ++i)
       rechecks_.push_back(group.offered[i].id);
 }
@@ -432,7 +432,7 @@ bool limit_queues::passes_waking_group(const seat& x) {
   };
   const auto freed_under = [&](const std::string& reason) {
     uint64_t result = 0;
-    const auto* there = is_line(reason) ? nullptr : queues_.find(reason);
+    const auto* there = is_line_name(reason) ? nullptr : queues_.find(reason);
     if (there == nullptr)
       return result;
     const auto fronts = fronts_of(reason, *there);
@@ -509,7 +509,7 @@ void limit_queues::add_heads(const std::string& reason, std::set<head>& heads) {
 
 // The timer is the `due` of a parked task, so a new leader finds it like any other.
 void limit_queues::set_timer(const std::string& reason, const hooks& to) {
-  if (is_line(reason))
+  if (is_line_name(reason))
     return;
   usage_.expire_hold(reason);
   const auto* queue = queues_.find(reason);
@@ -546,6 +546,7 @@ void limit_queues::set_timer(const std::string& reason, const hooks& to) {
 void limit_queues::settle(const hooks& to) {
   settling_ = true;
   read_limits_.emplace();
+  rebuild_slice(to);
   convert_slice(to);
   for (auto& reason : watches_.take_woken())
     woken_.insert(std::move(reason));

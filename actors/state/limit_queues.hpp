@@ -142,6 +142,22 @@ typename Inspector::result_type inspect(Inspector& f, limit_place& x) {
   return f(x.was_refused, x.has_lanes, x.has_left_lanes);
 }
 
+/// How far the queued tasks have moved to the lines of `line_names_format`.
+struct line_rebuild {
+  enum class stage : uint8_t {
+    emptying, ///< the locks' indexes of tasks that wait outside them
+    moving,   ///< the tasks, in the order of their ids
+    waking,   ///< the limits
+  };
+  stage at = stage::emptying;
+  std::string next; ///< the stage continues at this name
+};
+
+template <class Inspector>
+typename Inspector::result_type inspect(Inspector& f, line_rebuild& x) {
+  return f(x.at, x.next);
+}
+
 /// The queues of exclusive names, concurrency keys and rate keys, since `queue_format`. They are in the store.
 ///
 /// Each group of a limit offers only as many of its first tasks to the scheduler as the limit would let start, and
@@ -237,10 +253,13 @@ public:
   void settle(const hooks& to);
 
   /// True if `settle` has left work for the next log entry.
-  bool has_work_left() const { return unconverted_.has_value() || watches_.has_woken(); }
+  bool has_work_left() const { return unconverted_ || rebuild_ || watches_.has_woken(); }
 
   /// `lock_order_format` has taken effect. The tasks that have joined before are converted in slices.
   void begin_conversion() { unconverted_.emplace(); }
+
+  /// `line_names_format` has taken effect. The tasks move to their new lines in slices, and no lock is taken meanwhile.
+  void begin_rebuild();
 
   lock_watches& watches() { return watches_; }
   const lock_watches& watches() const { return watches_; }
@@ -298,8 +317,7 @@ private:
     bool keeps_order = false;
   };
 
-  static bool is_line(std::string_view reason);
-  static seats find_seats(const task_spec& spec, const limit_place& place);
+  seats find_seats(const task_spec& spec, const limit_place& place) const;
   static void set_turns(seats& x, const limit_place& place);
   seats& seats_of(const task_spec& spec, const limit_place& place); // valid until the call for another task
   const std::string& row_of(const task_id& id);                     // likewise
@@ -357,6 +375,7 @@ private:
   // The order under locks, in `limit_queues_locks.cpp`.
   static const limit_standing& standing_of(const limit_queue& queue, uint64_t group);
   std::string away_key_of(const std::string& reason, uint64_t group, const limit_turn* turn) const;
+  std::pair<std::string, uint64_t> group_in_away_key(std::string_view key) const;
   std::optional<limit_turn> next_away(const std::string& reason, uint64_t group, const limit_turn& after) const;
   void set_away(const seats& x, const limit_turn& turn, bool is_away);
   void update_line_at_locks(const seats& x);
@@ -373,6 +392,15 @@ private:
   bool waits_for_kept_lock(const std::string& reason, const lock_front& first, size_t level);
   timestamp next_look_at_front(const limit_turn& descendant) const;
   void convert_slice(const hooks& to);
+
+  // The change to `line_names_format`, in `limit_queues_rebuild.cpp`.
+  bool has_exact_line(const task_id& id) const; // the task's line, if any, has a name from `line_name_of`
+  bool are_locks_closed() const;
+  void expect_exact_index(bool holds, std::string_view what) const; // an invariant that older lines can break
+  size_t empty_indexes(size_t count);
+  size_t move_to_exact_lines(size_t count, const hooks& to);
+  size_t wake_limits(size_t count);
+  void rebuild_slice(const hooks& to);
 
   // Tasks that got their turns when they joined, in `limit_queues_older.cpp`.
   void give_turns(const task_spec& spec, const seats& x, limit_place& place, const task_spec* replaced);
@@ -393,7 +421,8 @@ private:
   std::string lanes_prefix_ = keys::limits(context_.partition, keys::limit_table::lanes);
   lock_watches watches_{context_};
   std::optional<std::string> unconverted_; // the next row of `places_` to convert
-  seats last_seats_;                       // a command asks for those of one task several times
+  std::optional<line_rebuild> rebuild_;
+  seats last_seats_; // a command asks for those of one task several times
   std::string last_row_;
 
   // These are empty between log entries.

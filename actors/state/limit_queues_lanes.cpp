@@ -1,5 +1,6 @@
 #include "actors/state/constraint_class.hpp"
 #include "actors/state/limit_queues.hpp"
+#include "actors/state/line_name.hpp"
 #include "messages/task_rank.hpp"
 
 #include <algorithm>
@@ -253,7 +254,7 @@ void limit_queues::count_offer(const seat& x, bool is_offered) {
 size_t limit_queues::room_for_tenants(const std::string& reason, uint64_t group) {
   if (context_.format < lock_order_format)
     return 0;
-  if (is_line(reason))
+  if (is_line_name(reason))
     return max_line_leaders;
   const auto& queue = *queues_.find(reason);
   if (const auto sharing = queue.sharing.find(group); sharing == queue.sharing.end() || !sharing->second.is_mixed)

@@ -1,4 +1,5 @@
 #include "actors/state/limit_queues.hpp"
+#include "actors/state/line_name.hpp"
 #include "actors/state/ready_position.hpp"
 #include "actors/state/wait_reason.hpp"
 #include "messages/lock_order.hpp"
@@ -44,6 +45,13 @@ std::string limit_queues::away_key_of(const std::string& reason, uint64_t group,
   return key;
 }
 
+std::pair<std::string, uint64_t> limit_queues::group_in_away_key(std::string_view key) const {
+  const limit_turn any;
+  const auto first = away_key_of({}, 0, nullptr).size() - sizeof(uint64_t);
+  const auto size = key.size() - away_key_of({}, 0, &any).size();
+  return {std::string{key.substr(first, size)}, keys::read_u64(key.substr(first + size))};
+}
+
 std::optional<limit_turn> limit_queues::next_away(const std::string& reason, uint64_t group,
                                                   const limit_turn& after) const {
   const auto last = keys::after_prefix(away_key_of(reason, group, nullptr));
@@ -52,6 +60,8 @@ std::optional<limit_turn> limit_queues::next_away(const std::string& reason, uin
 }
 
 void limit_queues::set_away(const seats& x, const limit_turn& turn, bool is_away) {
+  if (context_.format >= line_names_format && !has_exact_line(x.all.front().turn.id))
+    return; // the task enters the indexes when it moves to its line
   for (size_t i = 0; i < x.limits.size(); ++i) {
     if (!x.limits[i].is_serial())
       continue;
@@ -59,12 +69,13 @@ void limit_queues::set_away(const seats& x, const limit_turn& turn, bool is_away
     auto& own = queues_.edit(lock.reason).standings[lock.group];
     if (is_away) {
       parked_.insert(away_key_of(lock.reason, lock.group, &turn));
-      if (own.away++ == 0 || turn < *own.first_away)
+      if (own.away++ == 0 || !own.first_away || turn < *own.first_away)
         own.first_away = turn;
     } else {
-      invariant(own.first_away.has_value(), "a lock knows the tasks that wait outside it");
+      expect_exact_index(own.first_away.has_value(), "a lock knows the tasks that wait outside it");
       parked_.erase(away_key_of(lock.reason, lock.group, &turn));
-      if (--own.away == 0)
+      own.away = own.first_away ? own.away - 1 : 0;
+      if (own.away == 0)
         own.first_away.reset();
       else if (own.first_away->id == turn.id)
         own.first_away = next_away(lock.reason, lock.group, turn);
@@ -102,8 +113,9 @@ limit_queues::other_limits limit_queues::other_limits_of(const task_id& id, cons
   auto& read = read_limits_ ? (*read_limits_)[id] : unshared;
   if (read.all.empty()) {
     const auto task = tasks_.peek(id);
-    invariant(task.has_value(), "a task that waits for a lock exists");
-    read = {shared_limits_of(*task->spec), keeps_order(*task->spec)};
+    expect_exact_index(task.has_value(), "a task that waits for a lock exists");
+    if (task)
+      read = {shared_limits_of(*task->spec), keeps_order(*task->spec)};
   }
   other_limits result{{}, read.keeps_order};
   std::copy_if(read.all.begin(), read.all.end(), std::back_inserter(result.all),
@@ -127,7 +139,7 @@ std::optional<timestamp> limit_queues::time_to_step_aside(const other_limits& x)
 limit_queues::lock_fronts limit_queues::fronts_of(const std::string& reason, const limit_queue& queue,
                                                   bool of_descendants, std::optional<priority> only) const {
   lock_fronts result;
-  if (context_.format < lock_order_format || is_line(reason))
+  if (context_.format < lock_order_format || is_line_name(reason) || are_locks_closed())
     return result;
   auto is_left_out = [&](const task_id& id) {
     const auto others = other_limits_of(id, reason);
@@ -160,6 +172,8 @@ bool limit_queues::is_behind_front(const std::string& reason, uint64_t hash, con
                                    const limit_turn& turn, const lock_fronts* known) {
   if (!group.is_serial())
     return false;
+  if (are_locks_closed())
+    return !is_line_name(reason);
   const auto& queue = *table_of(reason).find(reason);
   const auto level = static_cast<size_t>(group.importance);
   auto front = known != nullptr ? (*known)[level] : fronts_of(reason, queue, false, group.importance)[level];
@@ -194,7 +208,9 @@ void limit_queues::watch_fronts(const std::string& reason, bool of_descendants, 
     auto watched = standing_of(*queue, front->group).watched_class;
     if (watched == 0) {
       const auto task = tasks_.peek(id);
-      invariant(task.has_value(), "the front of a lock exists");
+      expect_exact_index(task.has_value(), "the front of a lock exists");
+      if (!task)
+        continue;
       watched = watches_.add(reason, front->group, *task->spec);
       queues_.edit(reason).standings[front->group].watched_class = watched;
     }
@@ -240,10 +256,11 @@ bool limit_queues::waits_for_kept_lock(const std::string& reason, const lock_fro
         continue;
       if (kept_.count(other.reason) > 0)
         return true;
-      if (is_descendant)
+      const auto* queue = queues_.find(other.reason);
+      expect_exact_index(queue != nullptr, "each limit of a waiting task has a queue");
+      if (is_descendant || queue == nullptr)
         continue;
-      const auto next =
-        fronts_of(other.reason, *queues_.find(other.reason), false, static_cast<priority>(level))[level];
+      const auto next = fronts_of(other.reason, *queue, false, static_cast<priority>(level))[level];
       if (next && next->turn < front.turn)
         open.emplace_back(other.reason, *next);
     }

@@ -204,6 +204,8 @@ command_result partition_state::run(const setting_command& x, applied_entry& out
     const auto before = std::exchange(context_.format, format_of(settings_));
     if (before < lock_order_format && context_.format >= lock_order_format)
       admission_.begin_lock_order(before);
+    if (before < line_names_format && context_.format >= line_names_format)
+      admission_.begin_line_rebuild();
     if (before < kept_parents_format)
       dependencies_.count_waiting_children();
     if (before < owed_undo_format && context_.format >= owed_undo_format)

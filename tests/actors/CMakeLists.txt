@@ -123,6 +123,7 @@ overwatch_test(actors
     state/kept_locks_test.cpp
     state/keys_test.cpp
     state/large_payload_test.cpp
+    state/line_names_test.cpp
     state/liveness_test.cpp
     state/mirrored_state_test.cpp
     state/needed_parents_test.cpp

@@ -9,7 +9,7 @@ set -euo pipefail
 
 here=$(cd -- "$(dirname -- "${BASH_SOURCE[0]}")" && pwd)
 readonly here
-readonly runs=(log:2000 nodes:200 monitoring:100 workers:100 steps:100 edges:100 rollouts:100 repair:100) # NAME:SEEDS
+readonly runs=(log:2000 nodes:200 monitoring:100 workers:100 transfers:50 steps:100 edges:100 rollouts:100 repair:100) # NAME:SEEDS
 
 if (($# < 1 || $# > 2)); then
   sed -n '2,7s/^# \{0,1\}//p' "${BASH_SOURCE[0]}" >&2

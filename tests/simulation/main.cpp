@@ -13,10 +13,9 @@
 #include <map>
 
 /// Runs simulations of whole nodes, monitoring, attached workers, durable steps, edge nodes, rollouts, repairs or the
-/// Raft log: `simulation [--of nodes|monitoring|workers|steps|edges|rollouts|repair|log] [--seeds N] [--from S] [--with
-/// MISTAKE]
-/// [--verbose]`. A failing seed is printed and ends the program with 1; the same seed fails the same way again. A
-/// mistake is one of `mutation`: with it, seeds are to fail.
+/// Raft log: `simulation [--of nodes|monitoring|workers|transfers|steps|edges|rollouts|repair|log] [--seeds N] [--from
+/// S] [--with MISTAKE] [--verbose]`. A failing seed is printed and ends the program with 1; the same seed fails the
+/// same way again. A mistake is one of `mutation`: with it, seeds are to fail.
 int main(int argc, char** argv) {
   using namespace overwatch::simulation;
   uint64_t seeds = 1000;
@@ -63,12 +62,11 @@ int main(int argc, char** argv) {
       of.clear();
     }
   }
-  if (of != "nodes" && of != "monitoring" && of != "workers" && of != "steps" && of != "edges" && of != "rollouts" &&
-      of != "repair" && of != "log") {
-    std::fprintf(
-      stderr,
-      "usage: simulation [--of nodes|monitoring|workers|steps|edges|rollouts|repair|log] [--seeds N] [--from S] "
-      "[--with MISTAKE] [--verbose]\n");
+  if (of != "nodes" && of != "monitoring" && of != "workers" && of != "transfers" && of != "steps" && of != "edges" &&
+      of != "rollouts" && of != "repair" && of != "log") {
+    std::fprintf(stderr, "usage: simulation [--of nodes|monitoring|workers|transfers|steps|edges|rollouts|repair|log] "
+                         "[--seeds N] [--from S] "
+                         "[--with MISTAKE] [--verbose]\n");
     return 2;
   }
   if (!verbose)
@@ -83,6 +81,8 @@ int main(int argc, char** argv) {
       return run_repair_cluster(seed, fault);
     if (of == "steps")
       return run_steps_cluster(seed, fault);
+    if (of == "transfers")
+      return run_transfer_cluster(seed, fault);
     if (of == "workers")
       return run_worker_cluster(seed, fault);
     return of == "log" ? to_string(log_cluster{seed, fault}.run()) : to_string(node_cluster{seed, fault, kind}.run());

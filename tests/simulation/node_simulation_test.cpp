@@ -135,6 +135,10 @@ TEST(WorkerSimulationTest, AttemptsSurviveTheirNodesAndNoNameIsHeldTwice) {
   expect_seeds_pass("workers", run_worker_cluster, 16);
 }
 
+TEST(WorkerSimulationTest, TransfersAmongNumberedAccountsAllComplete) {
+  expect_seeds_pass("transfers", run_transfer_cluster, 4);
+}
+
 TEST(WorkerSimulationTest, FindsASchedulerThatIgnoresTheWorkersLease) {
   EXPECT_TRUE(
     shows(mutation::ignore_worker_lease, {"held by more than one", "a healthy worker"}, run_worker_cluster, 1));

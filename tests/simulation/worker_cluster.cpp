@@ -3,6 +3,7 @@
 #include "actors/execution/worker_sessions.hpp"
 #include "tests/simulation/order_handler.hpp"
 #include "tests/simulation/three_nodes.hpp"
+#include "tests/support/numbered_accounts.hpp"
 #include "tests/support/virtual_time.hpp"
 
 #include <algorithm>
@@ -228,6 +229,13 @@ public:
     }
   }
 
+  worker_cluster& with_transfers() {
+    task_spec like;
+    like.task_type = remote_type;
+    accounts_.emplace(like, [this](size_t n) { return world_.random.number(0, n - 1); });
+    return *this;
+  }
+
   std::string run() {
     pass_until([this] { return is_formed(); }, "no cluster forms");
     for (int round = 0; round < 3; ++round) {
@@ -310,13 +318,16 @@ private:
 
   void submit() {
     submit_request request;
-    for (int i = 0; i < 8; ++i) {
+    for (int i = 0; i < (accounts_ ? 16 : 8); ++i) {
       auto spec = std::make_shared<task_spec>();
       spec->name = "task";
       spec->task_type = remote_type;
       auto partition = static_cast<partition_id>(world_.random.number(0, world_.partitions - 1));
       if (with_steps_) {
         spec->name = order_handler::task_name;
+      } else if (accounts_) {
+        accounts_->draw(*spec);
+        partition = control_partition;
       } else if (i < 4) {
         spec->resources.exclusive = {i % 2 == 0 ? "door" : "window"};
         partition = control_partition;
@@ -353,6 +364,7 @@ private:
   bool is_healed_ = false;
   step_checker steps_;
   std::set<task_id> unsignalled_;
+  std::optional<test::numbered_accounts> accounts_;
   std::vector<std::unique_ptr<attached_program>> programs_; // outlive the nodes, whose actors refer to them
   three_nodes nodes_{world_};
 };
@@ -362,5 +374,9 @@ private:
 std::string run_worker_cluster(uint64_t seed, mutation fault) { return worker_cluster{seed, fault, false}.run(); }
 
 std::string run_steps_cluster(uint64_t seed, mutation fault) { return worker_cluster{seed, fault, true}.run(); }
+
+std::string run_transfer_cluster(uint64_t seed, mutation fault) {
+  return worker_cluster{seed, fault, false}.with_transfers().run();
+}
 
 } // namespace overwatch::simulation

@@ -17,4 +17,7 @@ std::string run_worker_cluster(uint64_t seed, mutation fault = mutation::none);
 /// and every task wakes and completes.
 std::string run_steps_cluster(uint64_t seed, mutation fault = mutation::none);
 
+/// The cluster and faults of `run_worker_cluster`, with transfers among numbered accounts.
+std::string run_transfer_cluster(uint64_t seed, mutation fault = mutation::none);
+
 } // namespace overwatch::simulation

@@ -3,6 +3,7 @@
 
 #include "tests/actors/scheduling/control_node.hpp"
 #include "tests/actors/scheduling/scheduling_model.hpp"
+#include "tests/support/numbered_accounts.hpp"
 
 #include <spdlog/fmt/fmt.h>
 
@@ -26,11 +27,13 @@ protected:
   static constexpr uint32_t many_types = 30;
   static constexpr uint32_t many_keys = 1'000;
   static constexpr uint64_t large_every = 10; // seeds
+  static constexpr uint64_t transfers_every = 5;
 
   struct waiting_task {
     task_id id;
     timestamp submitted;
     concurrency_limit host{}; // one of many keys that tenants share
+    std::vector<std::string> accounts{};
   };
 
   // Tasks that are alike. Their name is the position of their source.
@@ -41,8 +44,9 @@ protected:
     bool expires = false;
     bool locks_records = false;
     bool cancels_import = false;
-    uint32_t hosts = 0; // its tasks go round so many of them
-    size_t backlog = 0; // 0: a small one
+    uint32_t hosts = 0;                          // its tasks go round so many of them
+    size_t backlog = 0;                          // 0: a small one
+    std::optional<numbered_accounts> accounts{}; // its tasks are transfers
     size_t arrived = 0;
     std::deque<waiting_task> waiting{};
     std::optional<waiting_task> expiring{}; // the last one that has left `waiting`, up to 1 ms before its deadline
@@ -156,6 +160,12 @@ protected:
     add_bulk_source("crawler", types.front(), 10).hosts = 1;
   }
 
+  void draw_transfers() {
+    auto& x = add_bulk_source("bank", bulk_type(0), 30);
+    x.accounts.emplace(x.spec, [this](size_t n) { return below(n); });
+    workers.push_back({1 + below(8), 0, {bulk_type(0)}});
+  }
+
   static std::string bulk_type(uint32_t n) { return "bulk" + std::to_string(n); }
 
   concurrency_limit host_of(const source& x, size_t n) const {
@@ -165,6 +175,7 @@ protected:
   }
 
   void arrive(source& x, size_t count) {
+    std::deque<std::vector<std::string>> locks;
     const auto ids = submit_many(count, [&](task_spec& spec, size_t n) {
       spec = x.spec;
       if (x.hosts > 0)
@@ -175,9 +186,13 @@ protected:
         spec.deadline = time() + time_to_live;
       if (x.locks_records)
         spec.resources.exclusive = {"record " + std::to_string(++records)};
+      if (x.accounts)
+        x.accounts->draw(spec);
+      locks.push_back(x.accounts ? spec.resources.exclusive : std::vector<std::string>{});
     });
     for (const auto& id : ids) {
-      const auto& task = x.waiting.emplace_back(waiting_task{id, time(), host_of(x, x.arrived++)});
+      const auto& task = x.waiting.emplace_back(waiting_task{id, time(), host_of(x, x.arrived++), locks.front()});
+      locks.pop_front();
       if (x.hosts > 0)
         waiting_at_host[task.host.key].insert(id);
     }
@@ -205,7 +220,7 @@ protected:
   }
 
   // `is_large`: it also has many workers, types or keys.
-  void run_seed(uint64_t seed, bool is_large = false) {
+  void run_seed(uint64_t seed, bool is_large = false, bool has_transfers = false) {
     crash(memory_store::survival::all);
     db = std::make_unique<memory_store>();
     engine.seed(seed);
@@ -224,6 +239,8 @@ protected:
     if (is_large)
       (this->*std::array{&StartRuleTest::draw_many_workers, &StartRuleTest::draw_many_types,
                          &StartRuleTest::draw_many_keys}[seed / large_every % 3])();
+    if (has_transfers)
+      draw_transfers();
     for (auto& x : sources) {
       note(describe(x));
       if (!x.is_stream)
@@ -308,6 +325,16 @@ protected:
            });
   }
 
+  static bool share_a_lock(const std::vector<std::string>& x, const std::vector<std::string>& y) {
+    return std::find_first_of(x.begin(), x.end(), y.begin(), y.end()) != x.end();
+  }
+
+  bool waits_for_an_account(const source& x, const waiting_task& own) const {
+    auto is_in_front = [&](const waiting_task& y) { return y.id < own.id && share_a_lock(y.accounts, own.accounts); };
+    auto holds = [&](const attempt& y) { return share_a_lock(y.given.task.spec->resources.exclusive, own.accounts); };
+    return x.accounts && (std::any_of(x.waiting.begin(), x.waiting.end(), is_in_front) || count_running(holds) > 0);
+  }
+
   bool follows_expiring_task(const source& x, const task_id& id) const {
     return goes_by_arrival(x) && std::any_of(sources.begin(), sources.end(), [&](const source& other) {
              return goes_by_arrival(other) && other.spec.importance == x.spec.importance && other.expiring &&
@@ -324,7 +351,7 @@ protected:
       return false;
     auto is_runnable = [&](const waiting_task& y) {
       return (x.hosts == 0 || !is_full(y.host)) && !follows_older_task(x, y.id, y.host) &&
-             !follows_expiring_task(x, y.id);
+             !follows_expiring_task(x, y.id) && !waits_for_an_account(x, y);
     };
     return std::any_of(workers.begin(), workers.end(), [&](auto& on) { return has_free_slot(on, x.spec.task_type); }) &&
            std::any_of(x.waiting.begin(), x.waiting.end(), is_runnable);
@@ -382,7 +409,8 @@ protected:
       const auto& waiting = x.from->waiting;
       const auto& spec = *x.given.task.spec;
       auto is_older = [&](const waiting_task& y) {
-        return y.id < spec.id && (x.from->hosts == 0 || y.host.key == spec.concurrency.key);
+        return y.id < spec.id && (x.from->hosts == 0 || y.host.key == spec.concurrency.key) &&
+               (!x.from->accounts || share_a_lock(y.accounts, spec.resources.exclusive));
       };
       EXPECT_TRUE(std::none_of(waiting.begin(), waiting.end(), is_older))
         << "source " << spec.name << " has started a task before an older one";
@@ -471,7 +499,7 @@ TEST_F(StartRuleTest, TenantsGetTheirTurnsNoSlotIdlesAndUrgentWorkKeepsUp) {
   const auto [first, last] = scheduling_seeds(30, 300);
   for (auto seed = first; seed <= last && !HasFailure(); ++seed) {
     SCOPED_TRACE("seed " + std::to_string(seed));
-    run_seed(seed, seed % large_every == 0);
+    run_seed(seed, seed % large_every == 0, seed % transfers_every == 1);
   }
 }
 

@@ -1,5 +1,6 @@
 """The rows of the benchmark: each is one kind of item that a node can have many of."""
 
+import random
 import socket
 import threading
 import time
@@ -96,6 +97,16 @@ class SharedKeys(Tasks):
         for number in numbers:
             reply = self.node.send("POST", "tasks/bulk", {"action": "cancel", "filter": {"tags": [f"api-{number}"]}})
             assert reply["done"] >= 9, reply
+
+
+class Transfers(Tasks):
+    """Each item holds the locks of two of 1,000 accounts."""
+
+    usual = 5_000
+
+    def fields(self, number: int) -> Fields:
+        accounts = random.Random(number).sample(range(1_000), 2)
+        return {"task_type": UNSERVED, "resources": {"exclusive": [f"account{x}" for x in accounts]}}
 
 
 class Placements(Tasks):
@@ -339,6 +350,7 @@ ROWS: dict[str, type[Row]] = {
     "tenant-backlog": TenantBacklog,
     "tenants": Tenants,
     "shared-keys": SharedKeys,
+    "transfers": Transfers,
     "placements": Placements,
     "sizes": Sizes,
     "stored-tasks": StoredTasks,
