@@ -31,6 +31,7 @@
 #include "runtime/node_store.hpp"
 #include "runtime/restart_files.hpp"
 #include "runtime/unused_mark.hpp"
+#include "runtime/worker_wait.hpp"
 #include "runtime/cluster/caf_connector.hpp"
 #include "runtime/cluster/caf_network.hpp"
 #include "runtime/tasks/executor/internal_workers.hpp"
@@ -435,8 +436,10 @@ int run_node(const load_result& loaded, bool daemon, const handler_registry& own
     serve(signals, configured, init, [&] { retry_deliveries_after_reload(actors, public_front); });
   }
   if (top) {
-    server->end_keep_alive();
-    stop_root(actors, top, configured.current(), init);
+    stop_root(actors, top, configured.current(), init, [&] {
+      wait_for_workers(actors, top, configured.current().node.drain_timeout);
+      server->end_keep_alive();
+    });
     const auto cluster = read_identity(**db).value_or(*identity).cluster;
     save_outcomes(config.node.data_dir, cluster, options.outcomes->take_all());
     save_rule_events(config.node.data_dir, cluster, unread->take());

@@ -142,10 +142,15 @@ void leave_for_sure(int status) {
   }}.detach();
 }
 
-void stop_root(caf::actor_system& system, const root_actor& root, const settings& config, supervised_node& init) {
+void stop_root(caf::actor_system& system, const root_actor& root, const settings& config, supervised_node& init,
+               const std::function<void()>& before_leaving) {
+  using clock = std::chrono::steady_clock;
+  const auto end = clock::now() + config.node.drain_timeout;
+  init.stopping(config.node.drain_timeout + stop_limit);
+  if (before_leaving)
+    before_leaving();
+  const auto limit = std::max(std::chrono::ceil<milliseconds>(end - clock::now()), milliseconds{0});
   const caf::scoped_actor self{system};
-  const milliseconds limit = config.node.drain_timeout;
-  init.stopping(limit + stop_limit);
   self->request(root, limit + stop_limit, drain_request{limit})
     .receive(
       [](const drain_reply& reply) {

@@ -38,8 +38,10 @@ int fail_start(const failure& fault);
 /// Ends the process soon, even if threads hang: its work is stored.
 void leave_for_sure(int status);
 
-/// Shuts the roles down gracefully, waits for that, and logs the result.
-void stop_root(caf::actor_system& system, const root_actor& root, const settings& config, supervised_node& init);
+/// Shuts the roles down gracefully, waits for that, and logs the result. `before_leaving` runs while the node still
+/// serves as usual, and its time counts towards `node.drain-timeout`.
+void stop_root(caf::actor_system& system, const root_actor& root, const settings& config, supervised_node& init,
+               const std::function<void()>& before_leaving = {});
 
 /// False while programs of earlier attempts in this data directory are alive.
 bool has_no_old_programs(const std::string& directory);

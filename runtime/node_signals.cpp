@@ -35,4 +35,12 @@ node_signals::wish node_signals::wait(int& received) const {
   return received == SIGHUP && rereads_ ? wish::reread : wish::end;
 }
 
+bool node_signals::is_interrupted_within(std::chrono::milliseconds limit) {
+  sigset_t interrupt;
+  ::sigemptyset(&interrupt);
+  ::sigaddset(&interrupt, SIGINT);
+  const timespec time{limit.count() / 1'000, limit.count() % 1'000 * 1'000'000};
+  return ::sigtimedwait(&interrupt, nullptr, &time) == SIGINT;
+}
+
 } // namespace overwatch

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <chrono>
 #include <csignal>
 
 namespace overwatch {
@@ -16,6 +17,9 @@ public:
 
   /// Waits for the next one. `received` is its number.
   wish wait(int& received) const;
+
+  /// Waits for at most `limit`. True if SIGINT has arrived; other signals stay pending.
+  static bool is_interrupted_within(std::chrono::milliseconds limit);
 
   bool can_reread() const { return rereads_; }
 

@@ -45,7 +45,7 @@ readonly long_suites=(
   'package\.'{lives,wrapped}'$'
   'clients\.python_'{long,frameworks,django_tasks,middleware}'$'
   'clients\.typescript\.'{tools,guide,orders,replay,settling}'$'
-  'page\.'{looks,day,jobs,task_views,forms,status_views,public_status,delivery,receivers,routing,orders}'$'
+  'page\.'{looks,day,jobs,task_views,forms,status_views,public_status,delivery,receivers,routing,orders,sysadmin,many_monitors}'$'
   'scenarios\.'{sysadmin,van,upkeep,server_rollouts}'$'
   'cluster\.'{original_system,large_values}'$'
   'simulation\.[A-Za-z]*\.'{Finds,RunsDoWhatTheyAreFor,SeedsReplayExactly} # these test the simulations, not the product
@@ -215,6 +215,7 @@ run_release() (
     say "upgrading a cluster of $("$previous_file" --version)"
     check python3 -B "$root/tests/cluster/upgrade_test.py" "$previous_file" "$node"
     check python3 -B "$root/tests/cluster/large_values_test.py" "$node" "$previous_file"
+    check python3 -B "$root/tests/release/shared_lines.py" "$previous_file" "$node"
     check python3 -B "$root/tests/release/going_back.py" "$node" "$previous_file"
     say "the API, commands, options and metrics of both releases"
     check python3 -B "$root/tests/release/api/compare.py" "$previous_file" "$node"
@@ -229,7 +230,7 @@ run_release() (
   check python3 -B "$root/tests/package/wrapped_test.py" "${tarball:-$node}" "$work/typescript"
   say "the rehearsal of routine operations"
   check python3 -B "$root/tests/rehearsal/rehearsal.py" "$node" "$work/typescript" one_node three_nodes \
-    ${previous_file:+--previous "$previous_file"}
+    reboots quorum ${previous_file:+--previous "$previous_file"}
   for offset in {1..10}; do
     seed=$(((test_seed + offset) % 99999 + 1))
     say "random requests with seed $seed"

@@ -20,6 +20,7 @@ public:
   void take_new_leader(const leader_in_sight& x, time_point now) {
     knows_concurrency_ = x.knows_concurrency;
     renew_at_ = now;
+    departure_ = x.knows_departures ? departure::not_asked : departure::unconfirmed;
   }
 
   /// False for a message that is a duplicate, or was overtaken by a later one.
@@ -41,6 +42,15 @@ public:
   void stop_offering() { repeat_at_.reset(); }
   std::optional<time_point> repeat_at() const { return repeat_at_; }
 
+  /// True once for each leader that can answer a `departure_request`. The pool must then send one.
+  bool ask_for_departure() {
+    const auto asks = departure_ == departure::not_asked;
+    departure_ = asks ? departure::unconfirmed : departure_;
+    return asks;
+  }
+  void confirm_departure() { departure_ = departure::confirmed; }
+  bool has_confirmed_departure() const { return departure_ == departure::confirmed; }
+
   /// The length of the leases that the leader grants.
   void set_lease(milliseconds length) { lease_ = length; }
 
@@ -51,6 +61,9 @@ public:
   std::optional<time_point> renew_at() const { return renew_at_; }
 
 private:
+  enum class departure : uint8_t { not_asked, unconfirmed, confirmed };
+
+  departure departure_ = departure::not_asked;
   bool knows_concurrency_ = true;
   message_mark heard_;
   milliseconds lease_{4'000};

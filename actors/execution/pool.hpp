@@ -32,6 +32,9 @@ std::string describe_subsystems(const std::vector<std::string>& subsystems);
 /// are stopped when it runs out, before somebody else may have it. Those that have gates begin only when the scheduler
 /// has just looked at these again.
 ///
+/// An attached worker's attempt waits for a whole lease if its pool has gone. So that no assignment is in transit then,
+/// such a pool ends its drain only once each leader has confirmed its departure, or after `settle_limit`.
+///
 /// Owns its workers. One that ignores a stop keeps its thread, but not its slot: it is fenced off, counted as
 /// abandoned, and forgotten when it comes back. A pool that dies loses its attempts; the scheduler sees that.
 class pool_state {
@@ -58,7 +61,7 @@ public:
   void join(const leader_in_sight& what);
   void take_leases(const lease_grant& x);
   caf::result<drain_reply> drain(const drain_request& x);
-  void exempt_from_drain(const std::vector<task_id>& ids) { drain_.exempt.insert(ids.begin(), ids.end()); }
+  void exempt_from_drain(const std::vector<task_id>& ids);
   pool_status status() const;
   workers_reply workers() const;
   void tick(uint64_t generation);
@@ -138,6 +141,8 @@ private:
   void watch_time(time_point time);
   void watch_waiting();
   void abandon(running_map::iterator ignored);
+  bool may_get_assignments() const;
+  void ask_for_departure(partition_id partition, leader& to);
   void finish_drain();
   void tick_at(time_point time);
 
@@ -172,6 +177,7 @@ private:
     time_point until;
     std::optional<time_point> settled_by; // when it ends also with outcomes that are not settled
     std::set<task_id> exempt;             // their attempts outlive the node
+    bool node_stops = false;
     drain_reply reply;
   } drain_;
 };

@@ -3,6 +3,8 @@
 #include <caf/event_based_actor.hpp>
 #include <caf/typed_response_promise.hpp>
 
+#include <algorithm>
+
 /// The pool's protocol with the partition leaders: leader changes, slot offers, outcomes and leases.
 namespace overwatch {
 
@@ -52,6 +54,26 @@ void pool_state::offer(partition_id partition, leader& to) {
   std::visit([&](auto& y) { self_->send(to.handle, std::move(y), caf::actor_cast<caf::strong_actor_ptr>(self_)); },
              message);
   tick_at(repeat_at);
+  if (drain_.promise && options_.gives_all && to.view.ask_for_departure())
+    ask_for_departure(partition, to);
+}
+
+void pool_state::ask_for_departure(partition_id partition, leader& to) {
+  self_->request(to.handle, options_.settle_limit, departure_request{})
+    .then(
+      [this, partition, asked = to.handle.address()](bool is_confirmed) {
+        if (auto& x = leaders_[partition]; is_confirmed && x.handle && x.handle.address() == asked)
+          x.view.confirm_departure();
+        finish_drain();
+      },
+      [](const caf::error&) {}); // the drain ends at its `settle_limit`
+}
+
+// A leader that is out of sight may return within the `settle_limit`, but a node that stops does not wait for that.
+bool pool_state::may_get_assignments() const {
+  return options_.gives_all && std::any_of(leaders_.begin(), leaders_.end(), [this](const auto& x) {
+           return !x.second.view.has_confirmed_departure() && (x.second.handle || !drain_.node_stops);
+         });
 }
 
 void pool_state::offer_to_all() {

@@ -173,6 +173,11 @@ void pool_state::tick(uint64_t generation) {
     tick_at(x.due_at());
 }
 
+void pool_state::exempt_from_drain(const std::vector<task_id>& ids) {
+  drain_.node_stops = true;
+  drain_.exempt.insert(ids.begin(), ids.end());
+}
+
 caf::result<drain_reply> pool_state::drain(const drain_request& x) {
   if (drain_.promise)
     return make_error(ec::conflict, "the pool is already draining");
@@ -200,7 +205,7 @@ void pool_state::finish_drain() {
   auto time = self_->clock().now();
   if (!drain_.settled_by)
     drain_.settled_by = time + options_.settle_limit;
-  if (!outcomes_.empty() && time < *drain_.settled_by) {
+  if ((!outcomes_.empty() || may_get_assignments()) && time < *drain_.settled_by) {
     tick_at(*drain_.settled_by);
     return;
   }

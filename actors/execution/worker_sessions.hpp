@@ -135,6 +135,7 @@ private:
     time_point until;                       // end of its lease
     time_point stop_by = time_point::max(); // end of the grace period after a stop
     std::optional<worker_outcome> how;      // its outcome is on the way into the log; without the result
+    caf::actor_addr pool;                   // that has got the outcome
     time_point asked;                       // when that was, or when the log was asked for it last
     std::vector<finish_place> waiting;
   };
@@ -174,7 +175,7 @@ private:
   void take_outcomes_and_claims(const exchange_ptr& x);
   static void report(const attempt_context& to, const attempt_beat& beat);
   void count_down(const exchange_ptr& x);
-  static void refuse(exchange& x, caf::error why);
+  void refuse(exchange& x, caf::error why);
 
   // worker_sessions_claims.cpp
   void start_pool(const session& x, const std::string& task_type, service& served);
@@ -207,7 +208,10 @@ private:
   service& take_from(session& owner, const attempt_name& which);
   void give_up(session& owner, const attempt_name& which, violation kind, const std::string& message);
   static outcome outcome_of(worker_outcome& x);
+  static bool may_finish(const exchange& x, const attempt& which);
   void take_outcomes(const exchange_ptr& x);
+  void keep_outcomes(exchange& x);
+  void pass_outcomes_on(const std::set<std::string>& owners);
   void begin_finish(const attempt_name& which, attempt& x, worker_outcome& how);
   void decide(attempt_place i, const failure& error);
   void resolve(const finish_place& where, failure error);

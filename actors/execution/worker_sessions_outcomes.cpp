@@ -130,6 +130,10 @@ outcome worker_sessions_state::outcome_of(worker_outcome& x) {
 }
 
 // An outcome counts by its fencing token, whichever registration sends it.
+bool worker_sessions_state::may_finish(const exchange& x, const attempt& which) {
+  return permits_task(x.request.limits, which.context->task()) && !has_other_key(x.request.worker, which.session);
+}
+
 void worker_sessions_state::take_outcomes(const exchange_ptr& x) {
   auto& outcomes = x->request.outcomes;
   if (outcomes.empty())
@@ -146,8 +150,7 @@ void worker_sessions_state::take_outcomes(const exchange_ptr& x) {
     x->reply.receipts.push_back({how.id, how.fence, {}});
     attempt_name which{how.id, how.fence};
     auto known = attempts_.find(which);
-    if (known != attempts_.end() && (!permits_task(x->request.limits, known->second.context->task()) ||
-                                     has_other_key(x->request.worker, known->second.session))) {
+    if (known != attempts_.end() && !may_finish(*x, known->second)) {
       resolve({x, i}, outcome_not_wanted(how.id));
     } else if (known != attempts_.end()) {
       known->second.waiting.emplace_back(x, i);
@@ -165,6 +168,22 @@ void worker_sessions_state::take_outcomes(const exchange_ptr& x) {
   }
   if (!elsewhere.empty())
     finish_at_leaders(x, elsewhere);
+  pass_outcomes_on(owners);
+}
+
+// The worker sends them again, and gets its receipts then.
+void worker_sessions_state::keep_outcomes(exchange& x) {
+  std::set<std::string> owners;
+  for (auto& outcome : x.request.outcomes)
+    if (auto known = attempts_.find({outcome.how.id, outcome.how.fence});
+        known != attempts_.end() && !known->second.how && may_finish(x, known->second)) {
+      owners.insert(known->second.session);
+      begin_finish(known->first, known->second, outcome);
+    }
+  pass_outcomes_on(owners);
+}
+
+void worker_sessions_state::pass_outcomes_on(const std::set<std::string>& owners) {
   for (const auto& id : owners)
     if (auto& owner = sessions_.at(id); owner.leaving && owner.attempts.empty())
       close(id);
@@ -188,6 +207,7 @@ void worker_sessions_state::begin_finish(const attempt_name& which, attempt& x, 
   if (!how.released)
     ++(how.how.completed ? served.completed : served.failed);
   x.how = how;
+  x.pool = served.pool.address();
   x.asked = self_->clock().now();
 }
 
@@ -272,6 +292,10 @@ void worker_sessions_state::watch_attempts(session& x, time_point time) {
 }
 
 void worker_sessions_state::watch_finishes(time_point time) {
+  // A pool that has ended has dropped its outcomes. Sent again, they go to the leaders like those of unknown attempts.
+  for (auto i = attempts_.begin(); i != attempts_.end();)
+    if (const auto own = i++; own->second.how && pools_.count(own->second.pool) == 0)
+      decide(own, not_known(own->first.id));
   for (auto& [which, x] : attempts_) {
     if (!x.how || time - x.asked < ask_log_after)
       continue;

@@ -210,7 +210,11 @@ void worker_sessions_state::count_down(const exchange_ptr& x) {
   x->request = {};
 }
 
+// While no leader is in sight, the pools go on timing the attempts. They must learn which handlers have finished, or
+// they would end these attempts by their timeouts or leases.
 void worker_sessions_state::refuse(exchange& x, caf::error why) {
+  if (describe(why).code == ec::unavailable && !check_request_size(x.request))
+    keep_outcomes(x);
   if (auto done = std::exchange(x.done, nullptr))
     done(std::move(why));
 }

@@ -99,6 +99,7 @@ using scheduler_actor = caf::typed_actor<
   // From pools. Answered with a `lease_grant` for those that may, a `stop_attempt` for those that may not, or not at
   // all.
   caf::reacts_to<lease_request>, caf::reacts_to<start_request>, caf::reacts_to<outcome_batch>,
+  caf::replies_to<departure_request>::with<bool>,
   // Answered when the output is in the Raft log.
   caf::replies_to<output_batch>::with<output_reply>, caf::reacts_to<progress_batch>, caf::reacts_to<disk_report>,
   // From the sessions of attached workers that have failed over.
@@ -145,6 +146,7 @@ struct leader_in_sight {
   partition_id partition = 0;
   caf::strong_actor_ptr scheduler; ///< null: none
   bool knows_concurrency = true;   ///< false: it is below `concurrency_protocol`, and cannot read a `bounded_offer`
+  bool knows_departures = true;    ///< false: it is below `departure_protocol`, and cannot read a `departure_request`
 };
 
 /// The workers of one task type on one node.

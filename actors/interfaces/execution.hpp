@@ -102,6 +102,15 @@ typename Inspector::result_type inspect(Inspector& f, bounded_offer& x) {
   return in_envelope(f, {1, 1}, x.offer, x.concurrency);
 }
 
+/// From a pool that is about to exit, after an offer that is not `live`. The reply follows the assignments of all
+/// starts that the scheduler had proposed by then. It is false if the scheduler has not seen that offer. Since
+/// protocol 14.
+struct departure_request {};
+template <class Inspector>
+typename Inspector::result_type inspect(Inspector& f, departure_request& /*x*/) {
+  return in_envelope(f, {});
+}
+
 /// How an attempt ended, from its pool.
 struct attempt_outcome {
   task_id id;

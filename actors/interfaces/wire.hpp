@@ -41,10 +41,12 @@ namespace overwatch {
 /// 11: the requests of version 0.5.0, likewise.
 /// 12: the requests of version 0.6.0, likewise; `hello::contents`; `bounded_offer`.
 /// 13: the requests of version 0.7.0, likewise; `hello::is_stopping`.
-inline constexpr uint32_t protocol_version = 13;
+/// 14: `departure_request`.
+inline constexpr uint32_t protocol_version = 14;
 inline constexpr uint32_t contents_protocol = 12;
 inline constexpr uint32_t concurrency_protocol = 12;
 inline constexpr uint32_t stopping_protocol = 13;
+inline constexpr uint32_t departure_protocol = 14;
 inline constexpr uint32_t oldest_protocol = 10;
 
 /// The newest version of what is in the log and the store that this program understands.
@@ -282,6 +284,7 @@ OVERWATCH_MESSAGE(overwatch_nodes, overwatch::snapshots_since_request)
 OVERWATCH_MESSAGE(overwatch_nodes, overwatch::snapshots_since)
 OVERWATCH_MESSAGE(overwatch_nodes, overwatch::later_changes_request)
 OVERWATCH_MESSAGE(overwatch_nodes, overwatch::later_changes_reply)
+OVERWATCH_MESSAGE(overwatch_nodes, overwatch::departure_request)
 CAF_END_TYPE_ID_BLOCK(overwatch_nodes)
 
 namespace overwatch {

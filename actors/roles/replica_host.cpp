@@ -9,6 +9,7 @@
 #include "config/log/log.hpp"
 
 #include <algorithm>
+#include <numeric>
 
 namespace overwatch {
 
@@ -21,6 +22,7 @@ constexpr auto low_disk_pause = std::chrono::seconds{20};        // before a nod
 constexpr auto transfer_timeout = std::chrono::seconds{5};
 constexpr auto settle_timeout = std::chrono::seconds{5}; // the log does not move while the disk is full
 constexpr auto pause_before_transfer = std::chrono::seconds{1};
+constexpr auto pause_timeout = std::chrono::seconds{8}; // the caller does not wait longer
 constexpr auto flush_timeout = std::chrono::seconds{30};
 
 /// Supervises the Raft groups and the actors that decide on their state. The singletons restart alone; any other
@@ -335,6 +337,30 @@ class replica_host_role final : public supervisor {
   }
 
   // -- shutdown ----------------------------------------------------------------
+
+  // In a larger cluster, the workers report to another server.
+  caf::result<uint64_t> pause() override {
+    if (own_.replicas.empty())
+      return uint64_t{0};
+    auto promise = self_->make_response_promise<uint64_t>();
+    auto add_up = [promise](const std::vector<uint64_t>& counts) mutable {
+      promise.deliver(std::accumulate(counts.begin(), counts.end(), uint64_t{0}));
+    };
+    ask_each<group_status>(std::vector{own_.replicas.front()}, pause_timeout, group_request{},
+                           [this, add_up](const auto& groups) {
+                             const auto is_alone = !groups.empty() && groups.front().members.size() <= 1;
+                             ask_each<uint64_t>(is_alone ? schedulers() : std::vector<scheduler_interface>{},
+                                                pause_timeout, pause_before_stop{}, add_up);
+                           });
+    return promise;
+  }
+
+  std::vector<scheduler_interface> schedulers() const {
+    std::vector<scheduler_interface> result;
+    for (const auto& one : partitions_)
+      result.push_back(one.scheduler);
+    return result;
+  }
 
   // An alert is shown a moment before it is stored, and only the leader can store it.
   void leave() override {

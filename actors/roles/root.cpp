@@ -87,6 +87,11 @@ root_actor::behavior_type root_behavior(root_actor::stateful_pointer<root_state>
   }
   state.executor = state.start("executor", make_executor());
   return {
+    [&state](const pause_before_stop& x) -> caf::result<uint64_t> {
+      if (!state.host)
+        return uint64_t{0};
+      return state.self->delegate(state.host, x);
+    },
     [&state](const drain_request& x) { return state.stop(x.limit); },
     [&state](const new_setup& x) {
       for (const auto& role : {state.host, state.front, state.executor}) // the host has it before the new watcher

@@ -48,6 +48,7 @@ role_actor supervisor::run(caf::actor_system& system, std::shared_ptr<supervisor
           it.reconfigure(x);
         it.update();
       },
+      [&it](const pause_before_stop&) { return it.pause(); },
       [&it](const stop_step& x) { return it.take_step(x); },
       [&it](const identity_report& x) { it.take_identity(x); },
       [&it](const peer_report& x) { it.take_peer(x); },

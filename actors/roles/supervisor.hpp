@@ -24,6 +24,7 @@ struct stop_step {
 using role_actor = directory_listener::extend<
   // From the root.
   caf::reacts_to<new_setup>, caf::replies_to<stop_step>::with<drain_reply>,
+  caf::replies_to<pause_before_stop>::with<uint64_t>,
   // From membership, to the replica host.
   caf::reacts_to<identity_report>, caf::reacts_to<peer_report>,
   // Internal: the role's timer.
@@ -75,6 +76,7 @@ protected:
   virtual void take_identity(const identity_report& /*x*/) {}
   virtual void take_peer(const peer_report& /*x*/) {}
   virtual void tick() {}
+  virtual caf::result<uint64_t> pause() { return uint64_t{0}; } ///< see `pause_before_stop`
   // Steps of a shutdown; each ends with `step_done`.
   virtual void leave() { step_done(); }
   virtual void drain(milliseconds /*limit*/) { step_done(); }

@@ -8,6 +8,7 @@
 #include "messages/earlier_failures.hpp"
 #include "messages/gate.hpp"
 #include "messages/settlement.hpp"
+#include "messages/unstarted_attempt.hpp"
 #include "messages/worker.hpp"
 
 #include <algorithm>
@@ -109,10 +110,8 @@ attempts::outcomes attempts::begin(const task_change& change, uint32_t format) {
     starting_.erase(waiting);
   }
   auto& running = running_[id] = {slot.pool, slot.demand, change.spec, change.state};
-  if (!slot.pool && offline_allowance_of(change.state.worker))
-    return {sent_back(running, "the edge node disconnected before the attempt started")};
   if (!slot.pool)
-    return {lost_attempt(running, "the pool failed before the attempt started")};
+    return {sent_back(running, std::string{unstarted_message})};
   running.mark = talk_.assign(
     *slot.pool,
     {{spec_for_attempt(change, format), change.payload}, change.state.fence, *change.state.started_at, change.parents});

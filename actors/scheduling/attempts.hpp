@@ -83,7 +83,7 @@ public:
   void load(const running_page& x, time_point now);
   bool loaded() const { return loaded_; }
 
-  /// The log did this to a task. An attempt whose pool failed before it began is lost.
+  /// The log did this to a task. An attempt whose pool has gone before it got it returns to the queue.
   outcomes follow(const task_change& change, uint32_t format = first_format);
 
   /// A gate that closes stops the attempts that asked for that.
@@ -143,7 +143,8 @@ public:
   std::optional<worker_report_reply::renewal> renew(const task_id& id, const fencing_token& fence,
                                                     const access_limits& limits, const moment& now);
 
-  /// Like `take`, for an outcome that bypasses the pool. Applies the time limits to `x`.
+  /// Like `take`, for an outcome that bypasses the pool. Applies the time limits to `x`: its execution time counts
+  /// against the timeout if the worker has stated it, and otherwise its arrival. A hand-back is always in time.
   bool take_from_worker(attempt_outcome& x, const access_limits& limits, const moment& now,
                         std::function<void(bool accepted)> acknowledge);
 
@@ -151,6 +152,9 @@ public:
   /// without the pool, and the outcome is settled. `from` is null if the pool is not registered yet; it sends the
   /// outcome again.
   bool outlives_pool(const attempt_outcome& x, const fleet::pool* from, time_point now);
+
+  /// The attempts that start or run on attached workers in other processes, until their outcomes are in the log.
+  size_t count_on_workers() const;
 
   /// The type of any attempt that the worker runs; empty if there is none.
   std::string task_type_of(const std::string& worker) const;

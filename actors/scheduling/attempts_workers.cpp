@@ -22,6 +22,18 @@ std::optional<stop_reason> exceeded_limit(const attempts::attempt& x, const atte
   return std::nullopt;
 }
 
+// An outcome may have waited in its worker for any time, while no node was there to take it.
+std::optional<stop_reason> exceeded_limit(const attempts::attempt& x, const attempt_outcome& outcome,
+                                          const attempts::moment& now) {
+  if (has_expired(*x.spec, now.wall))
+    return stop_reason::deadline;
+  if (outcome.requeue)
+    return std::nullopt;
+  if (outcome.execution.count() <= 0)
+    return exceeded_limit(x, now);
+  return outcome.execution >= x.spec->timeout ? std::optional{stop_reason::timeout} : std::nullopt;
+}
+
 void fail_by_limit(attempt_outcome& x, const task_spec& spec, std::optional<stop_reason> reason) {
   if (reason != stop_reason::timeout && reason != stop_reason::deadline)
     return;
@@ -109,10 +121,7 @@ bool attempts::take_from_worker(attempt_outcome& x, const access_limits& limits,
   auto* running = find_leased(x.id, x.fence, limits);
   if (!running)
     return false;
-  auto limit = exceeded_limit(*running, now);
-  if (!limit && may_be_prefetched(*running) && x.execution >= running->spec->timeout)
-    limit = stop_reason::timeout;
-  if (limit) {
+  if (const auto limit = exceeded_limit(*running, x, now)) {
     running->overruled = x.kind == violation::none;
     if (running->overruled)
       x.result = nullptr;
@@ -140,6 +149,15 @@ bool attempts::outlives_pool(const attempt_outcome& x, const fleet::pool* from, 
   if (from)
     talk_.tell(*from, std::move(settled));
   return true;
+}
+
+size_t attempts::count_on_workers() const {
+  auto starts_there = [](const auto& x) { return x.second.pool && failover_terms_of(x.second.pool->name); };
+  auto runs_there = [](const auto& x) {
+    return !is_driven(x.second.state) && failover_terms_of(x.second.state.worker);
+  };
+  return static_cast<size_t>(std::count_if(starting_.begin(), starting_.end(), starts_there) +
+                             std::count_if(running_.begin(), running_.end(), runs_there));
 }
 
 std::string attempts::task_type_of(const std::string& worker) const {

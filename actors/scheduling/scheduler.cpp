@@ -340,17 +340,34 @@ scheduler_status scheduler_state::status(const scheduler_status_request& x) cons
 // Under load, something is always on its way. So only a node that stops also waits for what comes later.
 caf::result<scheduler_status> scheduler_state::settle() {
   auto promise = self_->make_response_promise<scheduler_status>();
-  settling_.emplace_back(lead_ && !leaving_ ? last_proposal_ + lead_->entries.gathered_entries() : UINT64_MAX, promise);
+  settling_.emplace(lead_ && !refuses_writes_ ? last_proposal_ + lead_->entries.gathered_entries() : UINT64_MAX,
+                    [this, promise]() mutable { promise.deliver(status()); });
   answer_settled();
   return promise;
+}
+
+// Starts are added to an entry only when it is proposed, so none for this pool is in a later one.
+caf::result<bool> scheduler_state::confirm_departure(const caf::strong_actor_ptr& pool) {
+  const auto* known = fleet_.find(address_of(caf::actor_cast<caf::actor_addr>(pool)));
+  if (known == nullptr || known->live)
+    return false;
+  auto promise = self_->make_response_promise<bool>();
+  settling_.emplace(last_proposal_, [promise]() mutable { promise.deliver(true); });
+  answer_settled();
+  return promise;
+}
+
+uint64_t scheduler_state::pause() {
+  leaving_ = true;
+  return lead_ ? lead_->running.count_on_workers() : 0;
 }
 
 void scheduler_state::answer_settled() {
   const auto is_applied = [this](uint64_t proposal) {
     return !lead_ || lead_->entries.empty() || (proposal <= last_proposal_ && !lead_->entries.has(proposal));
   };
-  for (; !settling_.empty() && is_applied(settling_.front().first); settling_.pop_front())
-    settling_.front().second.deliver(status());
+  for (; !settling_.empty() && is_applied(settling_.begin()->first); settling_.erase(settling_.begin()))
+    settling_.begin()->second();
 }
 
 // -- settings ------------------------------------------------------------------
@@ -1246,6 +1263,7 @@ scheduler_state::interface::behavior_type scheduler(scheduler_state::pointer sel
     [=](lease_request& x) { self->state.lease(x, self->current_sender(), false); },
     [=](start_request& x) { self->state.lease(x.asked, self->current_sender(), true); },
     [=](outcome_batch& x) { self->state.finish(x, self->current_sender()); },
+    [=](const departure_request&) { return self->state.confirm_departure(self->current_sender()); },
     [=](output_batch& x) { return self->state.take_output(x, self->current_sender()); },
     [=](progress_batch& x) { self->state.progress(x); },
     [=](const disk_report& x) { self->state.set_disk(x); },
@@ -1264,6 +1282,7 @@ scheduler_state::interface::behavior_type scheduler(scheduler_state::pointer sel
       self->state.set_events(caf::actor_cast<event_hub_actor>(hub));
     },
     [=](caf::open_atom) { self->state.accept_writes(); },
+    [=](const pause_before_stop&) { return self->state.pause(); },
   };
 }
 

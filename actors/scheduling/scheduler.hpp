@@ -56,6 +56,8 @@ public:
   void set_disk(const disk_report& x);
   void cancel_running();
   void leave() { leaving_ = refuses_writes_ = true; }
+  uint64_t pause();
+  caf::result<bool> confirm_departure(const caf::strong_actor_ptr& pool);
   void accept_writes() { refuses_writes_ = false; }
   void send_gathered();
   void time_comes(uint64_t alarm);
@@ -160,8 +162,8 @@ private:
   bool send_scheduled_ = false;
   bool watching_ = false;
 
-  std::deque<std::pair<uint64_t, caf::typed_response_promise<scheduler_status>>> settling_; // with their last proposal
-  std::vector<std::function<void()>> early_; // requests that need a format that the log gets in a moment
+  std::multimap<uint64_t, std::function<void()>> settling_; // replies, by the last proposal that they wait for
+  std::vector<std::function<void()>> early_;                // requests that need a format that the log gets in a moment
 };
 
 scheduler_state::interface::behavior_type scheduler(scheduler_state::pointer self, scheduler_options options,

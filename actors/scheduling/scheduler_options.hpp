@@ -30,11 +30,17 @@ struct scheduler_options {
   std::function<timestamp()> clock = now;
 };
 
+/// The node is about to stop. From the first of these on, the scheduler starts nothing, but serves as before. The reply
+/// is the number of attempts that start or run on workers outside the node's process.
+struct pause_before_stop {};
+
 using scheduler_interface =
   scheduler_actor::extend<caf::reacts_to<caf::redirect_atom, caf::strong_actor_ptr>,
                           // After a `leave_atom`: accept writes again until the next one, but still start nothing.
-                          caf::reacts_to<caf::open_atom>>;
+                          caf::reacts_to<caf::open_atom>, caf::replies_to<pause_before_stop>::with<uint64_t>>;
 
 scheduler_interface spawn_scheduler(caf::actor_system& system, scheduler_options options, event_hub_actor events);
 
 } // namespace overwatch
+
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::pause_before_stop)

@@ -32,7 +32,9 @@ std::vector<option> node_and_network() {
      "overwatch/conf.d in XDG_CONFIG_HOME or ~/.config if there is none",
      ""},
     {"node.drain-timeout", "", [](settings& s) -> value_ref { return &s.node.drain_timeout; }, between(0, hour), "", "",
-     false, "time that the node's own tasks get to finish after SIGTERM before they are stopped and requeued",
+     false,
+     "time that the node's own tasks get to finish after SIGTERM before they are stopped and requeued; a cluster's "
+     "only server spends up to 8 s of it waiting for its workers",
      "delays shutdown by up to this time"},
     {"node.labels", "", [](settings& s) -> value_ref { return &s.node.labels; }, any_text, "", "", false,
      "labels that a task's placement can require, as name = value", ""},

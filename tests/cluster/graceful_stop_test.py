@@ -47,7 +47,7 @@ class GracefulStopTest(TestCase):
     def begin_stop(self):
         self.call("POST", "/tasks", {"name": "hold", "task_type": "user_task", "payload": {"command": "hold"}})
         eventually((self.home / "held").exists)
-        os.kill(int((self.home / "data/node.pid").read_text()), signal.SIGTERM)
+        self.send_signal(signal.SIGTERM)
         eventually(lambda: self.send("POST", "/workers", {"name": "late", "types": {"mail": 1}}).status == 503)
 
     def claim(self, **options):
@@ -62,10 +62,51 @@ class GracefulStopTest(TestCase):
         body = {"attempts": [{"id": attempt["id"], "token": attempt["token"], **outcome}]}
         self.assertIsNone(self.call("POST", f"/workers/{worker}/finish", body)["attempts"][0]["error"])
 
-    def test_an_attempt_of_a_worker_outlives_the_restart_and_does_not_delay_it(self):
+    def send_signal(self, number):
+        os.kill(int((self.home / "data/node.pid").read_text()), number)
+
+    def has_exited(self):
+        return not (self.home / "data/node.pid").read_text()
+
+    def begin_wait_for_workers(self, number):
+        """Returns the id of a task that the node has stored, and does not start because it stops."""
+        self.send_signal(number)
+
+        def submit_and_ask():
+            task = self.call("POST", "/tasks", NOOP)["id"]
+            return "is stopping" in json.dumps(self.call("GET", f"/tasks/{task}/why")) and task
+
+        return eventually(submit_and_ask)
+
+    def test_the_only_server_serves_as_if_paused_until_the_attempts_of_its_workers_have_ended(self):
         worker, attempt = self.claim()
-        os.kill(int((self.home / "data/node.pid").read_text()), signal.SIGTERM)
-        eventually(lambda: not (self.home / "data/node.pid").read_text())
+        kept = self.connect()
+        self.send("GET", "/health/live", connection=kept)
+        waiting = self.begin_wait_for_workers(signal.SIGTERM)
+        response = self.send("GET", "/health/ready", connection=kept)
+        self.assertEqual((response.status, response.getheader("Connection")), (200, "keep-alive"))
+        self.assertLess(self.send("POST", "/workers", {"name": "late", "types": {"mail": 1}}).status, 300)
+        beat = {"attempts": [{"id": attempt["id"], "token": attempt["token"]}]}
+        self.assertEqual(self.call("POST", f"/workers/{worker}/heartbeat", beat)["stop"], [])
+        self.assertEqual(self.call("GET", f"/tasks/{waiting}")["status"], "queued")
+        self.finish(worker, attempt)
+        eventually(self.has_exited)
+        self.node.stop()
+        self.node.start()
+        self.assertEqual(self.call("GET", f"/tasks/{attempt['id']}")["status"], "completed")
+
+    def test_a_second_interrupt_ends_the_wait_for_workers(self):
+        self.claim()
+        output = os.readlink(f"/proc/{int((self.home / 'data/node.pid').read_text())}/fd/2")
+        self.begin_wait_for_workers(signal.SIGINT)
+        with contextlib.suppress(ValueError):  # the file is empty once it has exited
+            eventually(lambda: self.send_signal(signal.SIGINT))
+        self.assertIn('"reason":"interrupted"', Path(output).read_text())
+
+    def test_an_attempt_of_a_worker_outlives_the_wait_and_the_restart(self):
+        worker, attempt = self.claim()
+        self.send_signal(signal.SIGTERM)
+        eventually(self.has_exited)
         self.node.stop()
         self.node.start()
         beat = {"attempts": [{"id": attempt["id"], "token": attempt["token"]}]}

@@ -81,9 +81,10 @@ TEST_F(StopTest, NewWorkIsStoredButNotStartedWhileItStops) {
   start();
   submit_running();
   ::kill(node_->pid(), SIGTERM);
+  auto connect = [&] { return node_client{node_->http_port()}; }; // it closes the idle connections at any moment now
   EXPECT_TRUE(support::eventually(
-    [&] { return client_->post("/workers", R"({"name":"late","types":{"mail":1}})").status == 503; }));
-  client_->submit(command_task("long"));
+    [&] { return connect().post("/workers", R"({"name":"late","types":{"mail":1}})").status == 503; }));
+  connect().submit(command_task("long"));
   node_->stop();
   EXPECT_EQ(lines_in(record()), 1u);
 }

@@ -1,4 +1,4 @@
-# The scenarios one_node and three_nodes run only with `tests/run.sh --release`.
+# The other scenarios run only with `tests/run.sh --release`.
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 add_test(NAME rehearsal.ledger COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/ledger_test.py)
 add_test(NAME rehearsal.short COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/rehearsal.py

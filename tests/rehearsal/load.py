@@ -63,6 +63,7 @@ class Load:
         self._numbers = itertools.count(1)
         self._stopping = threading.Event()
         self._threads = []
+        self._long_tasks = threading.Lock()  # held while one is submitted, and while there must be none
         self._failed_submits = []
         self._began = None
 
@@ -97,6 +98,17 @@ class Load:
             wait_until("every kind of work has a new effect", all_have_advanced)
         except TimedOut as error:
             raise TimedOut(f"{error}; idle: {', '.join(sorted(idle))}") from None
+
+    @contextlib.contextmanager
+    def without_long_tasks(self):
+        """They would outlast the time for which a stopping node waits for its workers."""
+
+        def is_long(task):
+            return task["task_type"].endswith("_long")
+
+        with self._long_tasks:
+            wait_until("the long tasks have finished", lambda: not any(map(is_long, self._unfinished())))
+            yield
 
     def queue_rule_events(self):
         """Returns when a rule is several seconds behind its events."""
@@ -148,7 +160,8 @@ class Load:
         while not self._stopping.is_set():
             name, now = f"{language}/{kind}/{next(self._numbers)}", time.time()
             try:
-                effects = self._submit(f"{language}_{kind}", kind, name)
+                with self._long_tasks if kind == "long" else contextlib.nullcontext():
+                    effects = self._submit(f"{language}_{kind}", kind, name)
             except Exception as error:  # the library has already retried
                 self._failed_submits.append(f"submit failed: {name}, {self._ledger.describe(now)}: {error!r}")
             else:

@@ -54,6 +54,9 @@ class Service:
         self.check_running()
         self._process.terminate()
 
+    def send_signal(self, number):
+        self._process.send_signal(number)
+
     def await_exit(self):
         wait_until(f"{self.name} has exited", lambda: self._process.poll() is not None)
         assert self._process.returncode == 0, f"{self.name} has exited with status {self._process.returncode}"

@@ -19,7 +19,7 @@ def absolute(path):
 parser = argparse.ArgumentParser(description=__doc__)
 parser.add_argument("binary", type=absolute, help="the overwatch program")
 parser.add_argument("typescript", type=absolute, help="the directory of `tests/clients/typescript/run.sh pack`")
-parser.add_argument("scenarios", nargs="+", choices=["short", "one_node", "three_nodes"])
+parser.add_argument("scenarios", nargs="+", choices=["short", "one_node", "three_nodes", "reboots", "quorum"])
 parser.add_argument("--previous", type=absolute, help="one_node and three_nodes first upgrade from this program")
 parser.add_argument("--keep", type=absolute, help="copy the ledger and the logs into this directory")
 OPTIONS = parser.parse_args()
@@ -29,7 +29,7 @@ os.environ["OVERWATCH_BINARY"] = str(OPTIONS.binary)
 from common import TestCase  # noqa: E402
 from installation import Installation  # noqa: E402
 from load import Load  # noqa: E402
-from operations import Operator  # noqa: E402
+from outages import REBOOT_ORDERS, OutageOperator  # noqa: E402
 
 NODE_MODULES = OPTIONS.typescript / "project" / "node_modules"
 DOWNTIME_SECONDS = 18  # longer than a worker's lease, and than the interval of the `node` monitor
@@ -82,6 +82,17 @@ class Rehearsal(TestCase):
             operator.replace_access_key()
             operator.restart(site.leader(), DOWNTIME_SECONDS)
 
+    def reboots(self):
+        with self.rehearsal("a", OPTIONS.binary, balanced=False) as (_, operator):
+            for order in REBOOT_ORDERS:
+                operator.reboot(order)
+            operator.stop_for_longer_than_timeouts()
+
+    def quorum(self):
+        with self.rehearsal("abc", OPTIONS.binary, balanced=False) as (_, operator):
+            operator.lose_quorum()
+            operator.deploy_quickly()
+
     @contextlib.contextmanager
     def rehearsal(self, names, binary, balanced=True, pace=1):
         site = Installation(self, binary, NODE_MODULES, names, balanced)
@@ -92,7 +103,7 @@ class Rehearsal(TestCase):
             self.addCleanup(load.stop)
             load.start()
             load.await_progress()
-            yield site, Operator(site, load, problems)
+            yield site, OutageOperator(site, load, problems)
             site.ledger.begin("the wait for the last effects")
             problems += load.finish()
             for worker in site.workers:

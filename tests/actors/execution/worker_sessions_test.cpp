@@ -123,8 +123,9 @@ protected:
       .id;
   }
 
-  void restart() {
+  void restart(milliseconds downtime = {}) {
     crash(memory_store::survival::none);
+    advance(downtime);
     start();
     start_sessions();
   }
@@ -554,6 +555,120 @@ TEST_F(WorkerSessionsTest, TimeoutStillAppliesAfterFailover) {
   beat(worker, {attempt});
   pass(6s);
   EXPECT_EQ(get(id).state.error.kind, violation::timeout) << "heartbeats do not extend the grace period";
+}
+
+TEST_F(WorkerSessionsTest, AfterADowntimeTheExecutionTimeDecidesWhetherAnOutcomeIsInTime) {
+  const std::vector<std::tuple<milliseconds, bool, task_status>> cases{
+    {3s, false, task_status::completed},
+    {3s, true, task_status::completed},
+    {30s, false, task_status::failed},
+    {0s, false, task_status::failed}}; // without an execution time, the arrival decides
+  for (const auto& [execution, beats_first, status] : cases) {
+    SCOPED_TRACE(std::to_string(execution.count()) + " ms");
+    auto worker = attach();
+    auto id = submit_resize(30s);
+    auto attempt = claim_one(worker);
+    restart(45s);
+    if (beats_first) {
+      EXPECT_EQ(beat(worker, {attempt}).stops.at(0).reason, stop_reason::timeout);
+    }
+    auto how = done(attempt);
+    how.execution = execution;
+    EXPECT_EQ(finish(worker, how).code, status == task_status::completed ? ec::none : ec::conflict);
+    EXPECT_EQ(status_of(id), status);
+  }
+}
+
+TEST_F(WorkerSessionsTest, AfterADowntimeAHandBackIsInTimeButNotAfterTheDeadline) {
+  auto worker = attach();
+  auto id = submit_resize(30s);
+  auto late = submit("late", [&](task_spec& x) {
+                x.task_type = "resize";
+                x.deadline = time() + 30s;
+              }).id;
+  sync_request request{worker};
+  for (const auto& attempt : claim(worker, 2).attempts)
+    request.outcomes.push_back({done(attempt), true});
+  restart(45s);
+  EXPECT_EQ(sync(request).receipts.size(), 2U);
+  EXPECT_EQ(status_of(id), task_status::queued);
+  EXPECT_EQ(get(id).state.failures, 0U);
+  EXPECT_EQ(get(late).state.error.kind, violation::timeout);
+}
+
+TEST_F(WorkerSessionsTest, OutcomeThatEndedWithItsPoolIsTakenWhenItIsSentAgain) {
+  auto worker = attach_with(60s);
+  auto id = submit_resize();
+  auto attempt = claim_one(worker);
+  caf::anon_send(sessions, leader_in_sight{0, nullptr});
+  auto pending = self_->request(gateway_handle, caf::infinite, finish_request{worker, {done(attempt)}});
+  settle();
+  ask<leave_reply>(gateway_handle, leave_request{worker});
+  pass(6s);
+  ASSERT_TRUE(pools().empty());
+  caf::anon_send(sessions, leader_in_sight{0, caf::actor_cast<caf::strong_actor_ptr>(links.scheduler)});
+  pass(20s);
+  EXPECT_EQ(receive_reply<finish_reply>(pending).receipts.at(0).error.code, ec::unavailable);
+  EXPECT_FALSE(sync({attach(), {{done(attempt)}}}).receipts.at(0).error);
+  EXPECT_EQ(status_of(id), task_status::completed);
+}
+
+// The libraries send an outcome together with the claim for its slot, which a node without a leader refuses.
+TEST_F(WorkerSessionsTest, OutcomeInARefusedSyncDoesNotTimeOut) {
+  auto worker = attach_with(60s);
+  auto id = submit_resize(10s);
+  const sync_request request{worker, {{done(claim_one(worker))}}, {}, {{"resize", 1}}};
+  caf::anon_send(sessions, leader_in_sight{0, nullptr});
+  pass(3s);
+  failure fault;
+  sync(request, &fault);
+  EXPECT_EQ(fault.code, ec::unavailable);
+  pass(30s);
+  caf::anon_send(sessions, leader_in_sight{0, caf::actor_cast<caf::strong_actor_ptr>(links.scheduler)});
+  EXPECT_FALSE(sync(request).receipts.at(0).error);
+  EXPECT_EQ(status_of(id), task_status::completed);
+}
+
+// The worker leaves after each number of messages that the submit and its start cause.
+TEST_F(WorkerSessionsTest, WorkerThatLeavesStrandsNoAssignment) {
+  size_t returned = 0;
+  for (size_t messages = 0; messages < 40; ++messages) {
+    SCOPED_TRACE("after " + std::to_string(messages) + " messages");
+    auto worker = attach_with(200s);
+    auto pending = self_->request(sessions, caf::infinite, claim_request{worker, {}, 1, 10s});
+    settle();
+    auto spec = std::make_shared<task_spec>();
+    spec->name = "photo";
+    spec->task_type = "resize";
+    auto submitted = self_->request(gateway_handle, caf::infinite,
+                                    submit_request{{{spec, std::make_shared<const std::string>("{}")}}});
+    for (size_t i = 0; i < messages; ++i)
+      coordinator_.try_run_once();
+    ask<leave_reply>(sessions, leave_request{worker});
+    const auto id = receive_reply<submit_reply>(submitted).receipts.at(0).id;
+    if (const auto attempts = receive_reply<claim_reply>(pending).attempts; !attempts.empty()) {
+      EXPECT_FALSE(finish(worker, done(attempts.front())));
+    } else {
+      const auto state = get(id).state;
+      ASSERT_EQ(state.status, task_status::queued);
+      EXPECT_EQ(state.lost_in_a_row, 0U);
+      returned += state.fence.attempt;
+      ask<task_record>(gateway_handle, cancel_request{id, "enough"});
+    }
+    EXPECT_TRUE(pools().empty());
+  }
+  EXPECT_GT(returned, 0U) << "no start was ever in flight";
+}
+
+TEST_F(WorkerSessionsTest, UnderAnOlderLeaderThePoolOfALeavingWorkerStaysForFiveSeconds) {
+  leader_in_sight older{0, caf::actor_cast<caf::strong_actor_ptr>(links.scheduler)};
+  older.knows_departures = false;
+  caf::anon_send(sessions, older);
+  ask<leave_reply>(gateway_handle, leave_request{attach_with_types(2)});
+  pass(4s);
+  EXPECT_EQ(pools().size(), 2U);
+  pass(2s);
+  EXPECT_TRUE(pools().empty());
 }
 
 TEST_F(WorkerSessionsTest, NodeWithoutALeaderSendsWorkersElsewhere) {
