@@ -143,6 +143,7 @@ def _load_app(config: Mapping[str, Any]) -> App:
             _logger.error(message, name, exc_info=details_of(error))
     settings = config["settings"]
     app.configure(settings["urls"], key=settings["key"], ca_file=settings["ca_file"], timeout=settings["timeout"])
+    app.async_client._settings.look_up_hosts()
     return app
 
 

@@ -5,6 +5,17 @@ from __future__ import annotations
 import asyncio
 import re
 import ssl
+import sys
+import time
+from collections.abc import Callable
+from contextlib import suppress
+
+from ._dial import Stream, dial, discard
+from ._host_names import HostName
+
+if sys.platform == "linux":
+    import fcntl
+    import termios
 
 _STATUS_LINE = re.compile(r"HTTP/1\.([01]) (\d{3})")
 _READ_BYTES = 1 << 18
@@ -13,24 +24,37 @@ _BAD_RESPONSE = (asyncio.IncompleteReadError, asyncio.LimitOverrunError, ValueEr
 
 
 class Connection:
-    """Carries one request at a time. Every failure is an `OSError`."""
+    """Carries one request at a time, once it is open. Every failure is an `OSError`."""
 
-    def __init__(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
-        self._reader = reader
-        self._writer = writer
+    _reader: asyncio.StreamReader
+    _writer: asyncio.StreamWriter
+
+    def __init__(self) -> None:
+        self._opening: asyncio.Task[Stream] | None = None
         self._timer: asyncio.TimerHandle | None = None
         self._keep_alive = False
         self._chunked = False
         self._remaining: int | None = 0  # bytes left of the body or chunk; None: until the connection ends
+        self._unsent: int | None = None  # bytes of the request, at the last `check_upload`
+        self.is_open = False  # before this is set, no request can have been sent
+        self.address = ""  # the peer's IP address
+        self.progress_at = time.monotonic()  # when bytes were last seen to move
+        self.response_began: float | None = None
         self.status = 0
         self.headers: dict[str, str] = {}
 
-    @classmethod
-    async def open(cls, host: str, port: int, tls: ssl.SSLContext | None, timeout: float) -> Connection:
+    async def open(self, name: HostName, port: int, tls: ssl.SSLContext | None, timeout: float) -> None:
+        self._opening = opening = asyncio.create_task(dial(name, port, tls, timeout))
         try:
-            return cls(*await asyncio.wait_for(asyncio.open_connection(host, port, ssl=tls), timeout))
-        except asyncio.TimeoutError:
-            raise TimeoutError(f"no connection after {timeout:.1f} s") from None
+            await asyncio.wait([opening], timeout=timeout)
+            if not (opening.done() and self._opening):  # `close` clears it
+                raise TimeoutError(f"no connection after {timeout:.1f} s")
+            self._reader, self._writer, self.address = opening.result()
+            self.is_open = True
+        finally:
+            self._opening = None
+            if not self.is_open:
+                discard(opening)
 
     @property
     def reusable(self) -> bool:
@@ -39,25 +63,61 @@ class Connection:
     def close(self) -> None:
         if self._timer:
             self._timer.cancel()
-        if not self._writer.is_closing():
+        if self._opening:
+            self._opening.cancel()
+            self._opening = None
+        elif self.is_open and not self._writer.is_closing():
             self._writer.transport.abort()
 
-    def close_after(self, seconds: float) -> None:
-        """Sets the connection's only timer. When it expires, a pending read raises `TimeoutError`."""
+    def abort(self, error: OSError) -> None:
+        """Closes the connection. A pending read raises the error."""
+        if self.is_open:
+            self._reader.set_exception(error)
+        self.close()
 
-        def expire() -> None:
-            self._reader.set_exception(TimeoutError(f"no response after {seconds:.1f} s"))
-            self.close()
-
+    def set_timer(self, seconds: float, action: Callable[[], object]) -> None:
+        """Replaces the connection's only timer."""
         if self._timer:
             self._timer.cancel()
-        self._timer = asyncio.get_running_loop().call_later(seconds, expire)
+        self._timer = asyncio.get_running_loop().call_later(seconds, action)
+
+    def close_after(self, seconds: float, arrival: float = 0, stall: float = 0) -> None:
+        """Sets the timer. When it expires, a pending read raises `TimeoutError`.
+
+        A response that has begun gets `arrival` seconds from then, unless it pauses for `stall` seconds.
+        """
+
+        def expire() -> None:
+            began = self.response_began
+            left = 0 if began is None else min(began + arrival, self.progress_at + stall) - time.monotonic()
+            if left > 0:
+                self.set_timer(left, expire)
+            else:
+                self.abort(TimeoutError(f"no response after {seconds:.1f} s"))
+
+        self.set_timer(seconds, expire)
+
+    def check_upload(self) -> bool:
+        """Returns whether a part of the request is unsent. A change since the last call counts as progress."""
+        if not self.is_open or self._writer.is_closing():
+            return False
+        unsent = self._writer.transport.get_write_buffer_size()
+        if sys.platform == "linux":  # the kernel's buffer can hold megabytes
+            with suppress(OSError):
+                queued = fcntl.ioctl(self._writer.get_extra_info("socket").fileno(), termios.TIOCOUTQ, bytes(4))
+                unsent += int.from_bytes(queued, sys.byteorder)
+        if self._unsent not in (None, unsent):
+            self.progress_at = time.monotonic()
+        self._unsent = unsent
+        return unsent > 0
 
     async def send(self, request: bytes) -> None:
         """Sends a request and reads `status` and `headers` of the response."""
+        self.progress_at, self.response_began, self._unsent = time.monotonic(), None, None
         self._writer.write(request)
         try:
             first, *lines = (await self._reader.readuntil(b"\r\n\r\n"))[:-4].decode("latin-1").split("\r\n")
+            self.progress_at = self.response_began = time.monotonic()
             match = _STATUS_LINE.match(first)
             if not match:
                 raise ConnectionError(f"not an HTTP response: {first[:40]!r}")
@@ -73,7 +133,7 @@ class Connection:
     async def read_some(self) -> bytes:
         """Returns the next part of the body, or nothing at its end."""
         if self._remaining is None:
-            return await self._reader.read(_READ_BYTES)
+            return await self._read(_READ_BYTES)
         try:
             if self._chunked and self._remaining == 0:
                 self._remaining = _size((await self._reader.readuntil(b"\r\n")).split(b";")[0], 16)
@@ -81,7 +141,9 @@ class Connection:
                     self._chunked = False
                     while await self._reader.readuntil(b"\r\n") != b"\r\n":
                         pass  # trailers
-            data = await self._reader.readexactly(min(self._remaining, _READ_BYTES))
+            data = await self._read(min(self._remaining, _READ_BYTES))
+            if self._remaining and not data:
+                raise asyncio.IncompleteReadError(data, self._remaining)
             self._remaining -= len(data)
             if self._chunked and self._remaining == 0:
                 await self._reader.readexactly(2)
@@ -96,6 +158,11 @@ class Connection:
             if len(body) > _MAX_BODY_BYTES:
                 raise ConnectionError(f"the response is larger than {_MAX_BODY_BYTES} bytes")
         return bytes(body)
+
+    async def _read(self, most: int) -> bytes:
+        data = await self._reader.read(most)
+        self.progress_at = time.monotonic()
+        return data
 
 
 def _size(text: str | bytes, base: int) -> int:

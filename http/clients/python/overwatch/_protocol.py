@@ -104,13 +104,17 @@ class Session:
         """Runs until it is cancelled. It waits for an unreachable cluster, but raises `ApiError` if it is refused."""
         await self._register()
         while self._id:
-            await asyncio.sleep(min(self.lease / 10, _HEARTBEAT_SECONDS))
+            await asyncio.sleep(self._heartbeat_seconds)
             # It does not wait for earlier heartbeats, so that one frozen node behind a proxy cannot use up a lease.
             attempts = list(self.attempts.values())
             for first in range(0, len(attempts), _HEARTBEAT_ATTEMPTS):
                 self._start(self._heartbeat(attempts[first : first + _HEARTBEAT_ATTEMPTS]))
             if self._registered and not (attempts or self._claims or self._leaving):  # it waits for a child process
                 self._start(self._heartbeat([]))
+
+    @property
+    def _heartbeat_seconds(self) -> float:
+        return min(self.lease / 10, _HEARTBEAT_SECONDS)
 
     def stop_claiming(self, unregisters: bool = True) -> None:
         if not self._leaving:
@@ -208,9 +212,11 @@ class Session:
         refused claim leads to a new registration instead, and an invalid request is not repeated as it is.
         """
         body = b'{"worker":%s%s}' % (encode(self._id), members)
+        # Claimed attempts are worth awaiting as long as the next heartbeat can still renew their lease.
+        arrival = 0 if wait is None else self.lease - self._heartbeat_seconds
         try:
             response = await self._transport.request(
-                "POST", "/workers/sync", body, retry=False, timeout=self.lease / 3, wait=wait or 0
+                "POST", "/workers/sync", body, retry=False, timeout=self.lease / 3, wait=wait or 0, arrival=arrival
             )
         except ApiError as error:
             if wait is None and not isinstance(error, InvalidRequestError):

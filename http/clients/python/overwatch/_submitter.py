@@ -145,7 +145,8 @@ class Submitter:
     async def _send(self, tasks: Sequence[Submission]) -> list[str | OverwatchError]:
         if not self._partitions:
             try:
-                self._partitions = len((await self._transport.request("GET", "/cluster")).body["partitions"])
+                cluster = await self._transport.request("GET", "/cluster", is_submit=True)
+                self._partitions = len(cluster.body["partitions"])
             except ApiError:
                 pass  # partition 0 takes any task, and the submit reports an access error
         noise = os.urandom(6 * len(tasks))
@@ -155,7 +156,9 @@ class Submitter:
                 task.id = self.new_id(partition, noise[6 * index : 6 * index + 6])
                 task.body = b'{"id":"%s",%s' % (task.id.encode(), task.body[1:])
         lines = b"\n".join(x.body for x in tasks)  # the node splits these faster than an array
-        response = await self._transport.request("POST", "/tasks/batch", lines, content_type="application/x-ndjson")
+        response = await self._transport.request(
+            "POST", "/tasks/batch", lines, is_submit=True, content_type="application/x-ndjson"
+        )
         replies = zip(tasks, response.body["tasks"], strict=True)
         return [error_from_problem(reply["error"]) if reply.get("error") else reply["id"] for _, reply in replies]
 

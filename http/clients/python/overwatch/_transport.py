@@ -16,10 +16,13 @@ from typing import Any, NamedTuple
 from urllib.parse import quote, urlsplit
 
 from ._errors import OutcomeUnknownError, OverwatchError, UnavailableError, error_from_problem
+from ._hedge import Hedge
+from ._host_names import host_name
 from ._http import Connection
+from ._idle_connections import IdleConnections
 
 _CONNECT_SECONDS = 5.0
-_IDLE_SECONDS = 2.0  # a node closes idle connections after 5 s or more
+_SPARE_SILENCE_SECONDS = 2.0
 _MAX_PAUSE_SECONDS = 1.0
 _LOCAL_URL = "http://127.0.0.1:8765"
 
@@ -68,6 +71,11 @@ class Settings:
             raise ValueError(f"ca_file {os.fspath(ca_file)!r} does not exist; give the path of a PEM file")
         return cls(urls, key or None, os.path.abspath(ca_file) if ca_file else None, timeout)
 
+    def look_up_hosts(self) -> None:
+        """Does not wait. It is for a process that may first connect much later, during an outage of the name server."""
+        for url in self.urls:
+            host_name(_Address.parse(url).host).look_up_ahead()
+
 
 class _Address(NamedTuple):
     url: str
@@ -99,6 +107,31 @@ class Response(NamedTuple):
     headers: Mapping[str, str]
 
 
+@dataclass
+class _Call:
+    """One request, and what its tries have found. See `Transport.request` for the options."""
+
+    method: str
+    path: str
+    timeout: float
+    body: bytes = b""
+    content_type: str = ""
+    idempotent: bool = True
+    retry: bool = True
+    wait: float = 0
+    arrival: float = 0
+    stream: bool = False
+    may_take_spare: bool = False  # only its first try does
+    may_move: bool = False  # away from a silent connection to the only address; it does so once
+    deadline: float = 0
+    failures: dict[str, UnavailableError] = field(default_factory=dict)  # by URL
+    code: str = ""  # of the last failure
+    maybe_applied: bool = False
+
+
+_Result = tuple[Connection, Response]
+
+
 class Transport:
     """Sends requests to the address that last worked. Belongs to one event loop."""
 
@@ -106,7 +139,7 @@ class Transport:
         self.settings = settings
         self._addresses = [_Address.parse(url) for url in settings.urls]
         self._current = 0
-        self._idle: dict[_Address, list[Connection]] = {address: [] for address in self._addresses}
+        self._idle = {address: IdleConnections() for address in self._addresses}
         self._tls: ssl.SSLContext | None = None
 
     async def request(
@@ -119,19 +152,25 @@ class Transport:
         retry: bool = True,
         timeout: float | None = None,
         wait: float = 0,
+        arrival: float = 0,
+        is_submit: bool = False,
         content_type: str = "application/json",
     ) -> Response:
         """Returns the decoded JSON response. Tries the addresses in turn for `timeout` seconds.
 
         A request that is not `idempotent` is repeated only if it certainly had no effect. `wait` is how long the node
-        may hold the request on purpose. Without `retry`, only one address is tried, once.
+        may hold the request on purpose. Without `retry`, only one address is tried, once. A response that keeps
+        arriving has `arrival` seconds from its beginning, even beyond the timeout. With `is_submit`, the request may
+        use a spare connection.
         """
-        _, response = await self._send(method, path, body, idempotent, retry, timeout, wait, False, content_type)
+        call = _Call(method, path, timeout or self.settings.timeout, body, content_type, idempotent, retry, wait)
+        call.arrival, call.may_take_spare = arrival, is_submit
+        _, response = await self._send(call)
         return response
 
     async def stream(self, path: str) -> Connection:
         """Returns a connection whose response body is an event stream. The caller closes it."""
-        connection, _ = await self._send("GET", path, b"", True, True, None, 0, stream=True)
+        connection, _ = await self._send(_Call("GET", path, self.settings.timeout, stream=True))
         return connection
 
     def try_next_address(self) -> None:
@@ -140,94 +179,104 @@ class Transport:
     def _leave(self, address: _Address, keeps_connections: bool = False) -> None:
         """Behind a load balancer, only a new connection reaches another node. Those in use end with their requests."""
         if not keeps_connections:
-            for connection in self._idle[address]:
-                connection.close()
-            self._idle[address] = []
+            self._idle[address].close()
+            self._idle[address] = IdleConnections()
         if address == self._addresses[self._current]:  # otherwise a concurrent request has already switched
             self._current = (self._current + 1) % len(self._addresses)
 
-    async def _send(
-        self,
-        method: str,
-        path: str,
-        body: bytes,
-        idempotent: bool,
-        retry: bool,
-        timeout: float | None,
-        wait: float,
-        stream: bool,
-        content_type: str = "",
-    ) -> tuple[Connection, Response]:
-        timeout = timeout or self.settings.timeout
-        deadline = time.monotonic() + timeout + wait
+    def _avoid(self, address: _Address, connection: Connection, keeps_connections: bool) -> None:
+        """Leaves the address after a failure, and within its host name the connection's IP address."""
+        if connection.is_open:
+            host_name(address.host).note_failure(connection.address)
+        self._leave(address, keeps_connections)
+
+    async def _send(self, call: _Call) -> _Result:
+        call.deadline = time.monotonic() + call.timeout + call.wait
+        call.may_move = call.retry and call.idempotent and len(self._addresses) == 1
+        if result := await self._try_in_turn(call):
+            return result
+        reasons = "; ".join(f"{url}: {why}" for url, why in call.failures.items())
+        kind = OutcomeUnknownError if call.maybe_applied else UnavailableError
+        raise kind(f"{call.method} {call.path.partition('?')[0]} failed ({reasons})", call.code)
+
+    async def _try_in_turn(self, call: _Call) -> _Result | None:
+        """Returns None when it gives up."""
         count = len(self._addresses)
-        share = timeout / min(count, 3) if retry else timeout  # a frozen node must not use up the whole timeout
-        failures: dict[str, UnavailableError] = {}
-        maybe_applied = False
         tries = 0
         while True:
-            address, connection, retry_after = self._addresses[self._current], None, 0.0
-            remaining = max(deadline - time.monotonic(), share / 4)
-            reused = self._take_idle(address)
+            address, retry_after = self._addresses[self._current], 0.0
+            connection, hedge = self._choose_connection(call, address)
+            is_reused = connection.is_open
             try:
-                connection = reused or await self._connect(address, min(share, remaining, _CONNECT_SECONDS))
-                connection.close_after(min(share + wait, remaining) if idempotent else remaining)
-                return connection, await self._exchange(connection, address, method, path, body, stream, content_type)
-            except UnavailableError as error:
-                failure = error
-                if connection and connection.status == 429 and connection.headers.get("retry-after", "").isdecimal():
-                    retry_after = float(connection.headers["retry-after"])
-            except OSError as error:
-                if reused and idempotent and not isinstance(error, TimeoutError):
-                    maybe_applied |= method != "GET"
-                    continue  # the peer may just have closed the idle connection
-                failure = (OutcomeUnknownError if connection else UnavailableError)(str(error) or repr(error))
-            failures[address.url] = failure
-            maybe_applied |= isinstance(failure, OutcomeUnknownError) and method != "GET"
+                try:
+                    return connection, await self._try(call, address, connection)
+                except (UnavailableError, OSError) as error:
+                    cause = error
+                failure = _failure_of(cause, connection)
+                call.maybe_applied |= isinstance(failure, OutcomeUnknownError) and call.method != "GET"
+                if hedge and hedge.repetition:
+                    connection.close()
+                    return await hedge.repetition
+            finally:
+                if hedge:
+                    hedge.cancel()
+            if is_reused and call.idempotent and not isinstance(cause, (UnavailableError, TimeoutError)):
+                continue  # the peer may just have closed the idle connection
+            call.failures[address.url], call.code = failure, failure.code
             is_overloaded = failure.code == "overloaded"
-            if connection and not is_overloaded:
+            if not is_overloaded:
                 connection.close()
+            elif connection.status == 429 and connection.headers.get("retry-after", "").isdecimal():
+                retry_after = float(connection.headers["retry-after"])
             # A new connection's failure says nothing about the open ones: a proxy that is stopping still serves those.
-            self._leave(address, keeps_connections=is_overloaded or not reused)
+            self._avoid(address, connection, keeps_connections=is_overloaded or not is_reused)
             tries += 1
             backoff = min(0.05 * 2 ** min(tries // count, 10), _MAX_PAUSE_SECONDS) * random.uniform(0.5, 1)
             pause = 0 if tries % count else max(backoff, retry_after)
-            if not retry or (maybe_applied and not idempotent) or time.monotonic() + pause >= deadline:
-                reasons = "; ".join(f"{url}: {why}" for url, why in failures.items())
-                kind = OutcomeUnknownError if maybe_applied else UnavailableError
-                raise kind(f"{method} {path.partition('?')[0]} failed ({reasons})", failure.code)
+            is_final = not call.retry or (call.maybe_applied and not call.idempotent)
+            if is_final or time.monotonic() + pause >= call.deadline:
+                return None
             await asyncio.sleep(pause)
 
-    def _take_idle(self, address: _Address) -> Connection | None:
-        idle = self._idle[address]
-        while idle:
-            connection = idle.pop()
-            if connection.reusable:
-                return connection
-            connection.close()
-        return None
+    def _choose_connection(self, call: _Call, address: _Address) -> tuple[Connection, Hedge[_Result | None] | None]:
+        """Returns an idle or unopened connection, and the hedge against its silence if the call may have one."""
+        idle, third = self._idle[address], call.timeout / 3
+        fresh = idle.take_fresh()
+        spare = idle.take_spare() if call.may_take_spare and not fresh else None
+        call.may_take_spare = False
+        connection = fresh or spare or Connection()
+        if not (spare or call.may_move):
+            return connection, None
 
-    async def _connect(self, address: _Address, timeout: float) -> Connection:
-        if address.secure and self._tls is None:
-            self._tls = ssl.create_default_context(cafile=self.settings.ca_file)
-        return await Connection.open(address.host, address.port, self._tls if address.secure else None, timeout)
+        async def repeat() -> _Result | None:
+            if not spare:
+                call.may_move = False
+            if call.wait:  # the next node may hold the request as long
+                call.deadline = max(call.deadline, time.monotonic() + call.wait + third)
+            self._avoid(address, connection, keeps_connections=not (fresh or spare))
+            return await self._try_in_turn(call)
 
-    async def _exchange(
-        self,
-        connection: Connection,
-        address: _Address,
-        method: str,
-        path: str,
-        body: bytes,
-        stream: bool,
-        content_type: str,
-    ) -> Response:
-        idle = self._idle[address]
-        head = f"{method} {address.prefix}{path} HTTP/1.1\r\nHost: {address.host_header}\r\n"
+        return connection, Hedge(connection, min(_SPARE_SILENCE_SECONDS, third) if spare else third, call.wait, repeat)
+
+    async def _try(self, call: _Call, address: _Address, connection: Connection) -> Response:
+        # A frozen node must not use up the whole timeout.
+        share = call.timeout / min(len(self._addresses), 3) if call.retry else call.timeout
+        remaining = max(call.deadline - time.monotonic(), share / 4)
+        if not connection.is_open:
+            if address.secure and self._tls is None:
+                self._tls = ssl.create_default_context(cafile=self.settings.ca_file)
+            tls = self._tls if address.secure else None
+            await connection.open(host_name(address.host), address.port, tls, min(share, remaining, _CONNECT_SECONDS))
+        connection.close_after(min(share + call.wait, remaining) if call.idempotent else remaining, call.arrival, share)
+        return await self._exchange(call, address, connection)
+
+    async def _exchange(self, call: _Call, address: _Address, connection: Connection) -> Response:
+        idle, body, stream = self._idle[address], call.body, call.stream
+        head = f"{call.method} {address.prefix}{call.path} HTTP/1.1\r\nHost: {address.host_header}\r\n"
         if self.settings.key:
             head += f"Authorization: Bearer {self.settings.key}\r\n"
-        if method != "GET":
-            head += f"Content-Type: {content_type}\r\nContent-Length: {len(body)}\r\n"
+        if call.method != "GET":
+            head += f"Content-Type: {call.content_type}\r\nContent-Length: {len(body)}\r\n"
         try:
             await connection.send(head.encode() + b"\r\n" + body)
             if stream and connection.headers.get("content-type", "").startswith("text/event-stream"):
@@ -244,14 +293,16 @@ class Transport:
             if decoded is None:
                 connection.close()
                 raise ConnectionError(f"not a JSON response from Overwatch: {content[:80]!r}")
-        if idle is self._idle[address]:
-            connection.close_after(_IDLE_SECONDS)
-            idle.append(connection)
-        else:
-            connection.close()
+        idle.add(connection)
         if connection.status >= 300:
             raise _error_from_response(connection.status, content)
         return Response(decoded, connection.headers)
+
+
+def _failure_of(cause: UnavailableError | OSError, connection: Connection) -> UnavailableError:
+    if isinstance(cause, UnavailableError):
+        return cause
+    return (OutcomeUnknownError if connection.is_open else UnavailableError)(str(cause) or repr(cause))
 
 
 def _error_from_response(status: int, content: bytes) -> OverwatchError:

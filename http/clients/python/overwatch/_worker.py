@@ -206,6 +206,7 @@ class Worker:
         if self._config["process_types"]:
             self._config.update(setup=self._app._process_setup(), modules=self._app._process_modules())
         process, channel = _channel.spawn("_supervisor")
+        self._client._settings.look_up_hosts()
         executor = Executor(self._app, self._client, loop, channel, self._on_message, self._config["waiting_handlers"])
         exited: Future[int] = Future()
         exited.set_running_or_notify_cancel()
