@@ -5,6 +5,7 @@ import type { Command } from './attempt';
 import { describeFully } from './context';
 import { messageOf } from './errors';
 import { Executor, importApp } from './executor';
+import { lookUpHosts } from './host-names';
 import { CHILD_MARK, type FromChild } from './processes';
 import { printed } from './text';
 import type { Settings } from './transport';
@@ -31,6 +32,7 @@ for (const signal of ['SIGTERM', 'SIGINT']) process.on(signal, () => {});
 
 importApp(url).then((app) => {
   process.once('message', (settings: Settings) => {
+    lookUpHosts(settings.urls);
     const executor = new Executor(app, app.client.connection.withSettings(settings), send);
     process.on('message', (command: Command) => executor.receive(command));
   });

@@ -263,7 +263,7 @@ export class Client {
    */
   events(options: api.EventOptions = {}): Promise<AsyncIterableIterator<api.OverwatchEvent>> {
     warnOfUnknownOptions('events or subscribe', options, EVENT_OPTIONS, this.connection.onWarning);
-    return openEvents(this.connection.transport, options, this.connection.onError);
+    return openEvents(this.connection.transport, options, this.connection);
   }
 
   /** Calls and awaits `callback` for each event, in order. Its errors and those of the stream go to `onError`. */

@@ -5,6 +5,7 @@
 import { type Assignment, assignmentOf, type Begun, begunOf, type Named, resultMembers, type SyncReply } from './attempt';
 import { messageOf } from './errors';
 import { encode } from './json';
+import { interruptsClaim } from './outage';
 import type { SharedResults } from './shared-results';
 import { type Settings, Transport } from './transport';
 
@@ -13,10 +14,12 @@ export interface DirectTerms {
   url: string;
   worker: string;
   leaseMs: number;
+  /** The time for a response that keeps arriving. */
+  arrivalMs: number;
 }
 
 /** How a direct request ended. With `started`, all outcomes are durable and these attempts have begun. */
-export type DirectEnd = { started: Begun[] } | { reply: SyncReply } | { error: string };
+export type DirectEnd = { started: Begun[] } | { reply: SyncReply } | { error: string; isTransient: boolean };
 
 export interface DirectHost {
   run(assignments: Assignment[]): void;
@@ -56,20 +59,20 @@ export class DirectPath {
     if (!this.terms || outcomes.length !== this.lane.slots || !this.shared.addBorrowing()) return false;
     this.#sync(this.terms, outcomes).then(
       (reply) => this.#receive(reply),
-      (error) => this.host.post({ error: messageOf(error) }),
+      (error) => this.host.post({ error: messageOf(error), isTransient: interruptsClaim(error) }),
     );
     return true;
   }
 
   /** The claim waits only briefly, because the supervisor serves an idle worker. */
-  async #sync({ url, worker, leaseMs }: DirectTerms, outcomes: string[]): Promise<SyncReply> {
+  async #sync({ url, worker, leaseMs, arrivalMs }: DirectTerms, outcomes: string[]): Promise<SyncReply> {
     // Behind a balancer, the connection of an earlier registration leads to the node that the worker has left.
     if (this.#connection?.url !== url || this.#connection.worker !== worker) {
       this.#connection = { url, worker, transport: new Transport({ ...this.settings, urls: [url] }) };
     }
     const { taskType, slots } = this.lane;
     const body = `{"worker":${encode(worker)},"finish":[${outcomes}],"claim":{"${taskType}":${slots}}}`;
-    const options = { body, retry: false, timeoutMs: leaseMs / 3, waitMs: 500 };
+    const options = { body, retry: false, timeoutMs: leaseMs / 3, waitMs: 500, arrivalMs };
     return (await this.#connection.transport.request<SyncReply>('POST', '/workers/sync', options)).body;
   }
 

@@ -5,6 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { UnavailableError } from './errors';
 import { fromApi, withQuery } from './fields';
 import { decode } from './json';
+import { Outage } from './outage';
 import { forwardAbort } from './sync';
 import type { Transport } from './transport';
 import type { EventOptions, OverwatchEvent } from './types';
@@ -16,7 +17,7 @@ const RECONNECT_MS = 250;
 export async function openEvents(
   transport: Transport,
   options: EventOptions,
-  onError: (error: unknown) => void,
+  { onError, onWarning }: { onError(error: unknown): void; onWarning(message: string): void },
 ): Promise<AsyncIterableIterator<OverwatchEvent>> {
   const closed = new AbortController();
   const { signal } = closed;
@@ -26,11 +27,13 @@ export async function openEvents(
     const unlink = forwardAbort(options.signal, closed);
     let cursor = options.after;
     let started = false;
+    const outage = new Outage();
     try {
       while (!signal.aborted) {
         const path = withQuery('/events', { kinds: options.kinds, task: options.taskId, from: cursor });
         try {
           for await (const { id, data } of messages(transport, path, signal)) {
+            outage.end();
             cursor = id || cursor;
             if (!started && cursor) {
               started = true;
@@ -43,7 +46,8 @@ export async function openEvents(
         } catch (error) {
           if (signal.aborted) return;
           if (!started || !(error instanceof UnavailableError)) throw error;
-          onError(error);
+          if (outage.noteFailure()) onError(error);
+          else onWarning(`the event stream is interrupted; retrying: ${error.message}`);
         }
         if (!signal.aborted) await sleep(RECONNECT_MS);
       }

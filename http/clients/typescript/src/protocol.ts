@@ -8,6 +8,7 @@ import type { StopReason } from './context';
 import type { DirectEnd, DirectTerms } from './direct';
 import { ApiError, InvalidRequestError, messageOf, OutcomeUnknownError, UnavailableError } from './errors';
 import { encode } from './json';
+import { interruptsClaim, Outage } from './outage';
 import { type Claim, noClaim, Slots } from './slots';
 import { StandingClaims } from './standing-claims';
 import { type Settings, Transport } from './transport';
@@ -59,6 +60,8 @@ export interface SessionListener {
   /** A task of one of its types has failed as poison. */
   onPoisoned(failure: Failure): void;
   onWarning(message: string): void;
+  /** A request is repeated, for a reason that a planned restart of a node would explain. */
+  onInterruption(message: string): void;
 }
 
 interface Registration {
@@ -96,6 +99,7 @@ export class Session {
   readonly #attempts = new Map<string, Attempt>();
   /** Attempts whose outcome is in no request. */
   readonly #unsent = new Set<Attempt>();
+  readonly #outage = new Outage();
   readonly #abortClaims = new AbortController();
   /** Attempts of earlier registrations. The node does not know that they occupy slots, so they rule out prefetching. */
   #inherited = new Set<Attempt>();
@@ -114,6 +118,7 @@ export class Session {
   #linger: NodeJS.Timeout | undefined;
   #flushQueued = false;
   #lastWarning = '';
+  #lastInterruption = '';
 
   constructor(
     settings: Settings,
@@ -197,6 +202,13 @@ export class Session {
     this.#lastWarning = message;
   }
 
+  /** Reports a failed request that is repeated. `isTransient` means that a node's restart could be the cause. */
+  #warnOfRetry(message: string, isTransient: boolean): void {
+    if (!isTransient || this.#outage.noteFailure()) this.#warn(message);
+    else if (message !== this.#lastInterruption) this.listener.onInterruption(message);
+    this.#lastInterruption = message;
+  }
+
   async #register(): Promise<void> {
     const previous = this.#id;
     this.#registered = false;
@@ -215,7 +227,7 @@ export class Session {
         break;
       } catch (error) {
         if (error instanceof ApiError && !previous) throw error;
-        this.#warn(`cannot register; retrying: ${messageOf(error)}`);
+        this.#warnOfRetry(`cannot register; retrying: ${messageOf(error)}`, error instanceof UnavailableError);
         if (error instanceof ApiError) this.#transport.tryNextAddress();
       }
     }
@@ -260,10 +272,12 @@ export class Session {
    */
   async #sync(members: readonly string[], waitMs?: number, signal?: AbortSignal): Promise<SyncReply> {
     const body = [`{"worker":${encode(this.#id)}`, ...members, '}'];
-    const request = { body, retry: false, timeoutMs: this.#leaseMs / 3, waitMs, signal, decode: decodeKeepingPayloads };
+    const arrivalMs = waitMs === undefined ? 0 : this.#arrivalMs;
+    const request = { body, retry: false, timeoutMs: this.#leaseMs / 3, waitMs, arrivalMs, signal, decode: decodeKeepingPayloads };
     try {
       const response = await this.#transport.request<SyncReply>('POST', '/workers/sync', request);
-      this.#lastWarning = '';
+      this.#lastWarning = this.#lastInterruption = '';
+      this.#outage.end();
       return response.body;
     } catch (error) {
       if (waitMs === undefined && error instanceof ApiError && !(error instanceof InvalidRequestError)) this.#transport.tryNextAddress();
@@ -327,7 +341,7 @@ export class Session {
       this.#applyStops(await this.#sync([',"withdraw":true']));
       for (const end = performance.now() + WITHDRAW_MS; this.#slots.claims && performance.now() < end; ) await sleep(1);
     } catch (error) {
-      this.#warn(`cannot withdraw the claims; retrying: ${messageOf(error)}`);
+      this.#warnOfRetry(`cannot withdraw the claims; retrying: ${messageOf(error)}`, interruptsClaim(error));
       await sleep(RETRY_MS);
     }
     this.#withdrawing = false;
@@ -340,9 +354,9 @@ export class Session {
       await this.#finishAndClaim(finished, claim);
     } catch (error) {
       if (!claim.counts.size || keepsRegistration(error)) {
-        this.#warn(`a request for outcomes or claims failed; retrying: ${messageOf(error)}`);
+        this.#warnOfRetry(`a request for outcomes or claims failed; retrying: ${messageOf(error)}`, error instanceof UnavailableError);
       } else {
-        this.#registerAgain(exchange.worker, messageOf(error));
+        this.#registerAgain(exchange.worker, messageOf(error), interruptsClaim(error));
       }
       await sleep(RETRY_MS);
     }
@@ -369,9 +383,9 @@ export class Session {
     this.#flushSoon();
   }
 
-  #registerAgain(worker: string, why: string): void {
+  #registerAgain(worker: string, why: string, isTransient: boolean): void {
     if (!this.#registered || worker !== this.#id || this.#leaving) return;
-    this.#warn(`registering again: ${why}`);
+    this.#warnOfRetry(`registering again: ${why}`, isTransient);
     void this.#register();
   }
 
@@ -475,7 +489,7 @@ export class Session {
 
   get directTerms(): DirectTerms | undefined {
     if (!this.#registered || this.#leaving || this.#prefetch || this.identity.concurrency) return undefined;
-    return { url: this.#transport.url, worker: this.#id, leaseMs: this.#leaseMs };
+    return { url: this.#transport.url, worker: this.#id, leaseMs: this.#leaseMs, arrivalMs: this.#arrivalMs };
   }
 
   /** The event loop has sent these outcomes after `sentAt`, with a claim for all slots of the task type. */
@@ -497,7 +511,7 @@ export class Session {
     } else if ('reply' in end) {
       this.#applyReply(direct.finished, direct.claim, end.reply, direct.sentAt);
     } else {
-      this.#registerAgain(direct.worker, end.error);
+      this.#registerAgain(direct.worker, end.error, end.isTransient);
     }
     this.#endExchange(direct);
   }
@@ -508,7 +522,7 @@ export class Session {
     if (!direct || direct.overdue || performance.now() - direct.sentAt < this.#leaseMs / 2) return;
     direct.overdue = true;
     this.#sendAgain(direct.finished);
-    this.#registerAgain(direct.worker, 'the event loop is blocked');
+    this.#registerAgain(direct.worker, 'the event loop is blocked, or the response to its claim is slow', false);
   }
 
   // Leases
@@ -526,7 +540,16 @@ export class Session {
   #sendHeartbeats(): void {
     const attempts = [...this.#attempts.values()];
     while (attempts.length) void this.#heartbeat(attempts.splice(0, HEARTBEAT_ATTEMPTS));
-    setTimeout(() => this.#sendHeartbeats(), Math.min(this.#leaseMs / 10, HEARTBEAT_MS));
+    setTimeout(() => this.#sendHeartbeats(), this.#heartbeatMs);
+  }
+
+  get #heartbeatMs(): number {
+    return Math.min(this.#leaseMs / 10, HEARTBEAT_MS);
+  }
+
+  /** Claimed attempts are worth awaiting as long as the next heartbeat can still renew their lease. */
+  get #arrivalMs(): number {
+    return this.#leaseMs - this.#heartbeatMs;
   }
 
   /** Sends the log lines that do not fit in one report, without waiting for the next heartbeat. */
@@ -556,7 +579,7 @@ export class Session {
       });
     const sentAt = performance.now();
     const reply = await this.#sync([`,"heartbeat":[${reports.map(({ json }) => json)}]`]).catch((error) => {
-      this.#warn(`a heartbeat failed: ${messageOf(error)}`);
+      this.#warnOfRetry(`a heartbeat failed: ${messageOf(error)}`, error instanceof UnavailableError);
     });
     const rejected = new Set(reply?.rejected.map(({ field }) => Number(field.split('/')[2])));
     if (reply) this.#applyStops(reply);

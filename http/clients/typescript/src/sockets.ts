@@ -1,11 +1,12 @@
 // The HTTP/1.1 connections to one address. Each carries one request at a time, and is then reused.
 
-import * as net from 'node:net';
-import * as tls from 'node:tls';
+import type { Socket } from 'node:net';
 import { type Body, chunksOf } from './body';
+import { type Destination, Dial } from './dial';
+import { hostNameOf } from './host-names';
+import { IdleSockets } from './idle-sockets';
 import { type ResponseListener, ResponseParser } from './response-parser';
 
-const IDLE_MS = 2000; // a node closes idle connections after 5 s or more
 const TCP_KEEP_ALIVE_MS = 60_000;
 const JOINED_BYTES = 16_384; // up to here, copying a body costs less than writing it as a second chunk
 
@@ -18,86 +19,112 @@ export interface RequestListener extends ResponseListener {
   onError(error: Error): void;
 }
 
-export interface Destination {
-  url: URL;
-  /** Header lines for every request, each ending with CRLF. */
-  headers: string;
-  ca: string | undefined;
-  connectMs: number;
+/** What Node.js reads for its own socket timeouts. With TLS, the TCP handle is the parent. */
+interface Handle {
+  writeQueueSize?: number;
+  _parent?: Handle;
 }
 
 /** One connection. It keeps the process alive only while it has a request. */
 export class HttpSocket {
-  readonly socket: net.Socket;
-  /** Before this is set, no request can have been sent. */
-  connected = false;
   /** The number of requests that it has been given. */
   requests = 0;
-  idleSince = 0;
+  /** When bytes were last seen to move. */
+  progressAt = 0;
+  responseBegan: number | undefined;
+  #socket: Socket | undefined;
+  #address = '';
+  #unsentBytes: number | undefined; // at the last `checkUpload`
   #request: { listener: RequestListener; parser: ResponseParser } | undefined;
   #firstRequest: Body = '';
+  readonly #dial: Dial;
 
   constructor(
-    { url, ca, connectMs }: Destination,
-    private readonly idle: HttpSocket[],
-    readonly generation: number,
+    private readonly destination: Destination,
+    private readonly idle: IdleSockets<HttpSocket>,
   ) {
-    const secure = url.protocol === 'https:';
-    const host = url.hostname.replace(/^\[|\]$/g, '');
     const onread = { buffer: READ_BUFFER, callback: (size: number) => this.#receive(READ_BUFFER.subarray(0, size)) };
-    const options = { host, port: Number(url.port || (secure ? 443 : 80)), onread };
-    const servername = net.isIP(host) ? undefined : host;
-    this.socket = secure ? tls.connect({ ...options, ca, servername }) : net.connect(options);
-    const timer = setTimeout(() => this.abort(new Error(`no connection in ${connectMs} ms`)), connectMs).unref();
-    this.socket
-      .on(secure ? 'secureConnect' : 'connect', () => {
-        clearTimeout(timer);
-        this.connected = true;
-        this.socket.setNoDelay().setKeepAlive(true, TCP_KEEP_ALIVE_MS);
-        this.#write(this.#firstRequest);
-        this.#firstRequest = '';
-      })
-      .on('error', (error) => this.abort(error))
-      .on('end', () => {
-        if (this.#request?.parser.endsWithConnection) this.#end(false);
-        else this.abort(new Error('the other side closed the connection'));
-      })
-      .on('close', () => {
-        clearTimeout(timer);
-        this.abort(new Error('the connection was closed'));
-        if (idle.includes(this)) idle.splice(idle.indexOf(this), 1);
-      });
+    this.#dial = new Dial(destination, onread, {
+      onConnected: (socket, address) => this.#open(socket, address),
+      onError: (error) => this.abort(error),
+    });
+  }
+
+  /** Before this is true, no request can have been sent. */
+  get connected(): boolean {
+    return this.#socket !== undefined;
+  }
+
+  get closed(): boolean {
+    return this.#socket?.destroyed ?? false;
   }
 
   send(request: Body, listener: RequestListener): void {
     this.#request = { listener, parser: new ResponseParser(listener) };
     this.requests++;
-    this.socket.ref();
-    if (this.connected) this.#write(request);
+    this.progressAt = performance.now();
+    this.responseBegan = this.#unsentBytes = undefined;
+    if (this.#socket) write(this.#socket.ref(), request);
     else this.#firstRequest = request;
+  }
+
+  pause(): void {
+    this.#socket?.pause();
+  }
+
+  resume(): void {
+    this.#socket?.resume();
+  }
+
+  close(): void {
+    this.#dial.cancel();
+    this.#socket?.destroy();
   }
 
   /** Closes the connection, and fails its request if it has one. */
   abort(error: Error): void {
     const listener = this.#request?.listener;
     this.#request = undefined;
-    this.socket.destroy();
+    this.close();
     listener?.onError(error);
   }
 
-  /** Node.js encodes the corked strings into one buffer, which it frees without the garbage collector. */
-  #write(request: Body): void {
-    if (typeof request === 'string') {
-      this.socket.write(request);
-      return;
-    }
-    this.socket.cork();
-    for (const chunk of request) this.socket.write(chunk);
-    this.socket.uncork();
+  /** New connections prefer the other IP addresses of the host name. */
+  avoidAddress(): void {
+    if (this.#address) this.destination.name.noteFailure(this.#address);
+  }
+
+  /** Returns whether a part of the request is unsent. A change since the last call counts as progress. */
+  checkUpload(): boolean {
+    const handle = (this.#socket as { _handle?: Handle | null } | undefined)?._handle;
+    if (!handle) return false;
+    const unsentBytes = (handle._parent ?? handle).writeQueueSize ?? 0;
+    if (unsentBytes !== (this.#unsentBytes ?? unsentBytes)) this.progressAt = performance.now();
+    this.#unsentBytes = unsentBytes;
+    return unsentBytes > 0;
+  }
+
+  #open(socket: Socket, address: string): void {
+    this.#socket = socket;
+    this.#address = address;
+    this.progressAt = performance.now();
+    socket
+      .setNoDelay()
+      .setKeepAlive(true, TCP_KEEP_ALIVE_MS)
+      .on('error', (error) => this.abort(error))
+      .on('end', () => {
+        if (this.#request?.parser.endsWithConnection) this.#end(false);
+        else this.abort(new Error('the other side closed the connection'));
+      })
+      .on('close', () => this.abort(new Error('the connection was closed')));
+    write(socket, this.#firstRequest);
+    this.#firstRequest = '';
   }
 
   #receive(bytes: Buffer): boolean {
     const parser = this.#request?.parser;
+    this.progressAt = performance.now();
+    this.responseBegan ??= this.progressAt;
     try {
       if (!parser) throw new Error('a response without a request');
       parser.feed(bytes);
@@ -106,52 +133,61 @@ export class HttpSocket {
       return true;
     }
     // A server that refuses a request may respond before it has read all of it.
-    if (parser.complete) this.#end(parser.keepAlive && this.socket.writableLength === 0);
+    if (parser.complete) this.#end(parser.keepAlive && this.#socket?.writableLength === 0);
     return true;
   }
 
   #end(reusable: boolean): void {
     const listener = this.#request?.listener;
     this.#request = undefined;
-    this.idleSince = performance.now();
-    this.socket.unref();
-    if (reusable && listener) this.idle.push(this);
-    else this.socket.destroy();
+    this.#socket?.unref();
+    if (reusable && listener) this.idle.add(this);
+    else this.close();
     listener?.onEnd();
   }
 }
 
+/** Node.js encodes the corked strings into one buffer, which it frees without the garbage collector. */
+function write(socket: Socket, request: Body): void {
+  if (typeof request === 'string') {
+    socket.write(request);
+    return;
+  }
+  socket.cork();
+  for (const chunk of request) socket.write(chunk);
+  socket.uncork();
+}
+
 export class SocketPool {
-  readonly #idle: HttpSocket[] = [];
   readonly #destination: Destination;
   readonly #afterPath: string;
-  #generation = 0;
+  #idle = new IdleSockets<HttpSocket>();
 
-  constructor(destination: Destination) {
-    this.#destination = destination;
-    this.#afterPath = ` HTTP/1.1\r\nhost: ${destination.url.host}\r\n${destination.headers}`;
+  /** `headers` has the header lines for every request, each ending with CRLF. */
+  constructor(url: URL, headers: string, ca: string | undefined, connectMs: number) {
+    const secure = url.protocol === 'https:';
+    this.#destination = { name: hostNameOf(url), port: Number(url.port || (secure ? 443 : 80)), secure, ca, connectMs };
+    this.#afterPath = ` HTTP/1.1\r\nhost: ${url.host}\r\n${headers}`;
   }
 
-  /** `path` is percent-encoded. The result belongs to this request until the listener's last call. */
-  send(method: string, path: string, body: Body, contentType: string, listener: RequestListener): HttpSocket {
-    const socket = this.#takeIdle() ?? new HttpSocket(this.#destination, this.#idle, this.#generation);
+  /** Returns an idle or new connection, which must be passed to `send` at once. See `IdleSockets` for the spare. */
+  take(mayTakeSpare: boolean): { connection: HttpSocket; isSpare: boolean } {
+    const fresh = this.#idle.takeFresh();
+    const spare = mayTakeSpare && !fresh ? this.#idle.takeSpare() : undefined;
+    return { connection: fresh ?? spare ?? new HttpSocket(this.#destination, this.#idle), isSpare: spare !== undefined };
+  }
+
+  /** `path` is percent-encoded. The connection belongs to this request until the listener's last call. */
+  send(connection: HttpSocket, method: string, path: string, body: Body, contentType: string, listener: RequestListener): void {
     const chunks = typeof body === 'string' ? [body] : chunksOf(body);
     const bytes = chunks.reduce((sum, chunk) => sum + Buffer.byteLength(chunk), 0);
     const head = `${method} ${path}${this.#afterPath}content-type: ${contentType}\r\ncontent-length: ${bytes}\r\n\r\n`;
-    socket.send(chunks.length === 1 && bytes <= JOINED_BYTES ? head + chunks[0] : [head, ...chunks], listener);
-    return socket;
+    connection.send(chunks.length === 1 && bytes <= JOINED_BYTES ? head + chunks[0] : [head, ...chunks], listener);
   }
 
   /** No connection that is open now gets another request. */
   retireConnections(): void {
-    this.#generation++;
-  }
-
-  #takeIdle(): HttpSocket | undefined {
-    for (let next = this.#idle.pop(); next; next = this.#idle.pop()) {
-      if (!next.socket.destroyed && next.generation === this.#generation && performance.now() - next.idleSince < IDLE_MS) return next;
-      next.socket.destroy();
-    }
-    return undefined;
+    this.#idle.retire();
+    this.#idle = new IdleSockets();
   }
 }

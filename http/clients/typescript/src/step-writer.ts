@@ -11,6 +11,7 @@ import {
   UnavailableError,
 } from './errors';
 import { encode } from './json';
+import { Outage } from './outage';
 import type { StepPage, StepStore } from './step-records';
 import type { TaskSpec } from './types';
 
@@ -30,7 +31,9 @@ export class StepWriter implements StepStore {
   readonly #queue: Pending[] = [];
   #inFlight = 0;
   #immediate: NodeJS.Immediate | undefined;
-  #warned = false;
+  readonly #outage = new Outage();
+  /** The last report since a request has succeeded. */
+  #reported: 'warning' | 'error' | undefined;
 
   constructor(private readonly connection: Connection) {}
 
@@ -76,16 +79,19 @@ export class StepWriter implements StepStore {
 
   /** Settles every item, or queues it again. */
   async #request(batch: Pending[]): Promise<void> {
-    const { transport, onError } = this.connection;
+    const { transport } = this.connection;
     type Reply = { attempts: (StepPage & { error: Problem | null })[] };
+    let isCutOff = false;
     try {
       const body = `{"attempts":[${batch.map(({ item }) => item)}]}`;
       const { attempts } = (await transport.request<Reply>('POST', '/workers/steps', { body })).body;
       if (attempts.length !== batch.length) throw new OutcomeUnknownError('the response lists other attempts');
       const errors = attempts.map(({ error }) => error && errorFromProblem(error));
       // A node that is cut off responds, but only with errors.
-      if (errors.every((error) => error instanceof UnavailableError)) throw new OverwatchError(errors[0]?.message);
-      this.#warned = false;
+      isCutOff = errors.every((error) => error instanceof UnavailableError);
+      if (isCutOff) throw new OverwatchError(errors[0]?.message);
+      this.#reported = undefined;
+      this.#outage.end();
       for (const [index, pending] of batch.entries()) {
         const error = errors[index];
         if (!error) pending.resolve(attempts[index] as StepPage);
@@ -102,11 +108,18 @@ export class StepWriter implements StepStore {
       } else {
         if (!(error instanceof UnavailableError)) transport.tryNextAddress(); // otherwise it has tried them all
         for (const pending of batch) this.#retry(pending, error);
-        const warning = new OverwatchError(`a request for steps failed; retrying: ${messageOf(error)}`);
-        if (!this.#warned) queueMicrotask(() => onError(warning));
-        this.#warned = true;
+        this.#report(`a request for steps failed; retrying: ${messageOf(error)}`, isCutOff || error instanceof UnavailableError);
       }
     }
+  }
+
+  /** `isTransient` means that a node's restart could be the cause. */
+  #report(message: string, isTransient: boolean): void {
+    const { onError, onWarning } = this.connection;
+    const level = !isTransient || this.#outage.noteFailure() ? 'error' : 'warning';
+    if (this.#reported === level || this.#reported === 'error') return;
+    this.#reported = level;
+    queueMicrotask(() => (level === 'error' ? onError(new OverwatchError(message)) : onWarning(message)));
   }
 
   #retry(pending: Pending, error: unknown): void {

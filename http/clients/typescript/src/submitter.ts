@@ -135,7 +135,7 @@ export class Submitter {
     try {
       if (!this.#partitions) await this.#countPartitions();
       this.#assignIds(batch);
-      const request = { body: batchBody(batch), contentType: 'application/x-ndjson' };
+      const request = { body: batchBody(batch), contentType: 'application/x-ndjson', isSubmit: true };
       type Receipts = { tasks: { id: string; error?: Problem }[] };
       const { tasks } = (await this.#transport.request<Receipts>('POST', '/tasks/batch', request)).body;
       for (const [index, task] of batch.entries()) {
@@ -183,7 +183,7 @@ export class Submitter {
 
   async #countPartitions(): Promise<void> {
     try {
-      const cluster = await this.#transport.request<{ partitions: unknown[] }>('GET', '/cluster');
+      const cluster = await this.#transport.request<{ partitions: unknown[] }>('GET', '/cluster', { isSubmit: true });
       this.#partitions = cluster.body.partitions.length;
     } catch (error) {
       if (!(error instanceof ApiError)) throw error; // otherwise partition 0 does, and the submit reports the refusal

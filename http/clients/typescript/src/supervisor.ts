@@ -39,6 +39,7 @@ export type FromSupervisor =
   | { kind: 'started' }
   | { kind: 'error'; key: string; failure?: Failure }
   | { kind: 'warning'; message: string }
+  | { kind: 'interruption'; message: string }
   | { kind: 'refused'; problem: Problem };
 
 class Supervisor implements SessionListener {
@@ -78,6 +79,10 @@ class Supervisor implements SessionListener {
 
   onWarning(message: string): void {
     this.#post({ kind: 'warning', message });
+  }
+
+  onInterruption(message: string): void {
+    this.#post({ kind: 'interruption', message });
   }
 
   onError({ assignment: { key }, failure }: Attempt): void {

@@ -8,12 +8,14 @@ import { errorFromProblem, messageOf, OutcomeUnknownError, type Problem, Unavail
 import { milliseconds } from './fields';
 import { decode } from './json';
 import { headerOf } from './response-parser';
-import { SocketPool } from './sockets';
+import { type HttpSocket, SocketPool } from './sockets';
+import { TryTimer } from './try-timer';
 import type { ClientOptions } from './types';
 
 const API = '/api/overwatch';
 const LOCAL_URL = 'http://127.0.0.1:8765';
 const CONNECT_MS = 5000;
+const SPARE_SILENCE_MS = 2000;
 const MAX_PAUSE_MS = 1000;
 const NO_BYTES = Buffer.alloc(0);
 const CERTIFICATE_ERROR = /CERT|ISSUER|SIGNATURE/; // in an error's code
@@ -76,6 +78,10 @@ export interface RequestOptions {
   timeoutMs?: number;
   /** How long the node may hold the request on purpose. It is added to the timeout. */
   waitMs?: number;
+  /** A response that keeps arriving has so long from its beginning, even beyond the timeout. */
+  arrivalMs?: number;
+  /** The request may use a spare connection. */
+  isSubmit?: boolean;
   signal?: AbortSignal;
   /** Expects server-sent events. The reply's body is then a `Readable` of text. */
   stream?: boolean;
@@ -98,8 +104,26 @@ interface Failure {
   error: UnavailableError;
   retryAfterMs?: number;
   untrusted?: boolean;
-  /** The failure of a new connection says nothing about the open ones: a proxy that is stopping still serves those. */
-  wasNewConnection: boolean;
+}
+
+/** One request, and what its tries have found. */
+interface Call {
+  readonly method: string;
+  readonly path: string;
+  readonly options: RequestOptions;
+  deadline: number;
+  /** Only its first try does. */
+  mayTakeSpare: boolean;
+  /** Away from a silent connection to the only address. It does so once. */
+  mayMove: boolean;
+  /** By URL. */
+  readonly failures: Map<string, Failure>;
+  /** Of the last failure. */
+  code: string;
+  maybeApplied?: boolean;
+  ended?: boolean;
+  /** It does nothing once that try has a result. */
+  abortNewestTry?: () => void;
 }
 
 /** Sends requests to the address that last worked. Idle connections do not keep the process alive. */
@@ -114,7 +138,7 @@ export class Transport {
     const connectMs = Math.ceil(Math.min(CONNECT_MS, timeoutMs));
     this.#addresses = urls.map((url) => {
       const root = new URL(url + API);
-      return { url, prefix: root.pathname, pool: new SocketPool({ url: root, headers, ca, connectMs }) };
+      return { url, prefix: root.pathname, pool: new SocketPool(root, headers, ca, connectMs) };
     });
   }
 
@@ -131,37 +155,76 @@ export class Transport {
 
   /** Returns the decoded response. Tries the addresses in turn until the timeout. */
   async request<T>(method: string, path: string, options: RequestOptions = {}): Promise<Reply<T>> {
-    const { idempotent = true, retry = true, timeoutMs = this.timeoutMs, waitMs = 0, signal } = options;
-    const count = this.#addresses.length;
+    const { idempotent = true, retry = true, timeoutMs = this.timeoutMs, waitMs = 0, isSubmit = false } = options;
     const deadline = performance.now() + timeoutMs + waitMs;
+    const mayMove = retry && idempotent && this.#addresses.length === 1;
+    const call: Call = { method, path, options, deadline, mayTakeSpare: isSubmit, mayMove, failures: new Map(), code: '' };
+    try {
+      const reply = await this.#tryInTurn<T>(call);
+      if (reply) return reply;
+    } finally {
+      call.ended = true;
+      call.abortNewestTry?.();
+    }
+    const reasons = [...call.failures].map(([url, { error }]) => `${url}: ${error.message}`).join('; ');
+    throw new (call.maybeApplied ? OutcomeUnknownError : UnavailableError)(`${method} ${path.split('?')[0]} failed (${reasons})`, call.code);
+  }
+
+  /**
+   * Returns nothing when it gives up. If a try is silent, the call is repeated beside it. The try stays open until the
+   * repetition ends, because its node may only be slow. Whichever of them gets a response first therefore decides.
+   */
+  async #tryInTurn<T>(call: Call): Promise<Reply<T> | undefined> {
+    const { idempotent = true, retry = true, timeoutMs = this.timeoutMs, waitMs = 0, arrivalMs = 0, signal } = call.options;
+    const count = this.#addresses.length;
     const share = retry && idempotent ? timeoutMs / Math.min(count, 3) : timeoutMs; // a frozen node must not use it all
-    const failures = new Map<string, Failure>();
-    let maybeApplied = false;
-    for (let tries = 1; ; tries++) {
+    const third = timeoutMs / 3;
+    for (let tries = 1; !call.ended; tries++) {
       signal?.throwIfAborted();
       const index = this.#current;
       const address = this.#addresses[index] as Address;
-      const limitMs = Math.min(share + waitMs, Math.max(deadline - performance.now(), share / 4));
-      const result = await this.#exchange<T>(address, method, path, options, limitMs);
+      const { connection, isSpare } = address.pool.take(call.mayTakeSpare);
+      call.mayTakeSpare = false;
+      const limitMs = Math.min(share + waitMs, Math.max(call.deadline - performance.now(), share / 4));
+      const silenceMs = isSpare ? Math.min(SPARE_SILENCE_MS, third) : call.mayMove ? third : Number.POSITIVE_INFINITY;
+      let repetition: Promise<Reply<T> | undefined> | undefined;
+      const timer = new TryTimer(connection, { limitMs, arrivalMs, stallMs: share, silenceMs, waitMs }, () => {
+        const { abortNewestTry: abortThisTry } = call;
+        if (!isSpare) call.mayMove = false;
+        if (waitMs) call.deadline = Math.max(call.deadline, performance.now() + waitMs + third); // the next node may hold it as long
+        this.#avoid(index, connection);
+        repetition = this.#tryInTurn<T>(call);
+        repetition.then(abortThisTry, abortThisTry);
+      });
+      const result = await this.#exchange<T>(call, address, connection, timer);
       if (!('error' in result)) return result;
       signal?.throwIfAborted();
-      failures.set(address.url, result);
-      maybeApplied ||= result.error instanceof OutcomeUnknownError && method !== 'GET';
-      if (index === this.#current) this.tryNextAddress(result.wasNewConnection); // otherwise a concurrent request has already switched
-      const backoffMs = Math.min(50 * 2 ** (tries / count), MAX_PAUSE_MS) * (0.5 + Math.random() / 2);
+      call.maybeApplied ||= result.error instanceof OutcomeUnknownError && call.method !== 'GET';
+      if (repetition || call.ended) return repetition;
+      call.failures.set(address.url, result);
+      call.code = result.error.code;
+      this.#avoid(index, connection);
+      const backoffMs = isSpare ? 0 : Math.min(50 * 2 ** (tries / count), MAX_PAUSE_MS) * (0.5 + Math.random() / 2);
       const pauseMs = tries % count ? 0 : Math.max(backoffMs, result.retryAfterMs ?? 0);
-      const untrusted = tries >= count && [...failures.values()].every((failure) => failure.untrusted);
-      if (!retry || untrusted || (maybeApplied && !idempotent) || performance.now() + pauseMs >= deadline) {
-        const reasons = [...failures].map(([url, { error }]) => `${url}: ${error.message}`).join('; ');
-        const message = `${method} ${path.split('?')[0]} failed (${reasons})`;
-        throw new (maybeApplied ? OutcomeUnknownError : UnavailableError)(message, result.error.code);
-      }
+      const untrusted = tries >= count && [...call.failures.values()].every((failure) => failure.untrusted);
+      if (!retry || untrusted || (call.maybeApplied && !idempotent) || performance.now() + pauseMs >= call.deadline) break;
       await sleep(pauseMs, undefined, { signal }).catch(() => signal?.throwIfAborted());
     }
+    return undefined;
+  }
+
+  /**
+   * Leaves the address after a failure, unless a concurrent request has already done so. The failure of a new
+   * connection says nothing about the open ones: a proxy that is stopping still serves those.
+   */
+  #avoid(index: number, connection: HttpSocket): void {
+    connection.avoidAddress();
+    if (index === this.#current) this.tryNextAddress(connection.requests === 1);
   }
 
   /** One try. It rejects only if the node refuses the request. */
-  #exchange<T>(address: Address, method: string, path: string, options: RequestOptions, limitMs: number) {
+  #exchange<T>(call: Call, address: Address, connection: HttpSocket, timer: TryTimer) {
+    const { method, path, options } = call;
     const { body = '', contentType = 'application/json', signal, stream } = options;
     return new Promise<Reply<T> | Failure>((resolve, reject) => {
       let ended = false;
@@ -174,25 +237,25 @@ export class Transport {
       const abort = () => ended || connection.abort(new Error('aborted'));
       const end = () => {
         ended = true;
-        clearTimeout(timer);
+        timer.cancel();
         signal?.removeEventListener('abort', abort);
       };
-      const fail = (failure: Omit<Failure, 'wasNewConnection'>) => {
-        connection.socket.destroy();
-        resolve({ ...failure, wasNewConnection: connection.requests === 1 });
+      const fail = (failure: Failure) => {
+        connection.close();
+        resolve(failure);
       };
-      const connection = address.pool.send(method, address.prefix + path, body, contentType, {
+      call.abortNewestTry = () => events || abort();
+      address.pool.send(connection, method, address.prefix + path, body, contentType, {
         onHead(statusCode, lines) {
           status = statusCode;
           head = lines;
           if (!stream || !header('content-type')?.startsWith('text/event-stream')) return;
-          clearTimeout(timer);
-          const { socket } = connection;
-          events = new Readable({ encoding: 'utf8', read: () => socket.resume() }).on('close', abort);
+          timer.cancel();
+          events = new Readable({ encoding: 'utf8', read: () => connection.resume() }).on('close', abort);
           resolve({ body: events as T, header });
         },
         onBody(piece, last) {
-          if (events) events.push(Buffer.from(piece)) || connection.socket.pause();
+          if (events) events.push(Buffer.from(piece)) || connection.pause();
           else if (last && !received) whole = piece;
           else {
             received ??= new ReceivedBody(Number(header('content-length')) || 0);
@@ -209,7 +272,7 @@ export class Transport {
         onEnd() {
           end();
           if (events) {
-            connection.socket.destroy();
+            connection.close();
             events.push(null);
             return;
           }
@@ -225,8 +288,6 @@ export class Transport {
           else reject(error);
         },
       });
-      const timer = setTimeout(() => connection.abort(new Error(`no response in ${Math.round(limitMs)} ms`)), limitMs);
-      timer.unref(); // such a timer is cheaper to clear, and the connection keeps the process alive
       signal?.addEventListener('abort', abort);
     });
   }

@@ -29,11 +29,11 @@ export interface ClientOptions {
    */
   overlapSubmits?: boolean;
   /**
-   * Receives the errors of background work, such as a lost event stream or heartbeat. In a worker it also gets a
+   * Receives the errors of background work, such as a refused heartbeat or an outage of over a minute. In a worker it also gets a
    * `TaskFailedError` for the last attempt of a task, whose `cause` is the handler's error. Default: `console.error`.
    */
   onError?: (error: unknown) => void;
-  /** Receives the library's warnings, such as a failed attempt that is retried, or an unknown option. Default: `console.warn`. */
+  /** Receives the library's warnings, such as a failed attempt that is retried, a node's restart or an unknown option. Default: `console.warn`. */
   onWarning?: (message: string) => void;
 }
 

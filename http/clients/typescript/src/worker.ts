@@ -11,6 +11,7 @@ import { Executor, moduleUrl } from './executor';
 import { logLossesAtExit } from './exit-log';
 import { FailureLog } from './failure-log';
 import { milliseconds } from './fields';
+import { lookUpHosts } from './host-names';
 import { type OptionNames, warnOfUnknownOptions } from './known-options';
 import { OutcomeSender } from './outcome-sender';
 import { supervisorFile } from './own-files';
@@ -132,6 +133,7 @@ export class Worker {
     const { port1: port, port2 } = new MessageChannel();
     this.#port = port;
     const { settings, identity, processTypes } = this.#config;
+    lookUpHosts(settings.urls);
     // Handlers call `poll`. Attempts that start this way must not inherit the caller's AsyncLocalStorage values.
     const scope = new AsyncResource('overwatch.Worker');
     let receive: (message: FromSupervisor) => void;
@@ -159,6 +161,7 @@ export class Worker {
         if (message.kind === 'started') resolve();
         else if (message.kind === 'refused') this.#failure = errorFromProblem(message.problem);
         else if (message.kind === 'warning') queueMicrotask(() => this.#onError(warning(message.message)));
+        else if (message.kind === 'interruption') queueMicrotask(() => this.#client.connection.onWarning(message.message));
         else if (message.kind === 'error') failures.add(message.key, message.failure);
         else if (message.kind === 'drain') executor.receive(message);
         else if (message.kind === 'stop') sender.stop(message.key, message.reason);
