@@ -27,7 +27,7 @@ sys.path.insert(0, str(ROOT / LIBRARY))
 import overwatch  # noqa: E402
 from overwatch.testing import LocalNode  # noqa: E402
 
-RELEASES = {"0.3.0": "81574990", "0.4.0": "0f3a734e", "0.5.0": "830363c8", "0.6.0": "1cd5fe08"}
+RELEASES = {"0.3.0": "81574990", "0.4.0": "0f3a734e", "0.5.0": "830363c8", "0.6.0": "1cd5fe08", "0.7.0": "c9979de2"}
 PROGRAMS = Path(__file__).resolve().with_name("python_programs")
 TYPED_PROGRAMS = ["examples/shop.py", "examples/worker.py", PROGRAMS / "typed.py"]
 WAIT_SECONDS = 120
@@ -42,18 +42,18 @@ PROMISES: Mapping[str, Mapping[str, Sequence[str]]] = {
     "undone": dict.fromkeys(RELEASES, ALL),
     "branches": dict.fromkeys(RELEASES, ALL),
     "members_of_middleware": dict.fromkeys(RELEASES, ALL),
-    "model_in_payloads": {"0.3.0": ALL, "0.4.0": BEHAVIOR, "0.5.0": ALL, "0.6.0": ALL},
-    "wide_map": {"0.3.0": ALL, "0.5.0": ALL, "0.6.0": ALL},
-    "logged_errors": {"0.3.0": ALL, "0.5.0": ALL, "0.6.0": ALL},
-    "pickled_set": {"0.3.0": ALL, "0.5.0": ALL, "0.6.0": ALL},
-    "set_in_a_loop": {"0.4.0": ALL, "0.5.0": ALL, "0.6.0": ALL},
-    "unset_fields": {"0.4.0": BEHAVIOR, "0.5.0": ALL, "0.6.0": ALL},
+    "model_in_payloads": {"0.3.0": ALL, "0.4.0": BEHAVIOR, "0.5.0": ALL, "0.6.0": ALL, "0.7.0": ALL},
+    "wide_map": {"0.3.0": ALL, "0.5.0": ALL, "0.6.0": ALL, "0.7.0": ALL},
+    "logged_errors": {"0.3.0": ALL, "0.5.0": ALL, "0.6.0": ALL, "0.7.0": ALL},
+    "pickled_set": {"0.3.0": ALL, "0.5.0": ALL, "0.6.0": ALL, "0.7.0": ALL},
+    "set_in_a_loop": {"0.4.0": ALL, "0.5.0": ALL, "0.6.0": ALL, "0.7.0": ALL},
+    "unset_fields": {"0.4.0": BEHAVIOR, "0.5.0": ALL, "0.6.0": ALL, "0.7.0": ALL},
     "unset_after_a_hook": {"0.4.0": BEHAVIOR},
     "unset_after_middleware": {"0.4.0": BEHAVIOR},
-    "unset_in_an_envelope": {"0.4.0": BEHAVIOR, "0.5.0": ALL, "0.6.0": ALL},
-    "order_of_submitted_ids": {"0.4.0": ALL, "0.5.0": ALL, "0.6.0": ALL},
+    "unset_in_an_envelope": {"0.4.0": BEHAVIOR, "0.5.0": ALL, "0.6.0": ALL, "0.7.0": ALL},
+    "order_of_submitted_ids": {"0.4.0": ALL, "0.5.0": ALL, "0.6.0": ALL, "0.7.0": ALL},
     "waits_for_its_task": {"0.4.0": ALL},
-    "finds_its_task": {"0.5.0": ALL, "0.6.0": ALL},
+    "finds_its_task": {"0.5.0": ALL, "0.6.0": ALL, "0.7.0": ALL},
     "class_of_a_set": {"0.3.0": ALL},
 }
 NEEDS_COMPAT = {"class_of_a_set"}  # only with OVERWATCH_COMPAT=0.3

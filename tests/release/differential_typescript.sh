@@ -6,7 +6,7 @@ set -euo pipefail
 
 here=$(cd -- "$(dirname -- "${BASH_SOURCE[0]}")" && pwd)
 readonly here root=$here/../.. package=http/clients/typescript
-readonly releases=(0.3.0:81574990e7b3 0.4.0:0f3a734e1b15 0.5.0:830363c8b51a 0.6.0:1cd5fe08a4e2) # oldest first
+readonly releases=(0.3.0:81574990e7b3 0.4.0:0f3a734e1b15 0.5.0:830363c8b51a 0.6.0:1cd5fe08a4e2 0.7.0:c9979de2a35e) # oldest first
 
 # shellcheck source=tests/support/npm.sh
 source "$here/../support/npm.sh"
