@@ -14,6 +14,10 @@ T = TypeVar("T")
 _UPLOAD_CHECKS = 8  # per limit of silence; no event reports that an upload advances
 
 
+class SupersededError(TimeoutError):
+    """Ends a try whose repetition has ended. Only the repetition's result is of interest."""
+
+
 class Hedge(Generic[T]):
     """Watches one try, and starts `repeat` once the try has made no progress for `silence` seconds.
 
@@ -54,4 +58,4 @@ class Hedge(Generic[T]):
         if not repetition.cancelled():
             repetition.exception()  # asyncio logs one that nobody has read
         if not self._is_cancelled:
-            self._connection.abort(TimeoutError("its repetition has ended"))
+            self._connection.abort(SupersededError())

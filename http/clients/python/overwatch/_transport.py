@@ -16,7 +16,7 @@ from typing import Any, NamedTuple
 from urllib.parse import quote, urlsplit
 
 from ._errors import OutcomeUnknownError, OverwatchError, UnavailableError, error_from_problem
-from ._hedge import Hedge
+from ._hedge import Hedge, SupersededError
 from ._host_names import host_name
 from ._http import Connection
 from ._idle_connections import IdleConnections
@@ -124,9 +124,17 @@ class _Call:
     may_take_spare: bool = False  # only its first try does
     may_move: bool = False  # away from a silent connection to the only address; it does so once
     deadline: float = 0
-    failures: dict[str, UnavailableError] = field(default_factory=dict)  # by URL
+    causes: dict[str, UnavailableError | OSError] = field(default_factory=dict)  # of the failures, by URL
     code: str = ""  # of the last failure
     maybe_applied: bool = False
+
+    def note_failure(self, url: str, cause: UnavailableError | OSError, connection: Connection) -> None:
+        is_unknown = isinstance(cause, OutcomeUnknownError) or (isinstance(cause, OSError) and connection.is_open)
+        self.maybe_applied |= is_unknown and self.method != "GET"
+        # The last try may have little time, and its timeout must not hide a certificate's problem.
+        is_hiding = isinstance(cause, TimeoutError) and isinstance(self.causes.get(url), ssl.SSLError)
+        if not (is_hiding or isinstance(cause, SupersededError)):
+            self.causes[url], self.code = cause, cause.code if isinstance(cause, UnavailableError) else ""
 
 
 _Result = tuple[Connection, Response]
@@ -195,7 +203,7 @@ class Transport:
         call.may_move = call.retry and call.idempotent and len(self._addresses) == 1
         if result := await self._try_in_turn(call):
             return result
-        reasons = "; ".join(f"{url}: {why}" for url, why in call.failures.items())
+        reasons = "; ".join(f"{url}: {str(why) or repr(why)}" for url, why in call.causes.items())
         kind = OutcomeUnknownError if call.maybe_applied else UnavailableError
         raise kind(f"{call.method} {call.path.partition('?')[0]} failed ({reasons})", call.code)
 
@@ -212,8 +220,7 @@ class Transport:
                     return connection, await self._try(call, address, connection)
                 except (UnavailableError, OSError) as error:
                     cause = error
-                failure = _failure_of(cause, connection)
-                call.maybe_applied |= isinstance(failure, OutcomeUnknownError) and call.method != "GET"
+                call.note_failure(address.url, cause, connection)
                 if hedge and hedge.repetition:
                     connection.close()
                     return await hedge.repetition
@@ -222,8 +229,7 @@ class Transport:
                     hedge.cancel()
             if is_reused and call.idempotent and not isinstance(cause, (UnavailableError, TimeoutError)):
                 continue  # the peer may just have closed the idle connection
-            call.failures[address.url], call.code = failure, failure.code
-            is_overloaded = failure.code == "overloaded"
+            is_overloaded = isinstance(cause, UnavailableError) and cause.code == "overloaded"
             if not is_overloaded:
                 connection.close()
             elif connection.status == 429 and connection.headers.get("retry-after", "").isdecimal():
@@ -297,12 +303,6 @@ class Transport:
         if connection.status >= 300:
             raise _error_from_response(connection.status, content)
         return Response(decoded, connection.headers)
-
-
-def _failure_of(cause: UnavailableError | OSError, connection: Connection) -> UnavailableError:
-    if isinstance(cause, UnavailableError):
-        return cause
-    return (OutcomeUnknownError if connection.is_open else UnavailableError)(str(cause) or repr(cause))
 
 
 def _error_from_response(status: int, content: bytes) -> OverwatchError:
