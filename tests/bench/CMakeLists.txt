@@ -14,8 +14,8 @@ target_link_libraries(overwatch-bench PRIVATE overwatch_process_support overwatc
   overwatch::security overwatch::series overwatch::storage overwatch::replication overwatch::test_log dep::rocksdb
   dep::civetweb CLI11::CLI11)
 
-# workers/run.sh compiles its own copy, because it also measures installed binaries.
-add_library(overwatch_bench_allocations OBJECT workers/allocations.c)
+# workers/run.sh compiles its own copies, because it also measures installed binaries.
+add_library(overwatch_bench_allocations OBJECT workers/allocations.c workers/slow_sync.c)
 
 overwatch_test(bench
   SOURCES histogram_test.cpp load_generator_test.cpp peers/resp_test.cpp peers/comparison_test.cpp histogram.cpp load_generator.cpp

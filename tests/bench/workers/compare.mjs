@@ -3,6 +3,7 @@
 import { fileURLToPath } from 'node:url';
 import { LocalNode } from '@overwatch/client/testing';
 import { countingAllocations } from './counts.mjs';
+import { atDistance } from './distance.mjs';
 import { freePort, median, parseOptions, runLoad, runRounds, startServer, withServer } from './measure.mjs';
 import { ROWS } from './rows.mjs';
 import { RETENTION_SECONDS } from './systems.mjs';
@@ -14,6 +15,7 @@ const SECONDS = options.quick ? 0.2 : 5;
 const FIGURES = {
   rate: { title: 'tasks/s' },
   latency: { title: 'us to start' },
+  submitLatency: { title: 'us to submit' },
   serverCpu: { title: 'server CPU us' },
   clientCpu: { title: 'client CPU us' },
   allocations: { title: 'allocations' },
@@ -65,7 +67,8 @@ function selected(option, values) {
 const names = selected('only', Object.keys(SYSTEMS));
 
 function measure({ start, program }, row) {
-  return withServer(start, (server) => runLoad(...program, server.url, String(SECONDS), String(server.pid), row));
+  const { roundTripMs } = ROWS[row];
+  return withServer(roundTripMs ? atDistance(start, roundTripMs) : start, (server) => runLoad(...program, server.url, String(SECONDS), String(server.pid), row));
 }
 
 function withRange(values, digits) {

@@ -2,21 +2,16 @@
 
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
+import { withPreload } from './measure.mjs';
 
 const COUNTER_LIBRARY = fileURLToPath(new URL('allocations.so', import.meta.url));
 const COUNTER_FILE = fileURLToPath(new URL('allocations.bin', import.meta.url));
 const COUNTER_BYTES = 1024 * 64; // a cache line for each thread
 
 /** Runs `start` in an environment in which the process that it starts counts its allocations. */
-export async function countingAllocations(start) {
-  const { env } = process;
+export function countingAllocations(start) {
   writeFileSync(COUNTER_FILE, Buffer.alloc(COUNTER_BYTES));
-  process.env = { ...env, LD_PRELOAD: COUNTER_LIBRARY, BENCH_ALLOCATIONS: COUNTER_FILE };
-  try {
-    return await start();
-  } finally {
-    process.env = env;
-  }
+  return withPreload(COUNTER_LIBRARY, { BENCH_ALLOCATIONS: COUNTER_FILE }, start);
 }
 
 /** Of the process that `countingAllocations` started last. */

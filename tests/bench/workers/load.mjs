@@ -153,6 +153,19 @@ const WORK = {
     }
     return { latency: median(latencies) * 1000 };
   },
+
+  /** With long pauses it runs longer, to take as many samples as it was given seconds. */
+  async submitLatency() {
+    await submitSingly(during(warmUpSeconds / 5));
+    const latencies = [];
+    for (const goesOn = during(seconds); goesOn() || latencies.length < seconds; ) {
+      await sleep(row.pauseMs);
+      const began = performance.now();
+      await system.add(payload());
+      latencies.push(performance.now() - began);
+    }
+    return { submitLatency: median(latencies) * 1000 };
+  },
 };
 
 await mark(0); // the first call loads modules

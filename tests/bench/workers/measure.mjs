@@ -43,6 +43,17 @@ export async function startServer(program, args, ready, { stopSignal = 'SIGKILL'
   return { pid: server.pid, stop };
 }
 
+/** Runs `start` in an environment in which the process that it starts loads this library too, and has these variables. */
+export async function withPreload(library, variables, start) {
+  const { env } = process;
+  process.env = { ...env, ...variables, LD_PRELOAD: `${library} ${env.LD_PRELOAD ?? ''}` };
+  try {
+    return await start();
+  } finally {
+    process.env = env;
+  }
+}
+
 /** Runs `action` with a server that `start` has started in an empty directory. */
 export async function withServer(start, action) {
   const directory = mkdtempSync(fileURLToPath(new URL('data-', import.meta.url)));

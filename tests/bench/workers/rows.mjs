@@ -3,6 +3,17 @@
 const NODE_JS = ['typescript', 'bullmq', 'bee-queue'];
 const WITH_RESULTS = ['typescript', 'bullmq'];
 
+function rowsAt(roundTripMs) {
+  const [name, common] = [`${roundTripMs}ms`, { roundTripMs, systems: WITH_RESULTS }];
+  return {
+    [`${name} one-submit`]: { ...common, work: 'submitLatency', pauseMs: 10 },
+    [`${name} idle-submit`]: { ...common, work: 'submitLatency', pauseMs: 2500 },
+    [`${name} latency`]: { ...common, work: 'latency' },
+    [`${name} drain-10`]: { ...common, work: 'drain', slots: 10 },
+    [`${name} prefetch`]: { ...common, work: 'drain', slots: 10, prefetch: 16, systems: ['typescript'], base: `${name} drain-10` },
+  };
+}
+
 // `kept` is the node when it deletes nothing. It uses the TypeScript library.
 export const ROWS = {
   '300b end-to-end': { work: 'endToEnd', systems: [...NODE_JS, 'kept', 'python', 'celery'] },
@@ -26,4 +37,6 @@ export const ROWS = {
   '32kb no-result': { work: 'endToEnd', objects: 400, systems: ['typescript', 'bee-queue'] },
   '32kb submit': { work: 'submit', objects: 400, systems: NODE_JS },
   '32kb drain-1': { work: 'drain', slots: 1, objects: 400, hasResult: true, systems: WITH_RESULTS },
+  ...rowsAt(2),
+  ...rowsAt(30),
 };

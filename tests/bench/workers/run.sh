@@ -24,5 +24,7 @@ fi
 need_node 18.17.0
 
 prepare_project "$here" "$project"
-cc -O2 -shared -fPIC "$here/allocations.c" -o "$project/allocations.so"
+for library in allocations slow_sync; do
+  cc -O2 -shared -fPIC "$here/$library.c" -o "$project/$library.so"
+done
 exec node "$project/compare.mjs" "$@"
