@@ -125,7 +125,11 @@ test('a relay that is killed after its submit causes no second task, and two wor
 });
 
 test('transactions commit while the node is down, and two workers then submit them in order', async (t) => {
-  const { app, front, errors, ran, record, transaction, commit, start } = await shop(t, { timeout: '2s' });
+  const { app, front, errors, ran, pool, record, transaction, commit, start } = await shop(t, { timeout: '2s' });
+  let hasGivenUp = false;
+  pool.on('release', (destroys) => {
+    hasGivenUp ||= destroys;
+  });
   const unserved = app.task('unserved', () => {}); // no worker declares it
   front.reply = () => [503, {}];
   const starts = [start({ taskTypes: [record.taskType] }), start({ taskTypes: [record.taskType] })];
@@ -133,7 +137,7 @@ test('transactions commit while the node is down, and two workers then submit th
   await assert.rejects(transaction((submit) => submit(record.spec({ note: 'rolled back' })).then(assert.fail)));
   const padding = 'x'.repeat(12_000); // a batch of 100 rows needs two requests
   for (let round = 0; round < 3; round++) ids.push(...(await commit(...Array.from({ length: 80 }, () => record.spec({ note: 'kept', padding })))));
-  await until(() => errors.some((message) => message.startsWith('cannot relay the table overwatch_outbox')));
+  await until(() => hasGivenUp); // the outage has outlasted a relay's request
   assert.deepEqual(await rows(), ids);
 
   const events = await client.events({ kinds: ['task_created'] });
@@ -144,6 +148,7 @@ test('transactions commit while the node is down, and two workers then submit th
   assert.deepEqual(order, ids);
   await Promise.all([finish(ids.slice(1)), ...starts]);
   assert.deepEqual(ran, Array(240).fill('kept'));
+  assert.deepEqual(errors.filter((message) => message.includes('overwatch_outbox')), []); // it may have been a restart
 });
 
 test('no row overtakes one that another relay has locked', async (t) => {

@@ -2,6 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Connection } from './connection';
 import { ApiError, messageOf, OverwatchError, UnavailableError } from './errors';
 import { encode } from './json';
+import { Outage } from './outage';
 import { RowSender } from './outbox-sender';
 import { ignoreErrors, type OutboxPool, OutboxTable, type Row, TABLE } from './outbox-table';
 import { shorten } from './text';
@@ -48,17 +49,17 @@ export class Relay {
   /** Relays until the signal aborts. It reports a lasting failure once a minute, and never rejects. */
   async run(): Promise<void> {
     const stopIgnoring = ignoreErrors(this.pool); // the relay keeps an idle connection there
-    let workedAt = performance.now();
+    const outage = new Outage();
     let reportedAt = Number.NEGATIVE_INFINITY;
     while (!this.signal.aborted) {
       let pauseMs = OUTAGE_POLL_MS;
       try {
         pauseMs = (await this.#relayBatch()) < BATCH_ROWS ? POLL_MS : 0;
-        workedAt = performance.now();
+        outage.end();
         reportedAt = Number.NEGATIVE_INFINITY;
       } catch (cause) {
         const now = performance.now();
-        const mayBeRestart = cause instanceof UnavailableError && now - workedAt < this.connection.settings.timeoutMs / 2;
+        const mayBeRestart = cause instanceof UnavailableError && !outage.noteFailure();
         if (!this.signal.aborted && !mayBeRestart && now - reportedAt >= REPORT_REPEAT_MS) {
           reportedAt = now;
           this.#report(`cannot relay the table ${TABLE}; trying again: ${messageOf(cause)}`, cause);
