@@ -41,30 +41,36 @@ public:
     return acknowledged_;
   }
 
-  /// Submits that no node took.
-  size_t refused() const { return refused_; }
+  /// For each submit that no node took, what each of them responded.
+  std::vector<std::string> refused() const {
+    std::lock_guard guard{mutex_};
+    return refused_;
+  }
 
 private:
   void submit_from(size_t first) {
     const auto& names = nodes_.names();
     while (!ending_) {
       std::optional<std::string> id;
-      for (size_t i = 0; i < names.size() && !id; ++i)
-        id = nodes_.submit(names[(first + i) % names.size()]);
-      if (!id) {
-        ++refused_;
-        continue;
+      std::string responses;
+      for (size_t i = 0; i < names.size() && !id; ++i) {
+        const auto& name = names[(first + i) % names.size()];
+        const auto answer = nodes_.ask(name, "/tasks", R"({"task_type":"noop","name":"submit"})", "POST");
+        if (answer && answer->status == 200)
+          id = text_at(json::parse(answer->body).as_object(), "id");
+        else
+          responses += name + ": " + (answer ? answer->body : "no response") + "; ";
       }
       std::lock_guard guard{mutex_};
-      acknowledged_.push_back(*id);
+      (id ? acknowledged_ : refused_).push_back(id.value_or(responses));
     }
   }
 
   const support::node_group& nodes_;
   std::atomic<bool> ending_{false};
-  std::atomic<size_t> refused_{0};
   mutable std::mutex mutex_;
   std::vector<std::string> acknowledged_;
+  std::vector<std::string> refused_;
   std::vector<std::thread> threads_;
 };
 
@@ -109,7 +115,7 @@ TEST_F(RollingRestartTest, ClientsLoseNothingAndAreNeverRefused) {
   }
   load.end();
   auto acknowledged = load.acknowledged();
-  EXPECT_EQ(load.refused(), 0U) << "of " << acknowledged.size();
+  EXPECT_EQ(load.refused(), std::vector<std::string>{}) << "of " << acknowledged.size();
   for (const auto& id : acknowledged)
     EXPECT_TRUE(eventually([&] { return text_at(task(id), "status") == "completed"; })) << id;
   auto stats = json::parse(nodes_->ask("b", "/stats")->body).as_object();
