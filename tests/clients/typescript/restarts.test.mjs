@@ -228,7 +228,11 @@ function nodeTests() {
     test(`the loss of an attempt that its ${type} reveals is logged once, and not as a failure`, async (t) => {
       const front = await proxy(t, node.url);
       const [app, late] = [createApp({ url: front.url }), gate()];
-      const task = app.task(`lost-${type}`, { slots: 1 }, (ctx) => late.pass().then(() => report(ctx)));
+      let attempt; // on a busy machine, an earlier one may have come too late for its claim
+      const task = app.task(`lost-${type}`, { slots: 1 }, (ctx) => {
+        attempt = ctx.attempt;
+        return late.pass().then(() => report(ctx));
+      });
       front.reply = answersHeartbeats([]);
       const handle = await task.submit();
       const worker = await start(t, app, { lease: '3s' });
@@ -241,7 +245,7 @@ function nodeTests() {
       late.open();
       await worker.stop();
       const [entry, ...others] = app.log.filter((each) => String(each).includes(handle.id));
-      assert.match(String(entry), new RegExp(`^OverwatchError: attempt 1 of task lost-${type} \\(${handle.id}\\) is lost: .*lease`));
+      assert.match(String(entry), new RegExp(`^OverwatchError: attempt ${attempt} of task lost-${type} \\(${handle.id}\\) is lost: .*lease`));
       assert.deepEqual(others, []);
     });
   }

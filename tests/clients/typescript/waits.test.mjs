@@ -124,7 +124,7 @@ describe('many tasks', () => {
       if (!outgoing.destroyed) open.add(request);
       outgoing.on('close', () => open.delete(request));
     });
-    const client = new Client({ url, timeout: '90s' });
+    const client = new Client({ url, timeout: '1h' }); // a silent request is repeated after a third of it
     const stop = new AbortController();
     setMaxListeners(0, stop.signal);
     const results = [];
