@@ -80,7 +80,7 @@ class OutageOperator(Operator):
             for work in deploys, *feeders:
                 work.result()
             with self._quick_worker(threads):
-                wait_until("the queue is empty", lambda: not list(client.list_tasks(task_type="quick", status="queued")))
+                wait_until("none is queued", lambda: not list(client.list_tasks(task_type="quick", status="queued")))
 
     def _deploy_one_after_another(self, threads):
         for _ in range(QUICK_DEPLOYS):

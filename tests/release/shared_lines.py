@@ -74,7 +74,8 @@ class SharedLinesTest(TestCase):
         has_aborted, has_finished = True, False
         with contextlib.suppress(overwatch.UnavailableError):
             has_finished, has_aborted = self.work(PATIENCE_SECONDS), False
-        print(f"\n{self.id()}: {'finished' if has_finished else 'aborted' if has_aborted else 'stalled'} before the upgrade")
+        fate = "finished" if has_finished else "aborted" if has_aborted else "stalled"
+        print(f"\n{self.id()}: {fate} before the upgrade")
 
         if has_aborted:
             for node in self.nodes.values():
