@@ -42,7 +42,6 @@ class Link(contextlib.ExitStack):
         self.down: Forward = self.up
         self._target = "127.0.0.1", int(target.rpartition(":")[2])
         self._server = self.enter_context(socket.create_server((host, port)))
-        self._server.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 1 << 16)  # a slow `up` holds the sender back
         self.callback(self._server.shutdown, socket.SHUT_RDWR)
         self.port = self._server.getsockname()[1]
         self.url = f"http://{host}:{self.port}"
@@ -121,6 +120,13 @@ class IdleTest(LinkTestCase):
         client.submit("noop", name="second")
         self.assertEqual(self.link.carriers(b'"second"'), [count])
 
+    def test_a_large_submit_does_not_reuse_an_old_connection(self) -> None:
+        client = self.used_client()
+        count = len(self.link.flows)
+        self.idle_for(20)
+        client.submit("noop", {"text": "x" * 20_000}, name="second")
+        self.assertEqual(self.link.carriers(b'"second"'), [count])
+
     def test_one_idle_connection_stays_open_and_serves_the_next_submit(self) -> None:
         client = self.used_client()
         together = threading.Barrier(3, timeout=WAIT)
@@ -173,13 +179,14 @@ class SilenceTest(LinkTestCase):
             overwatch.Client(self.link.url, timeout=1).request("POST", "/tasks", {})
         self.assertLessEqual(len(self.link.carriers(b"POST")), 1)
 
-    def test_an_upload_that_advances_is_not_repeated(self) -> None:
-        def forward_slowly(data: bytes, sink: socket.socket) -> None:
-            time.sleep(len(data) / 180_000)
+    def test_a_large_request_is_not_repeated_while_a_proxy_holds_it(self) -> None:
+        def forward_late(data: bytes, sink: socket.socket) -> None:
+            if SUBMIT in data:
+                time.sleep(TIMEOUT / 3 + 1)
             sink.sendall(data)
 
-        self.link.up = forward_slowly
-        overwatch.Client(self.link.url, timeout=TIMEOUT).submit("noop", {"text": "x" * 900_000})
+        self.link.up = forward_late
+        overwatch.Client(self.link.url, timeout=TIMEOUT).submit("noop", {"text": "x" * 90_000})
         self.assertEqual(len(self.link.carriers(SUBMIT)), 1)
 
     def test_a_claim_is_awaited_while_its_response_arrives(self) -> None:

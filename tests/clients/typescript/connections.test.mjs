@@ -13,7 +13,7 @@ import { Worker as Thread } from 'node:worker_threads';
 import { App, Client, UnavailableError, Worker } from '@overwatch/client';
 import { LocalNode } from '@overwatch/client/testing';
 import { link } from './link.mjs';
-import { defer, HOST, PATIENT_NODE, PATIENT_WORKER, proxy, serve, stepsProtocol, until } from './support.mjs';
+import { defer, HOST, PATIENT_NODE, PATIENT_WORKER, proxy, stepsProtocol, until } from './support.mjs';
 
 const PATIENT = '90s';
 const TIMEOUT = '12s'; // for the tests that wait for a third of it
@@ -78,6 +78,14 @@ function solitaryTests() {
     assert.deepEqual(front.carriers('"second"'), [count]);
   });
 
+  test('a large submit does not reuse an old connection', async (t) => {
+    const { front, client } = await usedClient(t);
+    const count = front.flows.length;
+    skip(t, Date, 20_000);
+    await client.submit('noop', { second: 'x'.repeat(20_000) });
+    assert.deepEqual(front.carriers('"second"'), [count]);
+  });
+
   test('a submit leaves an old connection that stays silent', async (t) => {
     const { front, client } = await usedClient(t, '1h');
     skip(t, Date, 20_000);
@@ -98,18 +106,6 @@ function solitaryTests() {
     assert.deepEqual(errors, []);
     skip(t, performance, 61_000);
     assert.ok((await until(() => errors[0])) instanceof UnavailableError);
-  });
-
-  test('an upload that advances is not repeated', async (t) => {
-    let uploads = 0;
-    const { url } = await serve(t, async (request, response) => {
-      uploads += request.method === 'POST';
-      const slowUntil = performance.now() + 5000;
-      for await (const bytes of request) if (performance.now() < slowUntil) await sleep(bytes.length / 3000);
-      response.end('{"partitions":[0],"tasks":[{"id":"stored"}]}');
-    });
-    await new Client({ url, timeout: TIMEOUT }).submit('noop', { text: 'x'.repeat(30e6) }); // more than the kernel buffers
-    assert.equal(uploads, 1);
   });
 }
 
@@ -138,6 +134,16 @@ function connectionTests() {
     const second = client.submit('noop');
     assert.equal(await Promise.race([second.then(() => 'second'), first.then(() => 'first')]), 'first');
     await second;
+  });
+
+  test('a large request is not repeated while a proxy holds it', async (t) => {
+    const front = await link(t, node.url);
+    front.up = async (bytes, sink) => {
+      if (bytes.includes(SUBMIT)) await sleep(5000); // more than a third of the timeout
+      sink.write(bytes);
+    };
+    await new Client({ url: front.url, timeout: TIMEOUT }).submit('noop', { text: 'x'.repeat(90_000) });
+    assert.equal(front.carriers(SUBMIT).length, 1);
   });
 
   test('a slow response still counts after the move', async (t) => {

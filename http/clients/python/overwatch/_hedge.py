@@ -11,7 +11,8 @@ from ._http import Connection
 
 T = TypeVar("T")
 
-_UPLOAD_CHECKS = 8  # per limit of silence; no event reports that an upload advances
+# The kernel's buffers and proxies hide the progress of an upload, so a request gets the time that a slow link needs.
+_UPLOAD_BYTES_PER_SECOND = 10_000
 
 
 class SupersededError(TimeoutError):
@@ -21,20 +22,25 @@ class SupersededError(TimeoutError):
 class Hedge(Generic[T]):
     """Watches one try, and starts `repeat` once the try has made no progress for `silence` seconds.
 
-    `wait` is how much longer the node may take to begin its response. The try stays open until the repetition ends,
-    because its node may only be slow. Whichever of them gets a response first therefore decides.
+    The response may begin later by `wait`, and by the time to upload `size` bytes. The try stays open until the
+    repetition ends, because its node may only be slow. Whichever of them gets a response first therefore decides.
     """
 
     def __init__(
-        self, connection: Connection, silence: float, wait: float, repeat: Callable[[], Coroutine[Any, Any, T]]
+        self,
+        connection: Connection,
+        silence: float,
+        wait: float,
+        size: int,
+        repeat: Callable[[], Coroutine[Any, Any, T]],
     ) -> None:
         self.repetition: asyncio.Task[T] | None = None
         self._connection = connection
         self._silence = silence
-        self._wait = wait
+        self._wait = wait + size / _UPLOAD_BYTES_PER_SECOND
         self._repeat = repeat
         self._is_cancelled = False
-        self._timer = asyncio.get_running_loop().call_later(silence / _UPLOAD_CHECKS, self._check)
+        self._timer = asyncio.get_running_loop().call_later(silence, self._check)
 
     def cancel(self) -> None:
         self._is_cancelled = True
@@ -44,12 +50,10 @@ class Hedge(Generic[T]):
 
     def _check(self) -> None:
         connection = self._connection
-        is_uploading = connection.check_upload()
         wait = self._wait if connection.is_open and connection.response_began is None else 0
         left = connection.progress_at + self._silence + wait - time.monotonic()
         if left > 0:
-            delay = min(left, self._silence / _UPLOAD_CHECKS) if is_uploading or not connection.is_open else left
-            self._timer = asyncio.get_running_loop().call_later(delay, self._check)
+            self._timer = asyncio.get_running_loop().call_later(left, self._check)
             return
         self.repetition = asyncio.create_task(self._repeat())
         self.repetition.add_done_callback(self._end_try)

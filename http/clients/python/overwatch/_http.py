@@ -5,17 +5,11 @@ from __future__ import annotations
 import asyncio
 import re
 import ssl
-import sys
 import time
 from collections.abc import Callable
-from contextlib import suppress
 
 from ._dial import Stream, dial, discard
 from ._host_names import HostName
-
-if sys.platform == "linux":
-    import fcntl
-    import termios
 
 _STATUS_LINE = re.compile(r"HTTP/1\.([01]) (\d{3})")
 _READ_BYTES = 1 << 18
@@ -35,10 +29,9 @@ class Connection:
         self._keep_alive = False
         self._chunked = False
         self._remaining: int | None = 0  # bytes left of the body or chunk; None: until the connection ends
-        self._unsent: int | None = None  # bytes of the request, at the last `check_upload`
         self.is_open = False  # before this is set, no request can have been sent
         self.address = ""  # the peer's IP address
-        self.progress_at = time.monotonic()  # when bytes were last seen to move
+        self.progress_at = time.monotonic()  # when it last began a request or received bytes
         self.response_began: float | None = None
         self.status = 0
         self.headers: dict[str, str] = {}
@@ -97,23 +90,9 @@ class Connection:
 
         self.set_timer(seconds, expire)
 
-    def check_upload(self) -> bool:
-        """Returns whether a part of the request is unsent. A change since the last call counts as progress."""
-        if not self.is_open or self._writer.is_closing():
-            return False
-        unsent = self._writer.transport.get_write_buffer_size()
-        if sys.platform == "linux":  # the kernel's buffer can hold megabytes
-            with suppress(OSError):
-                queued = fcntl.ioctl(self._writer.get_extra_info("socket").fileno(), termios.TIOCOUTQ, bytes(4))
-                unsent += int.from_bytes(queued, sys.byteorder)
-        if self._unsent not in (None, unsent):
-            self.progress_at = time.monotonic()
-        self._unsent = unsent
-        return unsent > 0
-
     async def send(self, request: bytes) -> None:
         """Sends a request and reads `status` and `headers` of the response."""
-        self.progress_at, self.response_began, self._unsent = time.monotonic(), None, None
+        self.progress_at, self.response_began = time.monotonic(), None
         self._writer.write(request)
         try:
             first, *lines = (await self._reader.readuntil(b"\r\n\r\n"))[:-4].decode("latin-1").split("\r\n")

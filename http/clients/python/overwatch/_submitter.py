@@ -18,6 +18,7 @@ from ._transport import Transport
 
 _BATCH_TASKS = 1000
 _BATCH_BYTES = 1_000_000  # below the default body limit of nginx
+_SPARE_BYTES = 10_000  # a larger batch would take too long to detect a dropped connection
 _RETRY_SECONDS = 0.2
 
 # Tasks with one of these fields are stored in partition 0, or are best kept with those that are.
@@ -145,7 +146,7 @@ class Submitter:
     async def _send(self, tasks: Sequence[Submission]) -> list[str | OverwatchError]:
         if not self._partitions:
             try:
-                cluster = await self._transport.request("GET", "/cluster", is_submit=True)
+                cluster = await self._transport.request("GET", "/cluster", may_take_spare=True)
                 self._partitions = len(cluster.body["partitions"])
             except ApiError:
                 pass  # partition 0 takes any task, and the submit reports an access error
@@ -156,8 +157,9 @@ class Submitter:
                 task.id = self.new_id(partition, noise[6 * index : 6 * index + 6])
                 task.body = b'{"id":"%s",%s' % (task.id.encode(), task.body[1:])
         lines = b"\n".join(x.body for x in tasks)  # the node splits these faster than an array
+        may_take_spare = len(lines) <= _SPARE_BYTES
         response = await self._transport.request(
-            "POST", "/tasks/batch", lines, is_submit=True, content_type="application/x-ndjson"
+            "POST", "/tasks/batch", lines, may_take_spare=may_take_spare, content_type="application/x-ndjson"
         )
         replies = zip(tasks, response.body["tasks"], strict=True)
         return [error_from_problem(reply["error"]) if reply.get("error") else reply["id"] for _, reply in replies]

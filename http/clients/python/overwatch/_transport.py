@@ -161,18 +161,17 @@ class Transport:
         timeout: float | None = None,
         wait: float = 0,
         arrival: float = 0,
-        is_submit: bool = False,
+        may_take_spare: bool = False,
         content_type: str = "application/json",
     ) -> Response:
         """Returns the decoded JSON response. Tries the addresses in turn for `timeout` seconds.
 
         A request that is not `idempotent` is repeated only if it certainly had no effect. `wait` is how long the node
         may hold the request on purpose. Without `retry`, only one address is tried, once. A response that keeps
-        arriving has `arrival` seconds from its beginning, even beyond the timeout. With `is_submit`, the request may
-        use a spare connection.
+        arriving has `arrival` seconds from its beginning, even beyond the timeout. See `IdleConnections` for the spare.
         """
         call = _Call(method, path, timeout or self.settings.timeout, body, content_type, idempotent, retry, wait)
-        call.arrival, call.may_take_spare = arrival, is_submit
+        call.arrival, call.may_take_spare = arrival, may_take_spare
         _, response = await self._send(call)
         return response
 
@@ -262,7 +261,8 @@ class Transport:
             self._avoid(address, connection, keeps_connections=not (fresh or spare))
             return await self._try_in_turn(call)
 
-        return connection, Hedge(connection, min(_SPARE_SILENCE_SECONDS, third) if spare else third, call.wait, repeat)
+        silence = min(_SPARE_SILENCE_SECONDS, third) if spare else third
+        return connection, Hedge(connection, silence, call.wait, len(call.body), repeat)
 
     async def _try(self, call: _Call, address: _Address, connection: Connection) -> Response:
         # A frozen node must not use up the whole timeout.

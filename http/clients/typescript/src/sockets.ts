@@ -19,22 +19,17 @@ export interface RequestListener extends ResponseListener {
   onError(error: Error): void;
 }
 
-/** What Node.js reads for its own socket timeouts. With TLS, the TCP handle is the parent. */
-interface Handle {
-  writeQueueSize?: number;
-  _parent?: Handle;
-}
-
 /** One connection. It keeps the process alive only while it has a request. */
 export class HttpSocket {
   /** The number of requests that it has been given. */
   requests = 0;
-  /** When bytes were last seen to move. */
+  /** The size of the body of its newest request. */
+  bodyBytes = 0;
+  /** When it last began a request or received bytes. */
   progressAt = 0;
   responseBegan: number | undefined;
   #socket: Socket | undefined;
   #address = '';
-  #unsentBytes: number | undefined; // at the last `checkUpload`
   #request: { listener: RequestListener; parser: ResponseParser } | undefined;
   #firstRequest: Body = '';
   readonly #dial: Dial;
@@ -59,11 +54,12 @@ export class HttpSocket {
     return this.#socket?.destroyed ?? false;
   }
 
-  send(request: Body, listener: RequestListener): void {
+  send(request: Body, bodyBytes: number, listener: RequestListener): void {
     this.#request = { listener, parser: new ResponseParser(listener) };
     this.requests++;
+    this.bodyBytes = bodyBytes;
     this.progressAt = performance.now();
-    this.responseBegan = this.#unsentBytes = undefined;
+    this.responseBegan = undefined;
     if (this.#socket) write(this.#socket.ref(), request);
     else this.#firstRequest = request;
   }
@@ -92,16 +88,6 @@ export class HttpSocket {
   /** New connections prefer the other IP addresses of the host name. */
   avoidAddress(): void {
     if (this.#address) this.destination.name.noteFailure(this.#address);
-  }
-
-  /** Returns whether a part of the request is unsent. A change since the last call counts as progress. */
-  checkUpload(): boolean {
-    const handle = (this.#socket as { _handle?: Handle | null } | undefined)?._handle;
-    if (!handle) return false;
-    const unsentBytes = (handle._parent ?? handle).writeQueueSize ?? 0;
-    if (unsentBytes !== (this.#unsentBytes ?? unsentBytes)) this.progressAt = performance.now();
-    this.#unsentBytes = unsentBytes;
-    return unsentBytes > 0;
   }
 
   #open(socket: Socket, address: string): void {
@@ -182,7 +168,7 @@ export class SocketPool {
     const chunks = typeof body === 'string' ? [body] : chunksOf(body);
     const bytes = chunks.reduce((sum, chunk) => sum + Buffer.byteLength(chunk), 0);
     const head = `${method} ${path}${this.#afterPath}content-type: ${contentType}\r\ncontent-length: ${bytes}\r\n\r\n`;
-    connection.send(chunks.length === 1 && bytes <= JOINED_BYTES ? head + chunks[0] : [head, ...chunks], listener);
+    connection.send(chunks.length === 1 && bytes <= JOINED_BYTES ? head + chunks[0] : [head, ...chunks], bytes, listener);
   }
 
   /** No connection that is open now gets another request. */

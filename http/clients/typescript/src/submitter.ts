@@ -13,6 +13,7 @@ const BATCH_BYTES = 1_000_000; // below the default body limit of nginx
 const OVERLAPPING_BATCHES = 2; // the node syncs one to disk while the other is on its way
 const MIN_EAGER_BYTES = 128 << 10; // for less, another request costs more than it gains
 const QUEUE_BYTES = 256 << 20;
+const SPARE_BYTES = 10_000; // a larger batch would take too long to detect a dropped connection
 const ID_BYTES = 48;
 const RETRY_MS = 200;
 
@@ -135,7 +136,7 @@ export class Submitter {
     try {
       if (!this.#partitions) await this.#countPartitions();
       this.#assignIds(batch);
-      const request = { body: batchBody(batch), contentType: 'application/x-ndjson', isSubmit: true };
+      const request = { body: batchBody(batch), contentType: 'application/x-ndjson', mayTakeSpare: mayTakeSpare(batch) };
       type Receipts = { tasks: { id: string; error?: Problem }[] };
       const { tasks } = (await this.#transport.request<Receipts>('POST', '/tasks/batch', request)).body;
       for (const [index, task] of batch.entries()) {
@@ -183,7 +184,7 @@ export class Submitter {
 
   async #countPartitions(): Promise<void> {
     try {
-      const cluster = await this.#transport.request<{ partitions: unknown[] }>('GET', '/cluster', { isSubmit: true });
+      const cluster = await this.#transport.request<{ partitions: unknown[] }>('GET', '/cluster', { mayTakeSpare: true });
       this.#partitions = cluster.body.partitions.length;
     } catch (error) {
       if (!(error instanceof ApiError)) throw error; // otherwise partition 0 does, and the submit reports the refusal
@@ -208,6 +209,10 @@ function assignId(task: Pending, id: string): void {
 async function withComingIds(batch: readonly Pending[]): Promise<Pending[]> {
   const ids = await Promise.allSettled(batch.map(async (task) => task.comingId && assignId(task, await task.comingId)));
   return batch.filter((_, index) => ids[index]?.status === 'fulfilled');
+}
+
+function mayTakeSpare(batch: readonly Pending[]): boolean {
+  return batch.reduce((sum, task) => sum + task.bytes, 0) <= SPARE_BYTES;
 }
 
 /** One task per line: a node splits that without reading the JSON. */

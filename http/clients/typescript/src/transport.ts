@@ -80,8 +80,8 @@ export interface RequestOptions {
   waitMs?: number;
   /** A response that keeps arriving has so long from its beginning, even beyond the timeout. */
   arrivalMs?: number;
-  /** The request may use a spare connection. */
-  isSubmit?: boolean;
+  /** See `IdleSockets` for the spare. */
+  mayTakeSpare?: boolean;
   signal?: AbortSignal;
   /** Expects server-sent events. The reply's body is then a `Readable` of text. */
   stream?: boolean;
@@ -155,10 +155,10 @@ export class Transport {
 
   /** Returns the decoded response. Tries the addresses in turn until the timeout. */
   async request<T>(method: string, path: string, options: RequestOptions = {}): Promise<Reply<T>> {
-    const { idempotent = true, retry = true, timeoutMs = this.timeoutMs, waitMs = 0, isSubmit = false } = options;
+    const { idempotent = true, retry = true, timeoutMs = this.timeoutMs, waitMs = 0, mayTakeSpare = false } = options;
     const deadline = performance.now() + timeoutMs + waitMs;
     const mayMove = retry && idempotent && this.#addresses.length === 1;
-    const call: Call = { method, path, options, deadline, mayTakeSpare: isSubmit, mayMove, failures: new Map(), code: '' };
+    const call: Call = { method, path, options, deadline, mayTakeSpare, mayMove, failures: new Map(), code: '' };
     try {
       const reply = await this.#tryInTurn<T>(call);
       if (reply) return reply;

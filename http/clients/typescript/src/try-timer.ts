@@ -2,7 +2,8 @@
 
 import type { HttpSocket } from './sockets';
 
-const UPLOAD_CHECKS = 8; // per limit of silence; no event reports that an upload advances
+// The kernel's buffers and proxies hide the progress of an upload, so a request gets the time that a slow link needs.
+const UPLOAD_BYTES_PER_MS = 10;
 
 export interface TryLimits {
   /** Then the try fails. */
@@ -12,7 +13,7 @@ export interface TryLimits {
   stallMs: number;
   /** After so long without progress, the try counts as silent. It may be infinite. */
   silenceMs: number;
-  /** How much longer the node may take to begin its response. */
+  /** How much longer the node may take to begin its response, in addition to the time for the upload. */
   waitMs: number;
 }
 
@@ -28,7 +29,7 @@ export class TryTimer {
     private readonly onSilence: () => void,
   ) {
     this.#silenceMs = limits.silenceMs;
-    this.#timer = this.#checkIn(Math.min(limits.limitMs, limits.silenceMs / UPLOAD_CHECKS));
+    this.#timer = this.#checkIn(Math.min(limits.limitMs, limits.silenceMs));
   }
 
   cancel(): void {
@@ -42,8 +43,7 @@ export class TryTimer {
 
   #check(): void {
     const { limitMs, arrivalMs, stallMs, waitMs } = this.limits;
-    const isSending = this.connection.checkUpload() || !this.connection.connected;
-    const { progressAt, responseBegan, connected } = this.connection;
+    const { progressAt, responseBegan, connected, bodyBytes } = this.connection;
     const now = performance.now();
     const arrivalEnd = responseBegan === undefined ? 0 : Math.min(responseBegan + arrivalMs, progressAt + stallMs);
     const end = Math.max(this.#began + limitMs, arrivalEnd);
@@ -51,13 +51,13 @@ export class TryTimer {
       this.connection.abort(new Error(`no response in ${Math.round(limitMs)} ms`));
       return;
     }
-    const silentAt = progressAt + this.#silenceMs + (connected && responseBegan === undefined ? waitMs : 0);
+    const silentAt = progressAt + this.#silenceMs + (connected && responseBegan === undefined ? waitMs + bodyBytes / UPLOAD_BYTES_PER_MS : 0);
     if (now >= silentAt) {
       this.#silenceMs = Number.POSITIVE_INFINITY;
       this.#timer = this.#checkIn(end - now);
       this.onSilence();
     } else {
-      this.#timer = this.#checkIn(Math.min(end, silentAt, isSending ? now + this.#silenceMs / UPLOAD_CHECKS : end) - now);
+      this.#timer = this.#checkIn(Math.min(end, silentAt) - now);
     }
   }
 }
