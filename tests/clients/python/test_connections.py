@@ -127,6 +127,13 @@ class IdleTest(LinkTestCase):
         client.submit("noop", {"text": "x" * 20_000}, name="second")
         self.assertEqual(self.link.carriers(b'"second"'), [count])
 
+    def test_a_batch_with_a_unique_key_does_not_reuse_an_old_connection(self) -> None:
+        client = self.used_client()
+        count = len(self.link.flows)
+        self.idle_for(20)
+        client.submit_many([overwatch.TaskSpec("noop"), overwatch.TaskSpec("noop", name="second", unique_key="key")])
+        self.assertEqual(self.link.carriers(b'"second"'), [count])
+
     def test_one_idle_connection_stays_open_and_serves_the_next_submit(self) -> None:
         client = self.used_client()
         together = threading.Barrier(3, timeout=WAIT)

@@ -86,6 +86,14 @@ function solitaryTests() {
     assert.deepEqual(front.carriers('"second"'), [count]);
   });
 
+  test('a batch with a unique key does not reuse an old connection', async (t) => {
+    const { front, client } = await usedClient(t);
+    const count = front.flows.length;
+    skip(t, Date, 20_000);
+    await Promise.all([client.submit('noop'), client.submit('noop', { second: true }, { uniqueKey: 'key' })]);
+    assert.deepEqual(front.carriers('"second"'), [count]);
+  });
+
   test('a submit leaves an old connection that stays silent', async (t) => {
     const { front, client } = await usedClient(t, '1h');
     skip(t, Date, 20_000);

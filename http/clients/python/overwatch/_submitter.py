@@ -37,6 +37,7 @@ class Submission:
         else:
             self.body = encode(fields)
         self.any_partition = _PARTITION_ZERO_FIELDS.isdisjoint(fields)
+        self.has_unique_key = bool(fields.get("unique_key"))
         self.maybe_stored = False
 
 
@@ -157,7 +158,8 @@ class Submitter:
                 task.id = self.new_id(partition, noise[6 * index : 6 * index + 6])
                 task.body = b'{"id":"%s",%s' % (task.id.encode(), task.body[1:])
         lines = b"\n".join(x.body for x in tasks)  # the node splits these faster than an array
-        may_take_spare = len(lines) <= _SPARE_BYTES
+        # If a unique key is held, the node does not store the id. A late copy of the request could then create a task.
+        may_take_spare = len(lines) <= _SPARE_BYTES and not any(x.has_unique_key for x in tasks)
         response = await self._transport.request(
             "POST", "/tasks/batch", lines, may_take_spare=may_take_spare, content_type="application/x-ndjson"
         )

@@ -31,6 +31,7 @@ interface Pending {
   head: string;
   bytes: number;
   anyPartition: boolean;
+  hasUniqueKey: boolean;
   /** It can refer to an earlier submit or compete with one, so neither may overtake the other. */
   ordered: boolean;
   deadline: number;
@@ -83,7 +84,8 @@ export class Submitter {
       const id = fields.id as string | undefined;
       const ordered = !anyPartition || id !== undefined || comingId !== undefined || fields.priority === 'critical';
       const taskType = fields.task_type as string;
-      this.#queue.push({ id, comingId, taskType, head: '{', body, bytes, anyPartition, ordered, deadline, maybeStored: false, resolve, reject });
+      const hasUniqueKey = Boolean(fields.unique_key);
+      this.#queue.push({ id, comingId, taskType, head: '{', body, bytes, anyPartition, hasUniqueKey, ordered, deadline, maybeStored: false, resolve, reject });
       this.#queuedBytes += bytes;
       this.#dispatchSoon();
     });
@@ -211,8 +213,9 @@ async function withComingIds(batch: readonly Pending[]): Promise<Pending[]> {
   return batch.filter((_, index) => ids[index]?.status === 'fulfilled');
 }
 
+/** If a unique key is held, the node does not store the id. A late copy of the request could then create a task. */
 function mayTakeSpare(batch: readonly Pending[]): boolean {
-  return batch.reduce((sum, task) => sum + task.bytes, 0) <= SPARE_BYTES;
+  return batch.reduce((sum, task) => sum + task.bytes, 0) <= SPARE_BYTES && !batch.some((task) => task.hasUniqueKey);
 }
 
 /** One task per line: a node splits that without reading the JSON. */
