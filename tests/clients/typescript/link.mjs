@@ -7,10 +7,11 @@ import { defer } from './support.mjs';
 /**
  * Relays to the server at `target` until the test ends. Each connection is a flow; a silent one stays open and carries
  * nothing. So many of the next flows as `silentFlows` are silent. `up` and `down` forward bytes, and may be asynchronous.
+ * With `keepsFarSide`, the server does not learn that a client has closed its connection.
  */
 export async function link(t, target, host = '127.0.0.1', port = 0) {
   const forward = (bytes, sink) => sink.write(bytes);
-  const state = { flows: [], silentFlows: 0, up: forward, down: forward };
+  const state = { flows: [], silentFlows: 0, keepsFarSide: false, up: forward, down: forward };
   const sockets = [];
   const pump = async (flow, source, sink, direction) => {
     for await (const bytes of source) {
@@ -26,7 +27,7 @@ export async function link(t, target, host = '127.0.0.1', port = 0) {
     const close = () => {
       flow.isClosed = true;
       near.destroy();
-      far.destroy();
+      if (!state.keepsFarSide) far.destroy();
     };
     sockets.push(near, far);
     pump(flow, near, far, 'up').then(close, close);

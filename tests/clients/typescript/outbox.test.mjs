@@ -9,6 +9,7 @@ import { App, Client, Outbox, Worker } from '@overwatch/client';
 import { LocalNode } from '@overwatch/client/testing';
 import { CompiledQuery, Kysely, PostgresDialect } from 'kysely';
 import pg from 'pg';
+import { link } from './link.mjs';
 import { Postgres } from './postgres.mjs';
 import { collect, defer, first, PATIENT_NODE, PATIENT_WORKER, proxy, stepsProtocol, until } from './support.mjs';
 
@@ -46,14 +47,14 @@ function hangBatches(front) {
 let apps = 0;
 
 /** An application in this process, with a task type of its own. It reaches the node through `front`. */
-async function shop(t, options) {
+async function shop(t, options, relayPool) {
   await clear();
   const front = await proxy(t, node.url);
   const [errors, ran] = [[], []];
   const app = new App({ url: front.url, timeout: '90s', strict: true, onError: (error) => errors.push(error.message), ...options });
   const pool = new pg.Pool({ connectionString: postgres.url });
   defer(t, () => pool.ended || pool.end());
-  const outbox = new Outbox(app, pool);
+  const outbox = new Outbox(app, relayPool ?? pool);
   const record = app.task(`record-${++apps}`, (_ctx, { note }) => ran.push(note));
   const transaction = (action) =>
     new Kysely({ dialect: new PostgresDialect({ pool }) })
@@ -245,6 +246,44 @@ test('the relay continues after the database restarts, whether it was idle or in
   front.ignore = () => false;
   front.disconnect();
   await finish(ids);
+});
+
+/** The relay's limit of 30 s for the database passes in 1 s. */
+function shortenDatabaseLimit(t) {
+  const { setTimeout } = globalThis;
+  globalThis.setTimeout = (callback, ms, ...rest) => setTimeout(callback, ms === 30_000 ? 1000 : ms, ...rest);
+  defer(t, () => Object.assign(globalThis, { setTimeout }));
+}
+
+test('the relay leaves a database connection that goes silent, and the database frees the rows that it has locked', async (t) => {
+  shortenDatabaseLimit(t);
+  const database = await link(t, postgres.url);
+  let orphan;
+  database.down = (bytes, sink) => {
+    if (orphan || !bytes.includes('SELECT 2')) return sink.write(bytes);
+    orphan = sink; // the response to the lock is lost
+  };
+  database.keepsFarSide = true;
+  const relayPool = new pg.Pool({ host: '127.0.0.1', port: database.port, user: 'test', database: 'postgres' }).on('error', () => {});
+  const { front, errors, record, commit, start } = await shop(t, { timeout: '2s' }, relayPool);
+  const ids = await commit(record.spec(), record.spec());
+  await start();
+  await finish(ids);
+  assert.ok(orphan.destroyed);
+  assert.match(errors.join(), /cannot relay the table .* no response from the database/);
+  assert.deepEqual([idsOf(front.served.find(isBatch)), await storedIds(record.taskType)], [ids, ids]);
+});
+
+test('the relay does not wait for a database connection forever, and returns one that comes late', async (t) => {
+  shortenDatabaseLimit(t);
+  let deliver;
+  const late = new Promise((resolve) => (deliver = resolve));
+  let connects = 0;
+  const { pool, record, commit, start } = await shop(t, {}, { connect: () => (connects++ ? pool.connect() : late) });
+  const ids = await commit(record.spec());
+  await start();
+  await finish(ids);
+  await new Promise((release) => deliver({ release }));
 });
 
 test('a worker that stops while the node hangs frees its connection, and one that starts later relays the row', async (t) => {

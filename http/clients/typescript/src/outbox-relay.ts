@@ -11,6 +11,7 @@ const BATCH_ROWS = 100;
 const MOST_ROWS = 2000; // of one batch, with those that other relays have locked
 const REQUEST_ROWS = 1000;
 const REQUEST_BYTES = 990_000; // below the default body limit of nginx
+const IDLE_TIMEOUTS = 4; // between two statements, the relay may make several requests to the cluster
 const POLL_MS = 250;
 const OUTAGE_POLL_MS = 1000;
 const REPORT_REPEAT_MS = 60_000;
@@ -82,7 +83,7 @@ export class Relay {
   }
 
   async #relayRows(table: OutboxTable): Promise<Batch> {
-    const ids = await table.lock(BATCH_ROWS);
+    const ids = await table.lock(BATCH_ROWS, IDLE_TIMEOUTS * this.connection.transport.timeoutMs);
     const [locked, lastId] = [new Set(ids), ids.at(-1)];
     const batch: Batch = { lockedRows: locked.size, hasRefusals: false };
     for (const request of requestsOf(lastId ? await table.listDue(lastId, MOST_ROWS) : [])) {

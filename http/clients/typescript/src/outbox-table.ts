@@ -23,6 +23,9 @@ export interface OutboxPool extends ErrorSource {
 
 export const TABLE = 'overwatch_outbox';
 
+const RESPONSE_MS = 30_000;
+const MAX_SETTING_MS = 2 ** 31 - 1;
+
 /** Every column is read as text, so that the application's type parsers have no effect. */
 export type Row = Record<'id' | 'task_id' | 'task' | 'declares_type' | 'refusals', string>;
 
@@ -42,18 +45,37 @@ export function ignoreErrors(source: ErrorSource): () => void {
   return () => void source.off?.('error', ignore);
 }
 
+/** By default, `pg` waits forever on a silent connection. */
+function inTime<T>(response: PromiseLike<T>): Promise<T> {
+  let timer: NodeJS.Timeout;
+  return new Promise<T>((resolve, reject) => {
+    timer = setTimeout(() => reject(new Error(`no response from the database in ${RESPONSE_MS / 1000} s`)), RESPONSE_MS).unref();
+    response.then(resolve, reject);
+  }).finally(() => clearTimeout(timer));
+}
+
+async function connect(pool: OutboxPool): Promise<OutboxConnection> {
+  const connecting = Promise.resolve(pool.connect());
+  try {
+    return await inTime(connecting);
+  } catch (error) {
+    connecting.then((late) => late.release()).catch(() => {}); // the caller reports the first failure
+    throw error;
+  }
+}
+
 /** The table, as one transaction of a relay sees it. The transaction changes only the rows that it has locked. */
 export class OutboxTable {
   private constructor(private readonly connection: OutboxConnection) {}
 
   /** Commits if `action` resolves. Otherwise it closes the connection, which rolls back in whatever state that is. */
   static async transaction<T>(pool: OutboxPool, action: (table: OutboxTable) => Promise<T>): Promise<T> {
-    const connection = await pool.connect();
+    const connection = await connect(pool);
     const stopIgnoring = ignoreErrors(connection);
     try {
-      await connection.query('BEGIN ISOLATION LEVEL READ COMMITTED');
+      await inTime(connection.query('BEGIN ISOLATION LEVEL READ COMMITTED'));
       const result = await action(new OutboxTable(connection));
-      await connection.query('COMMIT');
+      await inTime(connection.query('COMMIT'));
       stopIgnoring();
       connection.release();
       return result;
@@ -63,10 +85,14 @@ export class OutboxTable {
     }
   }
 
-  /** Locks the oldest due rows that no other relay has locked, and returns their ids in order. */
-  async lock(count: number): Promise<string[]> {
-    const text = `SELECT id::text FROM ${TABLE} t WHERE retry_at <= ${NOW} ORDER BY t.id LIMIT $1 FOR UPDATE SKIP LOCKED`;
-    return (await this.#rows<'id'>(text, [count])).map((row) => row.id);
+  /**
+   * Locks the oldest due rows that no other relay has locked, and returns their ids in order. The database frees them if
+   * the transaction is idle for `idleMs`, because it may not learn that the relay has closed a silent connection.
+   */
+  async lock(count: number, idleMs: number): Promise<string[]> {
+    const limit = `set_config('idle_in_transaction_session_timeout', $2, true)`;
+    const text = `SELECT id::text, ${limit} FROM ${TABLE} t WHERE retry_at <= ${NOW} ORDER BY t.id LIMIT $1 FOR UPDATE SKIP LOCKED`;
+    return (await this.#rows<'id'>(text, [count, String(Math.min(Math.ceil(idleMs), MAX_SETTING_MS))])).map((row) => row.id);
   }
 
   /**
@@ -99,6 +125,6 @@ export class OutboxTable {
   }
 
   async #rows<Column extends string>(text: string, values: unknown[]): Promise<Record<Column, string>[]> {
-    return (await this.connection.query(text, values)).rows as Record<Column, string>[];
+    return (await inTime(this.connection.query(text, values))).rows as Record<Column, string>[];
   }
 }
