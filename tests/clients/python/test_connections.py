@@ -1,5 +1,6 @@
 """Idle, silent and slow connections, and host names during trouble with the name server."""
 
+import asyncio
 import contextlib
 import itertools
 import socket
@@ -147,6 +148,14 @@ class IdleTest(LinkTestCase):
         count = len(self.link.flows)
         client.submit("noop", name="second")
         self.assertLess(self.link.carriers(b'"second"')[0], count)
+
+    def test_requests_in_a_row_do_not_restart_the_timer_of_their_connection(self) -> None:
+        client = self.used_client()
+        real = asyncio.BaseEventLoop.call_at
+        with mock.patch.object(asyncio.BaseEventLoop, "call_at", autospec=True, side_effect=real) as call_at:
+            for _ in range(100):
+                client.status()
+        self.assertLess(call_at.call_count, 200)  # each request has one for its hedge
 
     def test_a_client_per_request_leaves_few_connections_open(self) -> None:
         for _ in range(40):

@@ -26,6 +26,8 @@ class Connection:
     def __init__(self) -> None:
         self._opening: asyncio.Task[Stream] | None = None
         self._timer: asyncio.TimerHandle | None = None
+        self._timer_at = self._action_at = 0.0
+        self._action: Callable[[], object] | None = None
         self._keep_alive = False
         self._chunked = False
         self._remaining: int | None = 0  # bytes left of the body or chunk; None: until the connection ends
@@ -56,6 +58,7 @@ class Connection:
     def close(self) -> None:
         if self._timer:
             self._timer.cancel()
+        self._timer = self._action = None
         if self._opening:
             self._opening.cancel()
             self._opening = None
@@ -69,10 +72,23 @@ class Connection:
         self.close()
 
     def set_timer(self, seconds: float, action: Callable[[], object]) -> None:
-        """Replaces the connection's only timer."""
+        """Replaces the connection's only timer. Postponing it does not touch the event loop, which is much cheaper."""
+        self._action, self._action_at = action, time.monotonic() + seconds
+        if not self._timer or self._action_at < self._timer_at:
+            self._start_timer()
+
+    def _start_timer(self) -> None:
         if self._timer:
             self._timer.cancel()
-        self._timer = asyncio.get_running_loop().call_later(seconds, action)
+        self._timer_at = self._action_at
+        self._timer = asyncio.get_running_loop().call_later(self._timer_at - time.monotonic(), self._on_timer)
+
+    def _on_timer(self) -> None:
+        self._timer = None
+        if self._action_at > self._timer_at:
+            self._start_timer()
+        elif self._action:
+            self._action()
 
     def close_after(self, seconds: float, arrival: float = 0, stall: float = 0) -> None:
         """Sets the timer. When it expires, a pending read raises `TimeoutError`.
