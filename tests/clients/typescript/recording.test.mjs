@@ -61,6 +61,12 @@ test('an entry is a copy of what a node would get', async (t) => {
   assert.deepEqual([submit, others], [{ ...fields, ...data }, []]);
 });
 
+test('a misspelt option is refused, as by a node', async (t) => {
+  const { app, mail } = await offlineApp(t);
+  const refusal = { name: 'InvalidRequestError', code: 'invalid', message: /^\/priorty: unknown field/ };
+  assert.deepEqual(await recordSubmits(app, () => assert.rejects(mail.submit({}, { priorty: 'high' }), refusal)), []);
+});
+
 test('the submits of a repeated step and of an undo are recorded once', async (t) => {
   const { app, mail } = await offlineApp(t);
   const notify = async () => {

@@ -18,7 +18,7 @@ const DURATION_PART = /(\d*\.?\d+)(ms|s|min|m|h|d|w)/g;
 const CONTEXT_VALUE_BYTES = 256;
 const MAX_TIMER_MS = 24 * 86_400_000; // longer timers overflow
 
-const snakeCase = (name: string) => name.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
+export const snakeCase = (name: string) => name.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
 const camelCase = (name: string) => name.replace(/_([a-z])/g, (_, letter: string) => letter.toUpperCase());
 
 function invalidDuration(name: string, value: unknown): TypeError {
