@@ -144,6 +144,24 @@ test("a silence can be planned for later, and reports that it matches nothing", 
   match(`${silence.resource_type} ${silence.starts_at} ${silence.ends_at}`, /^schedule 2030-06-02T02:00:00\S+ 2030-06-02T03:30:00/);
 });
 
+test("a duration counts from now once a silence has started", async () => {
+  const hour = 3_600_000;
+  const starts_at = new Date(Date.now() - 72 * hour).toISOString();
+  for (const [button, hours, old] of [["4 h", 4, { ends_at: "+1h" }], ["One time", 2, { hours: [{ from: "02:00", to: "04:00" }] }]]) {
+    const before = await site.call("PUT", "silences/running", { reason: "running", starts_at, ...old });
+    await visit("#/health/silences/running");
+    const earliest = Date.now();
+    await press(button);
+    await page.getByRole("status", { name: "Preview" }).getByText(`(${hours} h from now)`).waitFor();
+    await press("Save");
+    await page.getByRole("button", { name: "New silence" }).waitFor();
+    const after = await site.call("DELETE", "silences/running");
+    const counted = Date.parse(after.ends_at) - hours * hour;
+    ok(earliest <= counted && counted <= Date.now(), after.ends_at);
+    deepStrictEqual([after.starts_at, after.hours], [before.starts_at, []]);
+  }
+});
+
 test("a refresh behind the editor of a KV key does not hide a concurrent change", async () => {
   await site.call("PUT", "keys/prices", { value: "a\r\nb" });
   const tab = await ann.newPage();

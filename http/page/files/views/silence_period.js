@@ -31,7 +31,9 @@ export function usePeriod(old) {
       return Number.NaN;
     }
   };
-  const begin = isNow ? Date.now() : timeOf(start);
+  // A duration counts from the later of the start and now.
+  const hasBegun = isNow || timeOf(start) <= Date.now();
+  const begin = hasBegun ? Date.now() : timeOf(start);
   const end = typeof ending === 'string' ? ending : Number.isNaN(begin) ? '' : fieldText(begin + ending);
   const lasting = typeof ending === 'number' ? ending : timeOf(end) - begin;
 
@@ -39,13 +41,13 @@ export function usePeriod(old) {
   const read = (/** @type {Record<string, string>} */ sent) => {
     const from = isNow ? undefined : start === shown.start ? old.starts_at : readTime(start, 'starts_at', zone);
     const to = typeof ending === 'string' ? (end === shown.end ? old.ends_at : readTime(end, 'ends_at', zone))
-      : from ? new Date(Date.parse(from) + ending).toISOString() : `+${ending}ms`;
+      : from && !hasBegun ? new Date(Date.parse(from) + ending).toISOString() : `+${ending}ms`;
     return {starts_at: from, ends_at: to || null,
       ...(recurring && {time_zone: sent.time_zone, hours: [{days: sent.days.replaceAll(' ', '') || undefined, from: sent.from, to: sent.to}, ...others]})};
   };
   const choose = (/** @type {boolean} */ next) => {
     setRecurring(next);
-    if (next ? typeof ending === 'number' : !ending) setEnding(next ? '' : 2 * hourMs);
+    if (next ? typeof ending === 'number' : !(lasting > 0)) setEnding(next ? '' : 2 * hourMs);
   };
   /** @type {(set: (text: string) => void) => (event: {target: HTMLInputElement}) => void} */
   const typed = (set) => (event) => set(event.target.value);
@@ -65,6 +67,6 @@ export function usePeriod(old) {
     ${!recurring && html`<div class="chips" role="group" aria-label="Duration">${usualHours.map((hours) => html`
       <button type="button" class="chip" aria-pressed=${lasting === hours * hourMs} onClick=${() => setEnding(hours * hourMs)}>${length(hours * 3600)}</button>`)}</div>`}`;
   const text = `${recurring ? 'In the recurring hours, from' : 'From'} ${isNow ? 'now' : start.replace('T', ' ')}${end ? ` until ${end.replace('T', ' ')}` : ' on'}${
-    !recurring && lasting >= 60_000 ? ` (${length(Math.round(lasting / 60_000) * 60)})` : ''}.`;
+    !recurring && lasting >= 60_000 ? ` (${length(Math.round(lasting / 60_000) * 60)}${hasBegun && !isNow ? ' from now' : ''})` : ''}.`;
   return {fields, text, read};
 }
