@@ -162,6 +162,18 @@ test("a duration counts from now once a silence has started", async () => {
   }
 });
 
+test("a start that daylight saving skips is reported at once", async () => {
+  await visit("#/health/silences");
+  await press("New silence");
+  await field("starts_at").fill("2030-03-10T02:30");
+  await error("does not exist in America/New_York");
+  ok(await field("ends_at").evaluate((x) => x.validity.valid), "the browser does not blame the end");
+  await field("starts_at").fill("2030-03-10T03:30");
+  await until(async () => (await field("ends_at").inputValue()) === "2030-03-10T05:30");
+  strictEqual(await page.getByRole("dialog").getByRole("alert").count(), 0);
+  await press("Cancel");
+});
+
 test("a refresh behind the editor of a KV key does not hide a concurrent change", async () => {
   await site.call("PUT", "keys/prices", { value: "a\r\nb" });
   const tab = await ann.newPage();

@@ -24,18 +24,20 @@ export function usePeriod(old) {
   const [ending, setEnding] = useState(/** @type {string | number} */ (old.starts_at ? shown.end : 2 * hourMs));
   const [window, ...others] = old.hours ?? [];
   const isNow = !start || (start === shown.start && !old.starts_at);
-  const timeOf = (/** @type {string} */ text) => {
+  const parse = (/** @type {string} */ text) => {
     try {
-      return Date.parse(readTime(text, '', zone));
-    } catch { // it is reported when the form is sent
-      return Number.NaN;
+      return {time: Date.parse(readTime(text, '', zone)), error: ''};
+    } catch (error) {
+      return {time: Number.NaN, error: /** @type {Error} */ (error).message};
     }
   };
+  const first = parse(start);
   // A duration counts from the later of the start and now.
-  const hasBegun = isNow || timeOf(start) <= Date.now();
-  const begin = hasBegun ? Date.now() : timeOf(start);
+  const hasBegun = isNow || first.time <= Date.now();
+  const begin = hasBegun ? Date.now() : first.time;
   const end = typeof ending === 'string' ? ending : Number.isNaN(begin) ? '' : fieldText(begin + ending);
-  const lasting = typeof ending === 'number' ? ending : timeOf(end) - begin;
+  const last = parse(end);
+  const lasting = typeof ending === 'number' ? ending : last.time - begin;
 
   // "Now" and a duration from now go by the node's clock. An unchanged time keeps its seconds.
   const read = (/** @type {Record<string, string>} */ sent) => {
@@ -60,13 +62,13 @@ export function usePeriod(old) {
       <${ZoneField} value=${window ? old.time_zone : zone} error=${wrong('time_zone')} />
       <${Field} name="From"><input name="from" type="time" required defaultValue=${window?.from ?? '02:00'} /></${Field}>
       <${Field} name="To"><input name="to" type="time" required defaultValue=${window?.to ?? '04:00'} /></${Field}></div>`}
-    <div class="pair"><${Field} name="Starts" error=${wrong('starts_at')}>
+    <div class="pair"><${Field} name="Starts" error=${wrong('starts_at') || first.error}>
         <input name="starts_at" type="datetime-local" max="9999-12-31T23:59" value=${start} onInput=${typed(setStart)} /></${Field}>
-      <${Field} name="Ends" hint=${recurring && 'Empty: never'} error=${wrong('ends_at')}>
-        <input name="ends_at" type="datetime-local" max="9999-12-31T23:59" required=${!recurring} value=${end} onInput=${typed(setEnding)} /></${Field}></div>
+      <${Field} name="Ends" hint=${recurring && 'Empty: never'} error=${wrong('ends_at') || last.error}>
+        <input name="ends_at" type="datetime-local" max="9999-12-31T23:59" required=${!recurring && !first.error} value=${end} onInput=${typed(setEnding)} /></${Field}></div>
     ${!recurring && html`<div class="chips" role="group" aria-label="Duration">${usualHours.map((hours) => html`
       <button type="button" class="chip" aria-pressed=${lasting === hours * hourMs} onClick=${() => setEnding(hours * hourMs)}>${length(hours * 3600)}</button>`)}</div>`}`;
-  const text = `${recurring ? 'In the recurring hours, from' : 'From'} ${isNow ? 'now' : start.replace('T', ' ')}${end ? ` until ${end.replace('T', ' ')}` : ' on'}${
+  const text = first.error || last.error ? '' : `${recurring ? 'In the recurring hours, from' : 'From'} ${isNow ? 'now' : start.replace('T', ' ')}${end ? ` until ${end.replace('T', ' ')}` : ' on'}${
     !recurring && lasting >= 60_000 ? ` (${length(Math.round(lasting / 60_000) * 60)}${hasBegun && !isNow ? ' from now' : ''})` : ''}.`;
   return {fields, text, read};
 }
