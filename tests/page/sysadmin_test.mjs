@@ -198,6 +198,15 @@ test("a maintenance suppresses what was picked and nothing else, and the menu's 
   for (const x of await silences()) await site.call("DELETE", `silences/${x.name}`);
 });
 
+test("a monitor's page shows a silence that was created from its alert", async () => {
+  await visit("#/health/monitors/mail");
+  await press("Silence…");
+  await dialog.getByLabel("Reason").fill("from the alert");
+  await press("Create silence");
+  await page.getByRole("region", { name: "Maintenance" }).getByText(/Silenced:.*only Resource type.*from the alert/).waitFor();
+  for (const x of await silences()) await site.call("DELETE", `silences/${x.name}`);
+});
+
 test("saving continues after an error, without duplicates", async () => {
   await visit("#/health/silences");
   await page.route(/\/silences\?/, (route) => (route.request().postData()?.includes('"wiki"') ? route.abort() : route.continue()));

@@ -140,7 +140,7 @@ export function Monitor({name, path, query}) {
     <${Charts} monitor=${x} path=${path} query=${query} />
     ${alerts.data?.alerts.length > 0 && html`<${Panel} title="Recent alerts" flush
       actions=${html`<a href=${link(['health', 'alerts'], {monitor: name, state: 'open,acknowledged,resolved'})}>All alerts</a>`}>
-      <${AlertList} alerts=${alerts.data.alerts} reload=${alerts.reload} /></${Panel}>`}
+      <${AlertList} alerts=${alerts.data.alerts} reload=${() => [alerts, maintenance].forEach((part) => part.reload())} /></${Panel}>`}
     <div class="split"><${Panel} title="Readings" flush><${Readings} resources=${x.resources} /></${Panel}>
     <${Panel} title="Settings"><dl class="facts">${!x.options.cron && html`<dt>Interval</dt><dd>${exactDuration(x.interval)}</dd>`}<dt>Timeout</dt><dd>${exactDuration(x.timeout)}</dd>
       <dt>Node</dt><dd>${x.node ?? (nodeLabels ? `Every node with ${nodeLabels}` : 'Automatic')}</dd>

@@ -7,7 +7,7 @@ import {useMay} from '../core/me.js';
 import {link} from '../core/route.js';
 import {Action, html, Loaded, say, Status, Table, useData} from '../core/ui.js';
 import {Editor} from './editor.js';
-import {groupSilences, nameOf, narrowingOf, removeSilences, scopeText, targetOf, targetsText} from './maintenance.js';
+import {groupSilences, nameOf, narrowingOf, removeSilences, scheduleOf, scopeText, targetOf, targetsText} from './maintenance.js';
 import {DateTime, Named, Show, windowsText} from './parts.js';
 import {SilenceDialog, SilenceForm} from './silence_form.js';
 
@@ -37,18 +37,21 @@ const hasExpired = (x) => !x.active && x.ends_at !== null && Date.parse(x.ends_a
 const stateOf = (x) => (x.active ? ['paused', 'active'] : hasExpired(x) ? ['skipped', 'expired'] : ['queued', 'scheduled']);
 
 /**
- * For the page of a monitor or a schedule: the button that plans a maintenance, and a notice of the silences that name it.
+ * For the page of a monitor or a schedule: the button that plans a maintenance, and a notice of the silences that name or match it.
  * @param {Target} target
  */
 export function useMaintenance(target) {
-  const found = useData((signal) => get('silences', {}, signal), [], {every: 30000});
+  const found = useData((signal) => get('silences', {matches: true}, signal), [], {every: 30000});
+  const applies = (/** @type {Silence} */ x) => targetOf(x) === target || x.matches?.first.some((y) => `${y.kind}/${y.name}` === target);
+  const only = (/** @type {Silence} */ x) => scopeText(scheduleOf(x) ? narrowingOf(x) : {...x, monitor: null});
   /** @type {Silence[]} */
-  const planned = (found.data?.silences ?? []).filter((/** @type {Silence} */ x) => targetOf(x) === target && !hasExpired(x));
+  const planned = (found.data?.silences ?? []).filter((/** @type {Silence} */ x) => applies(x) && !hasExpired(x));
   return {
+    reload: found.reload,
     button: html`<${SilenceButton} button="Plan maintenance…" target=${target} reload=${found.reload} />`,
     notice: planned.length > 0 && html`<${Notice} tone="busy" label="Maintenance">${planned.slice(0, mostNamed).map((x) => html`<p>
       <strong>${x.active ? 'Silenced' : 'Maintenance planned'}:</strong> ${x.hours.length ? windowsText(x.hours, x.time_zone)
-        : html`<${DateTime} value=${x.starts_at} /> to <${DateTime} value=${x.ends_at} />`}${scopeText(narrowingOf(x)) && `, only ${scopeText(narrowingOf(x))}`} · <a
+        : html`<${DateTime} value=${x.starts_at} /> to <${DateTime} value=${x.ends_at} />`}${only(x) && `, only ${only(x)}`} · <a
         href=${link(kind.list)}>${x.reason}</a></p>`)}</${Notice}>`,
   };
 }
