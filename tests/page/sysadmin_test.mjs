@@ -223,6 +223,24 @@ test("saving continues after an error, without duplicates", async () => {
   for (const x of all) await site.call("DELETE", `silences/${x.name}`);
 });
 
+test("the browser asks before leaving while a maintenance is being saved", async () => {
+  const asks = () => page.evaluate(() => !window.dispatchEvent(new Event("beforeunload", { cancelable: true })));
+  const held = [];
+  await visit("#/health/silences");
+  await page.route(/\/silences\?/, (route) => (route.request().postData()?.includes('"wiki"') ? held.push(route) : route.continue()));
+  await press("New silence");
+  await dialog.getByRole("checkbox", { name: "web tag of 4" }).check();
+  await dialog.getByLabel("Reason").fill("slow");
+  await press("Create silence");
+  await until(() => held.length > 0);
+  ok(await asks());
+  await held[0].continue();
+  await rows("Silences").getByText("4 monitors").waitFor();
+  ok(!(await asks()));
+  await page.unrouteAll();
+  for (const x of await silences()) await site.call("DELETE", `silences/${x.name}`);
+});
+
 test("a failure group needs attention until every task of it is a run of a recovered schedule", async () => {
   const isListed = async (pattern) => (await site.call("GET", "failures?hide_recovered=true")).groups.some((x) => x.pattern === pattern);
   const shared = failure("the disk is full");

@@ -64,10 +64,19 @@ export function groupSilences(silences) {
   return [...byTerms.values()].flat().map((members) => [...members.values()]);
 }
 
-/** Stops at the first error, once no request is under way. @type {<T>(all: T[], act: (x: T) => Promise<unknown>) => Promise<void>} */
+/**
+ * Stops at the first error, once no request is under way. Meanwhile, the browser asks before it leaves the page.
+ * @type {<T>(all: T[], act: (x: T) => Promise<unknown>) => Promise<void>}
+ */
 async function forEach(all, act) {
-  for (let i = 0; i < all.length; i += parallelRequests)
-    for (const result of await Promise.allSettled(all.slice(i, i + parallelRequests).map(act))) if (result.status === 'rejected') throw result.reason;
+  const ask = (/** @type {Event} */ event) => event.preventDefault();
+  window.addEventListener('beforeunload', ask);
+  try {
+    for (let i = 0; i < all.length; i += parallelRequests)
+      for (const result of await Promise.allSettled(all.slice(i, i + parallelRequests).map(act))) if (result.status === 'rejected') throw result.reason;
+  } finally {
+    window.removeEventListener('beforeunload', ask);
+  }
 }
 
 /** @param {Silence} x */
@@ -111,7 +120,7 @@ export async function saveMaintenance(targets, body, saved) {
     times = {starts_at: stored.starts_at, ends_at: stored.ends_at}; // relative times are resolved only once
     done += 1;
   };
-  await store(targets[0]);
+  await forEach(targets.slice(0, 1), store);
   await forEach(targets.slice(1), store).catch((error) => {
     throw new Error(`Only ${count(done)} of ${plural(targets.length, 'silence')} were saved: ${error.message}. Save again to continue.`);
   });
