@@ -174,6 +174,19 @@ test("a start that daylight saving skips is reported at once", async () => {
   await press("Cancel");
 });
 
+test("deleting a row detects a concurrent change", async () => {
+  const store = (monitor, reason) => site.call("PUT", `silences/${monitor}`, { monitor, reason, starts_at: "2030-01-01T00:00:00Z", ends_at: "2030-01-02T00:00:00Z" });
+  for (const name of ["one", "two"]) await store(name, "shared");
+  await visit("#/plans"); // the list loads when it is opened
+  await visit("#/health/silences");
+  await page.getByRole("row").filter({ hasText: "2 monitors" }).getByRole("button", { name: "Delete" }).click();
+  await store("two", "changed");
+  await page.getByRole("dialog").getByRole("button", { name: "Delete" }).click();
+  await error("Not deleted: someone else changed");
+  await page.getByRole("alert").filter({ hasText: "Not deleted" }).getByRole("button").click();
+  for (const name of ["one", "two"]) await site.call("DELETE", `silences/${name}`); // fails if it is gone
+});
+
 test("a refresh behind the editor of a KV key does not hide a concurrent change", async () => {
   await site.call("PUT", "keys/prices", { value: "a\r\nb" });
   const tab = await ann.newPage();

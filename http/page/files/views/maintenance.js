@@ -85,11 +85,23 @@ const pathOf = (x) => `silences/${encodeURIComponent(x.name)}`;
 /** @param {Silence} x */
 const removeSilence = (x) => remove(pathOf(x)).catch((error) => error.status === 404 || Promise.reject(error));
 
-/** @param {Silence[]} silences */
-export const removeSilences = (silences) => forEach(silences, removeSilence);
-
 /** @param {Silence | undefined} x */
 const definitionOf = (x) => JSON.stringify({...x, active: undefined, matches: undefined, warnings: undefined});
+
+/** The stored silences, and those of `known` that have since been changed or deleted. @param {Silence[]} known */
+async function compare(known) {
+  /** @type {{silences: Silence[]}} */
+  const {silences} = await get('silences');
+  const current = new Map(silences.map((x) => [x.name, x]));
+  return {current, outdated: known.filter((x) => definitionOf(x) !== definitionOf(current.get(x.name)))};
+}
+
+/** Deletes none if someone has changed one. @param {Silence[]} silences */
+export async function removeSilences(silences) {
+  const {current, outdated} = await compare(silences);
+  if (outdated.some((x) => current.has(x.name))) throw new Error('Not deleted: someone else changed a silence in this row. Check the list and try again.');
+  await forEach(silences, removeSilence);
+}
 
 /**
  * Makes the stored silences of a maintenance equal to `targets`. `saved` follows each step, so a call after an error continues the work.
@@ -100,14 +112,12 @@ const definitionOf = (x) => JSON.stringify({...x, active: undefined, matches: un
 export async function saveMaintenance(targets, body, saved) {
   const wild = targets.find((x) => /[*?]/.test(x));
   if (wild) throw fieldError('targets', `The name "${nameOf(wild)}" has a wildcard, so its silence could match others. Deselect it, and enter it as a pattern under Advanced.`);
-  /** @type {{silences: Silence[]}} */
-  const {silences} = await get('silences');
-  const current = new Map(silences.map((x) => [x.name, x]));
-  if ([...saved.values()].some((x) => definitionOf(x) !== definitionOf(current.get(x.name))))
+  const {current, outdated} = await compare([...saved.values()]);
+  if (outdated.length > 0)
     throw new Error('Not saved: someone else changed or deleted these silences after you opened them. Close this dialog and open it again.');
   const needed = targets.filter((x) => !saved.has(x)).length;
-  if (silences.length + needed > mostSilences)
-    throw fieldError('targets', `This needs ${plural(needed, 'new silence')}, but the limit is ${count(mostSilences)}${silences.length ? ` and ${count(silences.length)} exist` : ''}. `
+  if (current.size + needed > mostSilences)
+    throw fieldError('targets', `This needs ${plural(needed, 'new silence')}, but the limit is ${count(mostSilences)}${current.size ? ` and ${count(current.size)} exist` : ''}. `
       + 'Select fewer, delete expired silences, or use a pattern under Advanced.');
   let times = {};
   let done = 0;
