@@ -187,6 +187,21 @@ test("deleting a row detects a concurrent change", async () => {
   for (const name of ["one", "two"]) await site.call("DELETE", `silences/${name}`); // fails if it is gone
 });
 
+test("the form shows every recurring window, and the zone of each time", async () => {
+  const hours = [{ days: ["sun"], from: "02:00", to: "04:00" }, { days: ["wed"], from: "12:00", to: "13:00" }];
+  await site.call("PUT", "silences/weekly", { reason: "weekly", hours, time_zone: "Europe/Berlin" });
+  await visit("#/health/silences/weekly");
+  await page.getByText("Also applies wed 12:00–13:00 (Europe/Berlin)").waitFor();
+  await page.getByLabel(/^Starts.*In America\/New_York/).waitFor();
+  await field("to").fill("05:00");
+  await field("time_zone").selectOption("UTC");
+  await page.getByText("Repeats sun 02:00–05:00; wed 12:00–13:00 (UTC), from").waitFor();
+  await press("Save");
+  await page.getByRole("button", { name: "New silence" }).waitFor();
+  const saved = await site.call("DELETE", "silences/weekly");
+  deepStrictEqual([saved.time_zone, saved.hours], ["UTC", [{ ...hours[0], to: "05:00" }, hours[1]]]);
+});
+
 test("a refresh behind the editor of a KV key does not hide a concurrent change", async () => {
   await site.call("PUT", "keys/prices", { value: "a\r\nb" });
   const tab = await ann.newPage();

@@ -59,7 +59,7 @@ export function DateTime({value, weekday}) {
 export const Submit = ({form, label, back, children}) => html`<div>${form.problem}<div class="row">
   <button class="main" disabled=${form.busy} aria-busy=${form.busy}>${label}</button>${children}<a class="button" href=${back}>Cancel</a></div></div>`;
 
-export const ZoneField = ({value, error, ...rest}) => html`<${Field} name="Time zone" error=${error}><${Select} name="time_zone" value=${value}
+export const ZoneField = ({value, hint, error, ...rest}) => html`<${Field} name="Time zone" hint=${hint} error=${error}><${Select} name="time_zone" value=${value}
   options=${[...new Set([value, 'UTC', ...Intl.supportedValuesOf('timeZone')])]} ...${rest} /></${Field}>`;
 
 /** Recurring time windows in words. */

@@ -3,7 +3,7 @@
 import {currentZone, length} from '../core/time.js';
 import {Field, html, useState} from '../core/ui.js';
 import {readTime, wallTime} from './inputs.js';
-import {ZoneField} from './parts.js';
+import {windowsText, ZoneField} from './parts.js';
 
 /** @import {Silence} from './maintenance.js' */
 
@@ -23,6 +23,9 @@ export function usePeriod(old) {
   // A number is a duration, so the end follows the start until the user enters it.
   const [ending, setEnding] = useState(/** @type {string | number} */ (old.starts_at ? shown.end : 2 * hourMs));
   const [window, ...others] = old.hours ?? [];
+  const initial = {days: window?.days.join(', ') ?? '', from: window?.from ?? '02:00', to: window?.to ?? '04:00', time_zone: (window && old.time_zone) || zone};
+  const [weekly, setWeekly] = useState(initial); // follows the fields, for the preview
+  const follow = (/** @type {{target: HTMLInputElement}} */ {target}) => setWeekly((x) => ({...x, [target.name]: target.value}));
   const isNow = !start || (start === shown.start && !old.starts_at);
   const parse = (/** @type {string} */ text) => {
     try {
@@ -49,6 +52,7 @@ export function usePeriod(old) {
   };
   const choose = (/** @type {boolean} */ next) => {
     setRecurring(next);
+    if (!next) setWeekly(initial);
     if (next ? typeof ending === 'number' : !(lasting > 0)) setEnding(next ? '' : 2 * hourMs);
   };
   /** @type {(set: (text: string) => void) => (event: {target: HTMLInputElement}) => void} */
@@ -56,19 +60,21 @@ export function usePeriod(old) {
   const fields = (/** @type {(name: string) => string} */ wrong) => html`
     <div class="chips" role="group" aria-label="Timing">${[false, true].map((x) => html`
       <button type="button" class="chip" aria-pressed=${x === recurring} onClick=${() => choose(x)}>${x ? 'Recurring' : 'One time'}</button>`)}
-      <span class="quiet small end" title="The menu selects the time zone">${zone}</span></div>
-    ${recurring && html`<div class="pair"><${Field} name="Days" hint="Such as mon-fri, sun. Empty: every day" error=${wrong('hours')}>
-        <input name="days" defaultValue=${window?.days.join(', ')} /></${Field}>
-      <${ZoneField} value=${window ? old.time_zone : zone} error=${wrong('time_zone')} />
-      <${Field} name="From"><input name="from" type="time" required defaultValue=${window?.from ?? '02:00'} /></${Field}>
-      <${Field} name="To"><input name="to" type="time" required defaultValue=${window?.to ?? '04:00'} /></${Field}></div>`}
-    <div class="pair"><${Field} name="Starts" error=${wrong('starts_at') || first.error}>
+      ${!recurring && html`<span class="quiet small end" title="The menu selects the time zone">${zone}</span>`}</div>
+    ${recurring && html`<div class="pair" onInput=${follow}><${Field} name="Days" hint="Such as mon-fri, sun. Empty: every day" error=${wrong('hours')}>
+        <input name="days" defaultValue=${initial.days} /></${Field}>
+      <${ZoneField} value=${initial.time_zone} hint="For the recurring days and hours" error=${wrong('time_zone')} />
+      <${Field} name="From"><input name="from" type="time" required defaultValue=${initial.from} /></${Field}>
+      <${Field} name="To"><input name="to" type="time" required defaultValue=${initial.to} /></${Field}></div>
+      ${others.length > 0 && html`<p class="quiet small">Also applies ${windowsText(others, weekly.time_zone)}. Change these hours with the command line or the API.</p>`}`}
+    <div class="pair"><${Field} name="Starts" hint=${recurring && `In ${zone}`} error=${wrong('starts_at') || first.error}>
         <input name="starts_at" type="datetime-local" max="9999-12-31T23:59" value=${start} onInput=${typed(setStart)} /></${Field}>
-      <${Field} name="Ends" hint=${recurring && 'Empty: never'} error=${wrong('ends_at') || last.error}>
+      <${Field} name="Ends" hint=${recurring && `In ${zone}. Empty: never`} error=${wrong('ends_at') || last.error}>
         <input name="ends_at" type="datetime-local" max="9999-12-31T23:59" required=${!recurring && !first.error} value=${end} onInput=${typed(setEnding)} /></${Field}></div>
     ${!recurring && html`<div class="chips" role="group" aria-label="Duration">${usualHours.map((hours) => html`
       <button type="button" class="chip" aria-pressed=${lasting === hours * hourMs} onClick=${() => setEnding(hours * hourMs)}>${length(hours * 3600)}</button>`)}</div>`}`;
-  const text = first.error || last.error ? '' : `${recurring ? 'In the recurring hours, from' : 'From'} ${isNow ? 'now' : start.replace('T', ' ')}${end ? ` until ${end.replace('T', ' ')}` : ' on'}${
+  const hoursText = windowsText([{...weekly, days: weekly.days.trim() ? [weekly.days] : []}, ...others], weekly.time_zone);
+  const text = first.error || last.error ? '' : `${recurring ? `Repeats ${hoursText}, from` : 'From'} ${isNow ? 'now' : start.replace('T', ' ')}${end ? ` until ${end.replace('T', ' ')}` : ' on'}${
     !recurring && lasting >= 60_000 ? ` (${length(Math.round(lasting / 60_000) * 60)}${hasBegun && !isNow ? ' from now' : ''})` : ''}.`;
   return {fields, text, read};
 }
