@@ -266,6 +266,9 @@ test("what cannot be read, hangs or has never run is not shown as healthy", asyn
   await site.call("PUT", "schedules/hangs", { interval: 1, task: { name: "hangs", task_type: "user_task", payload: { command: "wait" } } });
   await visit("#/");
   for (const name of ["1 alerting", "1 no result yet", "2 healthy"]) await page.getByRole("group", { name: "schedules by status" }).getByRole("link", { name }).waitFor();
+  await page.getByRole("group", { name: "schedules by status" }).getByRole("link", { name: "2 healthy" }).click();
+  await rows("Schedules").first().waitFor();
+  deepStrictEqual((await texts(rows("Schedules").locator(".named a"))).sort(), ["database-dump", "invoices"]);
   await page.route(/\/overwatch\/schedules/, (route) => route.abort());
   await visit("#/");
   await page.getByRole("alert").getByText("The node is unreachable").waitFor();

@@ -5,7 +5,7 @@ import {count, plural} from '../core/format.js';
 import {Panel} from '../core/layout.js';
 import {link} from '../core/route.js';
 import {html, Loaded, Status, useData} from '../core/ui.js';
-import {decidingRun, Runs, stateOf} from './schedule_runs.js';
+import {loadSchedules, Runs} from './schedule_runs.js';
 import {HeartbeatBar} from './uptime.js';
 import {useStill} from './values.js';
 
@@ -32,11 +32,11 @@ const states = {
   degraded: monitorState('degraded', 'degraded', 'degraded'),
   unknown: scheduleState('no_data', 'unknown'),
   healthy: monitorState('healthy', 'healthy', 'healthy'),
-  succeeding: scheduleState('healthy', 'healthy'),
-  untried: scheduleState('pending', 'no result yet'),
+  succeeding: scheduleState('healthy', 'healthy', 'succeeding'),
+  untried: scheduleState('pending', 'no result yet', 'untried'),
   paused: monitorState('paused', 'paused', 'paused'),
   suspended: scheduleState('paused', 'paused', 'paused'),
-  ended: scheduleState('cancelled', 'ended'),
+  ended: scheduleState('cancelled', 'ended', 'ended'),
 };
 const order = Object.values(states);
 const collator = new Intl.Collator('en', {numeric: true});
@@ -48,24 +48,9 @@ const isBuiltIn = (x) => x !== undefined && x.name === x.kind && ['system', 'dis
 const monitorItem = (x) => ({id: `monitor ${x.name}`, name: x.name, href: link([...monitorList, x.name]), monitor: x,
   state: states[x.paused ? 'paused' : x.status === 'critical' ? 'unhealthy' : x.status] ?? states.no_data});
 
-/**
- * A run that hangs or was missed leaves no failure in the history, so a schedule is healthy only if it is known to have no alert.
- * @param {AbortSignal} signal
- * @returns {Promise<Item[]>}
- */
-async function loadSchedules(signal) {
-  /** @type {[{schedules: Schedule[]}, {alerts: {resource_id: string}[], next: string | null}]} */
-  const [{schedules}, {alerts, next}] = await Promise.all([get('schedules', {history: slots}, signal), get('alerts', {resource_type: 'schedule', limit: 1000}, signal)]);
-  const alerting = new Set(alerts.map((x) => x.resource_id));
-  const stateName = (/** @type {Schedule} */ x) => {
-    const state = stateOf(x);
-    if (state === 'paused') return 'suspended';
-    if (state !== 'failing' && alerting.has(x.name)) return 'alerting';
-    if (state !== 'active') return state;
-    return next ? 'unknown' : decidingRun(x) ? 'succeeding' : 'untried';
-  };
-  return schedules.map((x) => ({id: `schedule ${x.name}`, name: x.name, href: link([...scheduleList, x.name]), schedule: x, state: states[stateName(x)]}));
-}
+/** @type {(signal: AbortSignal) => Promise<Item[]>} */
+const loadScheduleItems = async (signal) => (await loadSchedules(slots, signal)).map((x) => ({
+  id: `schedule ${x.name}`, name: x.name, href: link([...scheduleList, x.name]), schedule: x, state: states[x.health]}));
 
 /** @param {{noun: string, list: string[], items: Item[]}} props */
 function Counts({noun, list, items}) {
@@ -92,7 +77,7 @@ function Board({items}) {
 export function useStatuses() {
   /** @type {Data<{monitors: Monitor[]}>} */
   const monitors = useData((signal) => get('monitors', {}, signal), [], {every: 15000});
-  const schedules = useData(loadSchedules, [], {every: 15000});
+  const schedules = useData(loadScheduleItems, [], {every: 15000});
   const reload = () => {
     monitors.reload();
     schedules.reload();

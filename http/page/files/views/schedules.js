@@ -12,7 +12,7 @@ import {exactDuration, wallTime} from './inputs.js';
 import {Choices, matches, Named, Search} from './parts.js';
 import {Notified} from './routing.js';
 import {missedPolicies, overlapPolicies, ScheduleForm} from './schedule_form.js';
-import {failureOf, outcomeOf, Runs, stateOf} from './schedule_runs.js';
+import {failureOf, loadSchedules, outcomeOf, Runs, stateOf} from './schedule_runs.js';
 import {useMaintenance} from './silences.js';
 import {TemplateFacts} from './template.js';
 
@@ -93,16 +93,18 @@ export const Schedule = ({name, query}) => (name && !query.has('edit') ? html`<$
 
 export function Schedules({path, query}) {
   const may = useMay('operator');
-  const found = useData((signal) => get('schedules', {history: stripRuns}, signal), [], {every: 10000});
-  const all = (found.data?.schedules || []).map((x) => ({...x, id: x.name, state: stateOf(x)}));
+  const found = useData((signal) => loadSchedules(stripRuns, signal), [], {every: 10000});
+  const all = (found.data || []).map((x) => ({...x, id: x.name, state: stateOf(x)}));
   const searched = all.filter((x) => matches(query.get('q'), x.name, x.description, x.task.name));
   const state = query.get('state');
   const order = Object.keys(states);
+  const having = (value) => searched.filter((x) => !value || x.state === value || x.health === value);
+  const linkedOnly = [['untried', 'No result yet'], ['ended', 'Ended']].filter(([value]) => value === state);
   return html`<div class="toolbar"><${Search} path=${path} query=${query} label="Search schedules" />
-      <${Choices} path=${path} query=${query} name="state" label="State" options=${[['', 'All', searched.length], ...[['failing', 'Failing'], ['paused', 'Paused']]
-        .map(([value, title]) => [value, title, searched.filter((x) => x.state === value).length])]} />
+      <${Choices} path=${path} query=${query} name="state" label="State" options=${[['', 'All'], ['failing', 'Failing'], ['succeeding', 'Healthy'], ['paused', 'Paused'], ...linkedOnly]
+        .map(([value, title]) => [value, title, having(value).length])} />
       ${may && html`<button class="main end" onClick=${() => go(link(path, {new: 1}))}>New schedule</button>`}</div>
-    <${Loaded} of=${found}><${Table} label="Schedules" limit=${50} rows=${searched.filter((x) => !state || x.state === state)} sort=${{by: 'State'}}
+    <${Loaded} of=${found}><${Table} label="Schedules" limit=${50} rows=${having(state)} sort=${{by: 'State'}}
       none=${all.length ? 'No schedules match these filters.' : html`<${Empty} title="No schedules yet">A schedule submits a task by cron expression or interval.</${Empty}>`}
       columns=${[
         {name: 'Schedule', sort: (x) => x.name, of: (x) => html`<${Named} href=${link([...kind.list, x.name])} name=${x.name} detail=${x.description} />`},
