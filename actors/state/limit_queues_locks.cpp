@@ -256,9 +256,11 @@ bool limit_queues::waits_for_kept_lock(const std::string& reason, const lock_fro
         continue;
       if (kept_.count(other.reason) > 0)
         return true;
+      if (is_descendant)
+        continue;
       const auto* queue = queues_.find(other.reason);
       expect_exact_index(queue != nullptr, "each limit of a waiting task has a queue");
-      if (is_descendant || queue == nullptr)
+      if (queue == nullptr)
         continue;
       const auto next = fronts_of(other.reason, *queue, false, static_cast<priority>(level))[level];
       if (next && next->turn < front.turn)

@@ -33,7 +33,6 @@ void limit_queues::begin_rebuild() {
   const auto away = keys::limits(context_.partition, keys::limit_table::away);
   if (!lines_.names_from({}, 1).empty() || parked_.first_in(away, keys::after_prefix(away)))
     rebuild_.emplace();
-  last_seats_ = {};
 }
 
 // Each of these three functions does at most `count` steps, and returns how many it has done.
