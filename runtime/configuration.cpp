@@ -1,6 +1,6 @@
 #include "runtime/configuration.hpp"
 
-#include "actors/state/log_level_setting.hpp"
+#include "actors/state/documents/log_level_setting.hpp"
 #include "config/log/log.hpp"
 #include "config/text/strings.hpp"
 

@@ -7,8 +7,8 @@
 #include "actors/health/checks/node_labels.hpp"
 #include "actors/health/checks/ping_tokens.hpp"
 #include "actors/health/delivery/silence_book.hpp"
-#include "actors/state/declared_types.hpp"
-#include "actors/state/submission_rules.hpp"
+#include "actors/state/documents/declared_types.hpp"
+#include "actors/state/values/submission_rules.hpp"
 #include "http/json/task_document.hpp"
 
 namespace overwatch {

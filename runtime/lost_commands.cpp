@@ -1,7 +1,7 @@
 #include "runtime/lost_commands.hpp"
 
 #include "actors/log/log_driver.hpp"
-#include "actors/state/partition_context.hpp"
+#include "actors/state/log/partition_context.hpp"
 
 #include <boost/core/demangle.hpp>
 

@@ -1,7 +1,7 @@
 #include "runtime/node.hpp"
 
 #include "actors/cluster/identity.hpp"
-#include "actors/state/log_level_setting.hpp"
+#include "actors/state/documents/log_level_setting.hpp"
 #include "config/settings/checks.hpp"
 #include "config/settings/cluster_nodes.hpp"
 #include "config/settings/http_addresses.hpp"

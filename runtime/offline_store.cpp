@@ -4,7 +4,7 @@
 #include "actors/health/checks/expected_nodes.hpp"
 #include "actors/log/group_plan.hpp"
 #include "actors/log/stored_log.hpp"
-#include "actors/state/partition_context.hpp"
+#include "actors/state/log/partition_context.hpp"
 #include "runtime/fenced_store.hpp"
 #include "runtime/lost_commands.hpp"
 #include "runtime/random_seed.hpp"

@@ -1,6 +1,6 @@
 #include "runtime/output_budget.hpp"
 
-#include "actors/state/keys.hpp"
+#include "actors/state/values/keys.hpp"
 
 #include <algorithm>
 #include <memory>

@@ -1,7 +1,7 @@
 #include "runtime/role_settings.hpp"
 
 #include "actors/roles/supervisor.hpp"
-#include "actors/state/access_setting.hpp"
+#include "actors/state/documents/access_setting.hpp"
 #include "config/log/log.hpp"
 #include "config/settings/pool_subsystems.hpp"
 #include "runtime/cluster/membership_settings.hpp"

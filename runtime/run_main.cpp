@@ -1,7 +1,7 @@
 #include "runtime/main.hpp"
 
 #include "actors/cluster/refounding.hpp"
-#include "actors/state/receiver_document.hpp"
+#include "actors/state/documents/receiver_document.hpp"
 #include "actors/health/checks/expected_nodes.hpp"
 #include "runtime/cli/client/cli.hpp"
 #include "runtime/monitoring/health_monitor/health_monitor.hpp"

@@ -57,7 +57,7 @@ readonly long_suites=(
   'storage\.'{DiskShareTest,Payloads/FullDiskRecoveryTest,'SharedValuesTest\.'{DiskUse,ReadersAndBackups}}
 )
 # A commit of main that has passed CI, and with that clang-tidy. Raise it when the linter's stage grows.
-readonly linted_commit=c27a2a59
+readonly linted_commit=d8d8c339
 readonly threaded=(messages actors http handlers system health user_task)
 # Of these, what needs threads of CAF's: their synchronisation is invisible to it, so its reports would be false.
 readonly real_scheduler='PoolTest|JournalTest\.Checkpoint'

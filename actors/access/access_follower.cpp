@@ -1,6 +1,6 @@
 #include "actors/access/access_follower.hpp"
 
-#include "actors/state/access_setting.hpp"
+#include "actors/state/documents/access_setting.hpp"
 #include "messages/codec.hpp"
 
 #include <algorithm>

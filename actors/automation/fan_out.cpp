@@ -1,7 +1,7 @@
 #include "actors/automation/fan_out.hpp"
 
 #include "actors/automation/schedule_slots.hpp"
-#include "actors/state/edge_run.hpp"
+#include "actors/state/documents/edge_run.hpp"
 #include "messages/codec.hpp"
 #include "messages/edge.hpp"
 #include "messages/fnv1a.hpp"

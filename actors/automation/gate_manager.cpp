@@ -5,8 +5,8 @@
 #include "actors/automation/named_metrics.hpp"
 #include "actors/automation/open_hours.hpp"
 #include "actors/events/all_stats.hpp"
-#include "actors/state/gate_setting.hpp"
-#include "actors/state/stored_gate.hpp"
+#include "actors/state/documents/gate_setting.hpp"
+#include "actors/state/documents/stored_gate.hpp"
 #include "messages/codec.hpp"
 #include "messages/guarded_name.hpp"
 

@@ -7,7 +7,7 @@
 #include "actors/automation/node_loads.hpp"
 #include "actors/automation/time_zone.hpp"
 #include "actors/interfaces/actors.hpp"
-#include "actors/state/wrong_clock.hpp"
+#include "actors/state/values/wrong_clock.hpp"
 
 namespace overwatch {
 

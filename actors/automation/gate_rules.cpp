@@ -2,9 +2,9 @@
 
 #include "actors/automation/named_metrics.hpp"
 #include "actors/automation/open_hours.hpp"
-#include "actors/state/described_checks.hpp"
-#include "actors/state/document_name.hpp"
-#include "actors/state/field_checker.hpp"
+#include "actors/state/values/described_checks.hpp"
+#include "actors/state/values/document_name.hpp"
+#include "actors/state/values/field_checker.hpp"
 #include "messages/codec.hpp"
 #include "messages/fields/tables.hpp"
 

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "actors/automation/document_changes.hpp"
-#include "actors/state/wrong_clock.hpp"
+#include "actors/state/values/wrong_clock.hpp"
 
 #include <functional>
 

@@ -1,7 +1,7 @@
 #include "actors/automation/node_histories.hpp"
 
 #include "actors/automation/schedule_slots.hpp"
-#include "actors/state/edge_time.hpp"
+#include "actors/state/documents/edge_time.hpp"
 #include "messages/codec.hpp"
 #include "messages/front_bytes.hpp"
 

@@ -1,8 +1,8 @@
 #pragma once
 
 #include "actors/automation/schedule_outcomes.hpp"
-#include "actors/state/command.hpp"
-#include "actors/state/node_history_document.hpp"
+#include "actors/state/log/command.hpp"
+#include "actors/state/documents/node_history_document.hpp"
 
 #include <deque>
 #include <functional>

@@ -1,7 +1,7 @@
 #include "actors/automation/node_records.hpp"
 
-#include "actors/state/edge_incarnation.hpp"
-#include "actors/state/server_document.hpp"
+#include "actors/state/documents/edge_incarnation.hpp"
+#include "actors/state/documents/server_document.hpp"
 #include "messages/codec.hpp"
 
 #include <utility>

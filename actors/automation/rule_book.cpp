@@ -1,7 +1,7 @@
 #include "actors/automation/rule_book.hpp"
 
-#include "actors/state/described_checks.hpp"
-#include "actors/state/document_name.hpp"
+#include "actors/state/values/described_checks.hpp"
+#include "actors/state/values/document_name.hpp"
 #include "messages/fields/tables.hpp"
 
 #include <algorithm>

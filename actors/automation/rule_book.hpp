@@ -1,6 +1,6 @@
 #pragma once
 
-#include "actors/state/wrong_clock.hpp"
+#include "actors/state/values/wrong_clock.hpp"
 #include "messages/rule.hpp"
 
 #include <caf/expected.hpp>

@@ -1,7 +1,7 @@
 #include "actors/automation/rule_keeper.hpp"
 
 #include "actors/automation/named_event_fields.hpp"
-#include "actors/state/task_template.hpp"
+#include "actors/state/values/task_template.hpp"
 #include "config/log/log.hpp"
 #include "messages/codec.hpp"
 #include "messages/guarded_name.hpp"

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "actors/seams/rule_judge.hpp"
-#include "actors/state/wrong_clock.hpp"
+#include "actors/state/values/wrong_clock.hpp"
 #include "messages/gate.hpp"
 #include "messages/requests.hpp"
 

@@ -2,7 +2,7 @@
 
 #include "actors/automation/named_metrics.hpp"
 #include "actors/seams/actor_list.hpp"
-#include "actors/state/submission_rules.hpp"
+#include "actors/state/values/submission_rules.hpp"
 
 #include <caf/event_based_actor.hpp>
 

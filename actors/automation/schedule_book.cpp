@@ -2,9 +2,9 @@
 
 #include "actors/automation/schedule_slots.hpp"
 #include "actors/automation/schedule_targets.hpp"
-#include "actors/state/described_checks.hpp"
-#include "actors/state/document_name.hpp"
-#include "actors/state/wrong_clock.hpp"
+#include "actors/state/values/described_checks.hpp"
+#include "actors/state/values/document_name.hpp"
+#include "actors/state/values/wrong_clock.hpp"
 #include "messages/fields/tables.hpp"
 
 #include <algorithm>

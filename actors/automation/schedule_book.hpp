@@ -1,7 +1,7 @@
 #pragma once
 
 #include "actors/automation/schedule_outcomes.hpp"
-#include "actors/state/change.hpp"
+#include "actors/state/log/change.hpp"
 #include "messages/schedule.hpp"
 
 #include <caf/expected.hpp>

@@ -1,5 +1,5 @@
 #include "actors/automation/schedule_keeper.hpp"
-#include "actors/state/edge_documents.hpp"
+#include "actors/state/documents/edge_documents.hpp"
 
 #include <utility>
 

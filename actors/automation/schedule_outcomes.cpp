@@ -2,8 +2,8 @@
 
 #include "actors/automation/schedule_slots.hpp"
 #include "actors/automation/schedule_targets.hpp"
-#include "actors/state/edge_documents.hpp"
-#include "actors/state/edge_run.hpp"
+#include "actors/state/documents/edge_documents.hpp"
+#include "actors/state/documents/edge_run.hpp"
 #include "config/text/run_note.hpp"
 #include "messages/front_bytes.hpp"
 #include "messages/retry.hpp"

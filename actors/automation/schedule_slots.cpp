@@ -1,7 +1,7 @@
 #include "actors/automation/schedule_slots.hpp"
 
-#include "actors/state/schedule_runs.hpp"
-#include "actors/state/task_template.hpp"
+#include "actors/state/documents/schedule_runs.hpp"
+#include "actors/state/values/task_template.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -1,7 +1,7 @@
 #include "actors/automation/schedule_targets.hpp"
 
 #include "actors/automation/cron.hpp"
-#include "actors/state/edge_documents.hpp"
+#include "actors/state/documents/edge_documents.hpp"
 
 #include <algorithm>
 

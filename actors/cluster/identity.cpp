@@ -3,7 +3,7 @@
 #include "actors/log/group_plan.hpp"
 #include "actors/log/stored_log.hpp"
 #include "actors/seams/actor_list.hpp"
-#include "actors/state/keys.hpp"
+#include "actors/state/values/keys.hpp"
 #include "messages/codec.hpp"
 
 namespace overwatch {

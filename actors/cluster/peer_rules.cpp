@@ -1,6 +1,6 @@
 #include "actors/cluster/peer_rules.hpp"
 
-#include "actors/state/retry.hpp"
+#include "actors/state/values/retry.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -1,8 +1,8 @@
 #pragma once
 
 #include "actors/cluster/identity.hpp"
-#include "actors/state/command.hpp"
-#include "actors/state/document_table.hpp"
+#include "actors/state/log/command.hpp"
+#include "actors/state/documents/document_table.hpp"
 #include "messages/time.hpp"
 
 #include <set>

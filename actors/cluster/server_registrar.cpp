@@ -1,6 +1,6 @@
 #include "actors/cluster/server_registrar.hpp"
 
-#include "actors/state/edge_documents.hpp"
+#include "actors/state/documents/edge_documents.hpp"
 #include "messages/codec.hpp"
 #include "messages/reply_handler.hpp"
 #include "messages/votes.hpp"

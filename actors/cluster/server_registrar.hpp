@@ -1,7 +1,7 @@
 #pragma once
 
 #include "actors/interfaces/actors.hpp"
-#include "actors/state/server_document.hpp"
+#include "actors/state/documents/server_document.hpp"
 
 #include <string>
 #include <vector>

@@ -1,5 +1,5 @@
 #include "actors/edge/agent.hpp"
-#include "actors/state/unwanted_run.hpp"
+#include "actors/state/values/unwanted_run.hpp"
 #include "config/log/log.hpp"
 
 #include <utility>

@@ -1,7 +1,7 @@
 #include "actors/edge/attempt_book.hpp"
 
 #include "actors/interfaces/outcome_facts.hpp"
-#include "actors/state/edge_documents.hpp"
+#include "actors/state/documents/edge_documents.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -1,6 +1,6 @@
 #include "actors/edge/clone_detection.hpp"
 
-#include "actors/state/edge_clone.hpp"
+#include "actors/state/documents/edge_clone.hpp"
 
 namespace overwatch {
 

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "actors/edge/protocol.hpp"
-#include "actors/state/edge_documents.hpp"
+#include "actors/state/documents/edge_documents.hpp"
 
 /// Notices that several machines use one credential, as after a disk image was copied. They displace each other at each
 /// login, and a process that was displaced returns, which the predecessor of a restarted node never does. Without I/O.

@@ -2,7 +2,7 @@
 
 #include "actors/health/alerts/alert_text.hpp"
 #include "actors/health/checks/edge_rules.hpp"
-#include "actors/state/edge_time.hpp"
+#include "actors/state/documents/edge_time.hpp"
 #include "messages/codec.hpp"
 
 #include <algorithm>

@@ -2,7 +2,7 @@
 
 #include "actors/seams/handler.hpp"
 #include "actors/seams/notification.hpp"
-#include "actors/state/edge_time.hpp"
+#include "actors/state/documents/edge_time.hpp"
 #include "messages/front_bytes.hpp"
 
 #include <algorithm>

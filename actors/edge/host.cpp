@@ -2,8 +2,8 @@
 
 #include "actors/automation/document_log.hpp"
 #include "actors/seams/actor_list.hpp"
-#include "actors/state/node_history_document.hpp"
-#include "actors/state/server_document.hpp"
+#include "actors/state/documents/node_history_document.hpp"
+#include "actors/state/documents/server_document.hpp"
 #include "config/log/log.hpp"
 
 #include <algorithm>

@@ -3,7 +3,7 @@
 #include "actors/automation/node_histories.hpp"
 #include "actors/automation/schedule_slots.hpp"
 #include "actors/automation/schedule_targets.hpp"
-#include "actors/state/setting_suffix.hpp"
+#include "actors/state/values/setting_suffix.hpp"
 #include "config/log/log.hpp"
 #include "messages/codec.hpp"
 

@@ -2,7 +2,7 @@
 
 #include "actors/automation/schedule_book.hpp"
 #include "actors/edge/effects.hpp"
-#include "actors/state/wrong_clock.hpp"
+#include "actors/state/values/wrong_clock.hpp"
 
 #include <map>
 #include <memory>

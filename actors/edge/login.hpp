@@ -1,7 +1,7 @@
 #pragma once
 
 #include "actors/edge/protocol.hpp"
-#include "actors/state/edge_documents.hpp"
+#include "actors/state/documents/edge_documents.hpp"
 
 #include <functional>
 #include <map>

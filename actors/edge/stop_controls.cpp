@@ -1,10 +1,10 @@
 #include "actors/edge/stop_controls.hpp"
 
-#include "actors/state/cancel_setting.hpp"
-#include "actors/state/drain_setting.hpp"
-#include "actors/state/edge_documents.hpp"
-#include "actors/state/paused_types.hpp"
-#include "actors/state/tenant_setting.hpp"
+#include "actors/state/documents/cancel_setting.hpp"
+#include "actors/state/documents/drain_setting.hpp"
+#include "actors/state/documents/edge_documents.hpp"
+#include "actors/state/values/paused_types.hpp"
+#include "actors/state/values/tenant_setting.hpp"
 
 #include <cstdlib>
 #include <utility>

@@ -1,6 +1,6 @@
 #include "actors/events/alert_events.hpp"
 
-#include "actors/state/alert_document.hpp"
+#include "actors/state/documents/alert_document.hpp"
 #include "messages/codec.hpp"
 
 #include <algorithm>

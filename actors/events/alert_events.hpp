@@ -1,6 +1,6 @@
 #pragma once
 
-#include "actors/state/change.hpp"
+#include "actors/state/log/change.hpp"
 #include "messages/alert.hpp"
 #include "messages/event.hpp"
 

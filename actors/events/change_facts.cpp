@@ -1,6 +1,6 @@
 #include "actors/events/change_facts.hpp"
 
-#include "actors/state/wait_reason.hpp"
+#include "actors/state/values/wait_reason.hpp"
 
 namespace overwatch {
 

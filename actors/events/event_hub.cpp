@@ -2,7 +2,7 @@
 
 #include "actors/events/alert_events.hpp"
 #include "actors/events/task_events.hpp"
-#include "actors/state/stored_gate.hpp"
+#include "actors/state/documents/stored_gate.hpp"
 #include "messages/gate.hpp"
 #include "messages/workflow.hpp"
 

@@ -1,7 +1,7 @@
 #include "actors/events/event_ring.hpp"
 
 #include "actors/seams/invariant.hpp"
-#include "actors/state/task_memory.hpp"
+#include "actors/state/values/task_memory.hpp"
 
 #include <algorithm>
 

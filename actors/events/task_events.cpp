@@ -1,7 +1,7 @@
 #include "actors/events/task_events.hpp"
 
 #include "actors/events/change_facts.hpp"
-#include "actors/state/wait_reason.hpp"
+#include "actors/state/values/wait_reason.hpp"
 
 namespace overwatch {
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "actors/state/change.hpp"
+#include "actors/state/log/change.hpp"
 #include "messages/event.hpp"
 
 #include <functional>

@@ -1,7 +1,7 @@
 #include "actors/events/task_log.hpp"
 
 #include "actors/events/task_events.hpp"
-#include "actors/state/wait_reason.hpp"
+#include "actors/state/values/wait_reason.hpp"
 #include "config/log/log.hpp"
 
 #include <cstdio>

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "actors/state/rule_document.hpp"
+#include "actors/state/documents/rule_document.hpp"
 #include "messages/event.hpp"
 
 #include <map>

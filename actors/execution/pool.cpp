@@ -2,7 +2,7 @@
 
 #include "actors/execution/worker.hpp"
 #include "actors/seams/actor_list.hpp"
-#include "actors/state/keys.hpp"
+#include "actors/state/values/keys.hpp"
 
 #include <caf/event_based_actor.hpp>
 #include <caf/typed_response_promise.hpp>

@@ -1,5 +1,5 @@
 #include "actors/execution/pool.hpp"
-#include "actors/state/output_table.hpp"
+#include "actors/state/documents/output_table.hpp"
 
 #include <caf/event_based_actor.hpp>
 

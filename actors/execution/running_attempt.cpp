@@ -1,6 +1,6 @@
 #include "actors/execution/running_attempt.hpp"
 
-#include "actors/state/keys.hpp"
+#include "actors/state/values/keys.hpp"
 
 #include <algorithm>
 

@@ -3,7 +3,7 @@
 #include "actors/execution/snapshotter_options.hpp"
 #include "actors/interfaces/actors.hpp"
 #include "actors/seams/file_snapshots.hpp"
-#include "actors/state/wrong_clock.hpp"
+#include "actors/state/values/wrong_clock.hpp"
 #include "messages/requests.hpp"
 
 #include <caf/allowed_unsafe_message_type.hpp>

@@ -1,6 +1,6 @@
 #include "actors/execution/worker_sessions.hpp"
 
-#include "actors/state/worker_keys.hpp"
+#include "actors/state/values/worker_keys.hpp"
 #include "messages/front_bytes.hpp"
 #include "messages/unstarted_attempt.hpp"
 

@@ -2,8 +2,8 @@
 
 #include "actors/front/gateway_requests.hpp"
 #include "actors/seams/handler.hpp"
-#include "actors/state/access_setting.hpp"
-#include "actors/state/document_name.hpp"
+#include "actors/state/documents/access_setting.hpp"
+#include "actors/state/values/document_name.hpp"
 #include "config/log/log.hpp"
 #include "messages/codec.hpp"
 #include "messages/fields/tables.hpp"

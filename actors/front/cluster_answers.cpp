@@ -1,9 +1,9 @@
 #include "actors/front/cluster_answers.hpp"
 
 #include "actors/front/gateway_requests.hpp"
-#include "actors/state/drain_setting.hpp"
-#include "actors/state/edge_documents.hpp"
-#include "actors/state/node_document.hpp"
+#include "actors/state/documents/drain_setting.hpp"
+#include "actors/state/documents/edge_documents.hpp"
+#include "actors/state/documents/node_document.hpp"
 #include "config/settings/cluster_nodes.hpp"
 #include "messages/codec.hpp"
 

@@ -2,7 +2,7 @@
 
 #include "actors/front/gateway_requests.hpp"
 #include "actors/seams/handler.hpp"
-#include "actors/state/output_table.hpp"
+#include "actors/state/documents/output_table.hpp"
 
 #include <algorithm>
 #include <utility>

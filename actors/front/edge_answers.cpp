@@ -2,9 +2,9 @@
 
 #include "actors/front/access_answers.hpp"
 #include "actors/front/gateway_requests.hpp"
-#include "actors/state/drain_setting.hpp"
-#include "actors/state/format.hpp"
-#include "actors/state/gate_setting.hpp"
+#include "actors/state/documents/drain_setting.hpp"
+#include "actors/state/values/format.hpp"
+#include "actors/state/documents/gate_setting.hpp"
 #include "config/log/log.hpp"
 #include "config/settings/cluster_nodes.hpp"
 #include "messages/codec.hpp"

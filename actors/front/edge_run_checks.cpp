@@ -1,9 +1,9 @@
 #include "actors/front/edge_run_checks.hpp"
 
-#include "actors/state/edge_documents.hpp"
-#include "actors/state/edge_run.hpp"
-#include "actors/state/edge_time.hpp"
-#include "actors/state/submission_rules.hpp"
+#include "actors/state/documents/edge_documents.hpp"
+#include "actors/state/documents/edge_run.hpp"
+#include "actors/state/documents/edge_time.hpp"
+#include "actors/state/values/submission_rules.hpp"
 #include "messages/front_bytes.hpp"
 #include "messages/task_history.hpp"
 

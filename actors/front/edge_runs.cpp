@@ -2,7 +2,7 @@
 
 #include "actors/front/edge_run_checks.hpp"
 #include "actors/front/gateway_requests.hpp"
-#include "actors/state/edge_run.hpp"
+#include "actors/state/documents/edge_run.hpp"
 
 #include <functional>
 #include <memory>

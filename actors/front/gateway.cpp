@@ -5,8 +5,8 @@
 #include "actors/front/gateway_requests.hpp"
 #include "actors/front/request_handlers.hpp"
 #include "actors/front/tenant_answers.hpp"
-#include "actors/state/shared_limit.hpp"
-#include "actors/state/submission_rules.hpp"
+#include "actors/state/values/shared_limit.hpp"
+#include "actors/state/values/submission_rules.hpp"
 
 namespace overwatch {
 

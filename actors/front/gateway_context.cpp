@@ -1,6 +1,6 @@
 #include "actors/front/gateway_context.hpp"
 
-#include "actors/state/declared_types.hpp"
+#include "actors/state/documents/declared_types.hpp"
 
 namespace overwatch {
 

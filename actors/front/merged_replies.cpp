@@ -1,6 +1,6 @@
 #include "actors/front/merged_replies.hpp"
 
-#include "actors/state/output_search.hpp"
+#include "actors/state/values/output_search.hpp"
 
 #include <algorithm>
 #include <iterator>

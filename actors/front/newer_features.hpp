@@ -1,6 +1,6 @@
 #pragma once
 
-#include "actors/state/format.hpp"
+#include "actors/state/values/format.hpp"
 #include "messages/actors.hpp"
 
 #include <cstdint>

@@ -1,8 +1,8 @@
 #include "actors/front/request_checks.hpp"
 
-#include "actors/state/described_checks.hpp"
-#include "actors/state/field_checker.hpp"
-#include "actors/state/submission_rules.hpp"
+#include "actors/state/values/described_checks.hpp"
+#include "actors/state/values/field_checker.hpp"
+#include "actors/state/values/submission_rules.hpp"
 #include "messages/fields/tables.hpp"
 #include "messages/heartbeat.hpp"
 

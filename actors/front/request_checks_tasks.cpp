@@ -1,9 +1,9 @@
 #include "actors/front/request_checks.hpp"
 
 #include "actors/seams/handler.hpp"
-#include "actors/state/described_checks.hpp"
-#include "actors/state/field_checker.hpp"
-#include "actors/state/submission_rules.hpp"
+#include "actors/state/values/described_checks.hpp"
+#include "actors/state/values/field_checker.hpp"
+#include "actors/state/values/submission_rules.hpp"
 #include "messages/compensation.hpp"
 #include "messages/fields/tables.hpp"
 #include "messages/front_bytes.hpp"

@@ -1,7 +1,7 @@
 #include "actors/front/retry_answers.hpp"
 
 #include "actors/front/gateway_requests.hpp"
-#include "actors/state/format.hpp"
+#include "actors/state/values/format.hpp"
 #include "messages/task_spread.hpp"
 
 #include <utility>

@@ -1,6 +1,6 @@
 #include "actors/front/merged_replies.hpp"
 #include "actors/front/router_requests.hpp"
-#include "actors/state/task_filter.hpp"
+#include "actors/state/values/task_filter.hpp"
 
 /// Requests with a task filter. They are forwarded in their released layout whenever that can express them.
 namespace overwatch {

@@ -1,6 +1,6 @@
 #include "actors/front/router_requests.hpp"
 
-#include "actors/state/format.hpp"
+#include "actors/state/values/format.hpp"
 #include "config/text/monitor_home.hpp"
 #include "messages/fields/tables.hpp"
 #include "messages/owed_undo.hpp"

@@ -1,7 +1,7 @@
 #include "actors/front/merged_replies.hpp"
 #include "actors/front/router_requests.hpp"
-#include "actors/state/edge_documents.hpp"
-#include "actors/state/keys.hpp"
+#include "actors/state/documents/edge_documents.hpp"
+#include "actors/state/values/keys.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -2,9 +2,9 @@
 
 #include "actors/front/gateway_requests.hpp"
 #include "actors/front/request_checks.hpp"
-#include "actors/state/submission_rules.hpp"
-#include "actors/state/worker_children.hpp"
-#include "actors/state/wrong_clock.hpp"
+#include "actors/state/values/submission_rules.hpp"
+#include "actors/state/values/worker_children.hpp"
+#include "actors/state/values/wrong_clock.hpp"
 #include "messages/front_bytes.hpp"
 #include "messages/retry.hpp"
 #include "messages/task_spread.hpp"

@@ -3,8 +3,8 @@
 #include "actors/front/gateway_requests.hpp"
 #include "actors/front/request_checks.hpp"
 #include "actors/seams/handler.hpp"
-#include "actors/state/field_checker.hpp"
-#include "actors/state/submission_rules.hpp"
+#include "actors/state/values/field_checker.hpp"
+#include "actors/state/values/submission_rules.hpp"
 
 #include <algorithm>
 #include <cmath>

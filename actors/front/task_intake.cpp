@@ -1,10 +1,10 @@
 #include "actors/front/task_intake.hpp"
 
 #include "actors/front/gateway_requests.hpp"
-#include "actors/state/format.hpp"
-#include "actors/state/submission_rules.hpp"
-#include "actors/state/task_memory.hpp"
-#include "actors/state/wrong_clock.hpp"
+#include "actors/state/values/format.hpp"
+#include "actors/state/values/submission_rules.hpp"
+#include "actors/state/values/task_memory.hpp"
+#include "actors/state/values/wrong_clock.hpp"
 #include "messages/settlement.hpp"
 
 #include <algorithm>

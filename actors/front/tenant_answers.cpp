@@ -1,7 +1,7 @@
 #include "actors/front/tenant_answers.hpp"
 
 #include "actors/front/gateway_requests.hpp"
-#include "actors/state/tenant_setting.hpp"
+#include "actors/state/values/tenant_setting.hpp"
 
 namespace overwatch {
 

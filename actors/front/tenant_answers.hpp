@@ -2,7 +2,7 @@
 
 #include "actors/front/gateway_context.hpp"
 
-/// Pauses, resumes and lists tenants; see `actors/state/tenant_setting.hpp`.
+/// Pauses, resumes and lists tenants; see `actors/state/values/tenant_setting.hpp`.
 namespace overwatch {
 
 caf::result<paused_tenants_reply> pause_tenant(gateway_context& gateway, const pause_tenant_request& x);

@@ -1,9 +1,9 @@
 #include "actors/front/workflow_answers.hpp"
 
 #include "actors/front/gateway_requests.hpp"
-#include "actors/state/submission_rules.hpp"
-#include "actors/state/workflow_order.hpp"
-#include "actors/state/wrong_clock.hpp"
+#include "actors/state/values/submission_rules.hpp"
+#include "actors/state/values/workflow_order.hpp"
+#include "actors/state/values/wrong_clock.hpp"
 #include "messages/compensation.hpp"
 
 #include <algorithm>

@@ -11,7 +11,7 @@
 #include "actors/health/alerts/repairs.hpp"
 #include "actors/health/checks/resource_book.hpp"
 #include "actors/health/checks/watch_plan.hpp"
-#include "actors/state/command.hpp"
+#include "actors/state/log/command.hpp"
 
 #include <utility>
 

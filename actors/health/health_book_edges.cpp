@@ -2,7 +2,7 @@
 #include "actors/health/checks/edge_rules.hpp"
 #include "actors/health/health_book.hpp"
 #include "actors/health/checks/node_view.hpp"
-#include "actors/state/edge_clone.hpp"
+#include "actors/state/documents/edge_clone.hpp"
 #include "messages/codec.hpp"
 
 #include <algorithm>

@@ -8,8 +8,8 @@
 #include "actors/health/checks/ping_tokens.hpp"
 #include "actors/health/alerts/unreadable_documents.hpp"
 #include "actors/interfaces/actors.hpp"
-#include "actors/state/format.hpp"
-#include "actors/state/wrong_clock.hpp"
+#include "actors/state/values/format.hpp"
+#include "actors/state/values/wrong_clock.hpp"
 
 #include <caf/typed_response_promise.hpp>
 

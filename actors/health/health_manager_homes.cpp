@@ -1,7 +1,7 @@
 #include "actors/health/health_manager.hpp"
 
 #include "actors/health/checks/node_labels.hpp"
-#include "actors/state/format.hpp"
+#include "actors/state/values/format.hpp"
 #include "config/text/monitor_home.hpp"
 #include "messages/codec.hpp"
 

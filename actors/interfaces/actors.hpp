@@ -3,7 +3,7 @@
 #include "actors/interfaces/log.hpp"
 #include "actors/seams/cancellation.hpp"
 #include "actors/seams/handler.hpp"
-#include "actors/state/rule_document.hpp"
+#include "actors/state/documents/rule_document.hpp"
 
 #include <caf/allowed_unsafe_message_type.hpp>
 #include <caf/stateful_actor.hpp>

@@ -2,7 +2,7 @@
 
 #include "actors/seams/cancellation.hpp"
 #include "actors/seams/file_snapshots.hpp"
-#include "actors/state/change.hpp"
+#include "actors/state/log/change.hpp"
 #include "messages/envelope.hpp"
 #include "messages/inspect_std.hpp"
 #include "messages/requests.hpp"

@@ -4,10 +4,10 @@
 #include "actors/interfaces/state_transfer.hpp"
 #include "actors/interfaces/wire.hpp"
 #include "actors/seams/store.hpp"
-#include "actors/state/change.hpp"
-#include "actors/state/command.hpp"
-#include "actors/state/outline_table.hpp"
-#include "actors/state/ready_position.hpp"
+#include "actors/state/log/change.hpp"
+#include "actors/state/log/command.hpp"
+#include "actors/state/search/outline_table.hpp"
+#include "actors/state/values/ready_position.hpp"
 #include "messages/actors.hpp"
 
 #include <caf/allowed_unsafe_message_type.hpp>
@@ -82,7 +82,7 @@ using journal_actor = caf::typed_actor<
 
 // -- task_reader ---------------------------------------------------------------
 
-/// Parts of the ready index of one task type; see `actors/state/ready_index.hpp`.
+/// Parts of the ready index of one task type; see `actors/state/tasks/ready_index.hpp`.
 struct ready_request {
   enum class step : uint8_t {
     queue, ///< the first task of each queue

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "actors/interfaces/execution.hpp"
-#include "actors/state/attempt_verdict.hpp"
+#include "actors/state/values/attempt_verdict.hpp"
 
 namespace overwatch {
 

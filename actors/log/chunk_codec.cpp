@@ -1,7 +1,7 @@
 #include "actors/log/chunk_codec.hpp"
 
-#include "actors/state/keys.hpp"
-#include "actors/state/partition_state.hpp"
+#include "actors/state/values/keys.hpp"
+#include "actors/state/machine/partition_state.hpp"
 #include "messages/codec.hpp"
 
 #include <zlib.h>

@@ -1,8 +1,8 @@
 #include "actors/log/failure_counter.hpp"
 
-#include "actors/state/keys.hpp"
-#include "actors/state/task_codec.hpp"
-#include "actors/state/task_filter.hpp"
+#include "actors/state/values/keys.hpp"
+#include "actors/state/values/task_codec.hpp"
+#include "actors/state/values/task_filter.hpp"
 #include "messages/codec.hpp"
 #include "messages/held_tasks.hpp"
 

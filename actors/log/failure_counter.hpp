@@ -1,7 +1,7 @@
 #pragma once
 
 #include "actors/seams/store.hpp"
-#include "actors/state/failure_index.hpp"
+#include "actors/state/search/failure_index.hpp"
 #include "messages/failure_groups.hpp"
 
 #include <memory>

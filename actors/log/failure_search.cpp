@@ -1,8 +1,8 @@
 #include "actors/log/failure_search.hpp"
 
 #include "actors/log/output_reader.hpp"
-#include "actors/state/output_search.hpp"
-#include "actors/state/type_health_table.hpp"
+#include "actors/state/values/output_search.hpp"
+#include "actors/state/tasks/type_health_table.hpp"
 #include "messages/held_tasks.hpp"
 
 #include <algorithm>

@@ -3,7 +3,7 @@
 #include "actors/log/applying_entry.hpp"
 #include "actors/seams/invariant.hpp"
 #include "actors/seams/log_codec.hpp"
-#include "actors/state/keys.hpp"
+#include "actors/state/values/keys.hpp"
 
 #include <algorithm>
 

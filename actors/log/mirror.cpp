@@ -1,6 +1,6 @@
 #include "actors/log/mirror.hpp"
 
-#include "actors/state/partition_state.hpp"
+#include "actors/state/machine/partition_state.hpp"
 
 #include <caf/event_based_actor.hpp>
 

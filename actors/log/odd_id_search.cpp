@@ -1,7 +1,7 @@
 #include "actors/log/odd_id_search.hpp"
 
-#include "actors/state/creation_index.hpp"
-#include "actors/state/keys.hpp"
+#include "actors/state/search/creation_index.hpp"
+#include "actors/state/values/keys.hpp"
 
 #include <algorithm>
 

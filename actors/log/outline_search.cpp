@@ -1,7 +1,7 @@
 #include "actors/log/outline_search.hpp"
 
-#include "actors/state/keys.hpp"
-#include "actors/state/outline_table.hpp"
+#include "actors/state/values/keys.hpp"
+#include "actors/state/search/outline_table.hpp"
 
 #include <algorithm>
 

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "actors/seams/store.hpp"
-#include "actors/state/task_outline.hpp"
+#include "actors/state/search/task_outline.hpp"
 
 #include <memory>
 #include <optional>

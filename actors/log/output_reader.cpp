@@ -1,10 +1,10 @@
 #include "actors/log/output_reader.hpp"
 
 #include "actors/seams/invariant.hpp"
-#include "actors/state/keys.hpp"
-#include "actors/state/output_search.hpp"
-#include "actors/state/output_table.hpp"
-#include "actors/state/task_codec.hpp"
+#include "actors/state/values/keys.hpp"
+#include "actors/state/values/output_search.hpp"
+#include "actors/state/documents/output_table.hpp"
+#include "actors/state/values/task_codec.hpp"
 #include "messages/codec.hpp"
 
 #include <algorithm>

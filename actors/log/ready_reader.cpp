@@ -1,7 +1,7 @@
 #include "actors/log/ready_reader.hpp"
 
-#include "actors/state/ready_index.hpp"
-#include "actors/state/task_codec.hpp"
+#include "actors/state/tasks/ready_index.hpp"
+#include "actors/state/values/task_codec.hpp"
 
 #include <algorithm>
 #include <array>

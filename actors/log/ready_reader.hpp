@@ -2,7 +2,7 @@
 
 #include "actors/interfaces/log.hpp"
 
-/// Reads the ready index (`actors/state/ready_index.hpp`) for the task reader. These calls block.
+/// Reads the ready index (`actors/state/tasks/ready_index.hpp`) for the task reader. These calls block.
 namespace overwatch {
 
 /// The page has only the positions of its tasks. Parts that `x.limit` leaves out are empty and not exhausted.

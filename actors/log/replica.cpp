@@ -4,12 +4,12 @@
 #include "actors/log/replica_store.hpp"
 #include "actors/log/replica_values.hpp"
 #include "actors/log/snapshot_changes.hpp"
-#include "actors/state/access_setting.hpp"
-#include "actors/state/drain_setting.hpp"
-#include "actors/state/keys.hpp"
-#include "actors/state/log_level_setting.hpp"
-#include "actors/state/owed_compensation.hpp"
-#include "actors/state/task_codec.hpp"
+#include "actors/state/documents/access_setting.hpp"
+#include "actors/state/documents/drain_setting.hpp"
+#include "actors/state/values/keys.hpp"
+#include "actors/state/documents/log_level_setting.hpp"
+#include "actors/state/workflows/owed_compensation.hpp"
+#include "actors/state/values/task_codec.hpp"
 
 #include <caf/event_based_actor.hpp>
 #include <caf/typed_response_promise.hpp>

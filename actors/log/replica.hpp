@@ -11,7 +11,7 @@
 #include "actors/log/snapshot_failures.hpp"
 #include "actors/log/state_receiver.hpp"
 #include "actors/log/stuck_members.hpp"
-#include "actors/state/partition_state.hpp"
+#include "actors/state/machine/partition_state.hpp"
 #include "messages/access.hpp"
 
 #include <caf/actor_clock.hpp>

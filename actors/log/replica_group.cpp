@@ -1,8 +1,8 @@
 #include "actors/log/replica_group.hpp"
 
 #include "actors/log/group_plan.hpp"
-#include "actors/state/drain_setting.hpp"
-#include "actors/state/node_document.hpp"
+#include "actors/state/documents/drain_setting.hpp"
+#include "actors/state/documents/node_document.hpp"
 #include "messages/codec.hpp"
 
 #include <caf/event_based_actor.hpp>

@@ -1,7 +1,7 @@
 #include "actors/log/replica_store.hpp"
 
 #include "actors/log/replica_group.hpp"
-#include "actors/state/paused_types.hpp"
+#include "actors/state/values/paused_types.hpp"
 
 #include <algorithm>
 

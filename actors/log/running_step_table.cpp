@@ -1,7 +1,7 @@
 #include "actors/log/running_step_table.hpp"
 
-#include "actors/state/command_replies.hpp"
-#include "actors/state/submission_rules.hpp"
+#include "actors/state/log/command_replies.hpp"
+#include "actors/state/values/submission_rules.hpp"
 
 #include <algorithm>
 #include <iterator>

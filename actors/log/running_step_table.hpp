@@ -1,6 +1,6 @@
 #pragma once
 
-#include "actors/state/partition_state.hpp"
+#include "actors/state/machine/partition_state.hpp"
 
 #include <map>
 #include <vector>

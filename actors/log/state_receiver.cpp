@@ -4,7 +4,7 @@
 #include "actors/log/chunk_codec.hpp"
 #include "actors/seams/actor_list.hpp"
 #include "actors/seams/invariant.hpp"
-#include "actors/state/keys.hpp"
+#include "actors/state/values/keys.hpp"
 
 #include <caf/actor_cast.hpp>
 

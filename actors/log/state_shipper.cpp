@@ -3,7 +3,7 @@
 #include "actors/interfaces/wire.hpp"
 #include "actors/log/chunk_codec.hpp"
 #include "actors/seams/actor_list.hpp"
-#include "actors/state/keys.hpp"
+#include "actors/state/values/keys.hpp"
 
 #include <caf/actor_cast.hpp>
 

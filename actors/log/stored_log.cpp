@@ -1,7 +1,7 @@
 #include "actors/log/stored_log.hpp"
 
 #include "actors/seams/log_codec.hpp"
-#include "actors/state/keys.hpp"
+#include "actors/state/values/keys.hpp"
 
 #include <algorithm>
 #include <string>

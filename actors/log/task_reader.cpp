@@ -4,9 +4,9 @@
 #include "actors/log/ready_reader.hpp"
 #include "actors/seams/actor_list.hpp"
 #include "actors/seams/invariant.hpp"
-#include "actors/state/keys.hpp"
-#include "actors/state/partition_state.hpp"
-#include "actors/state/task_codec.hpp"
+#include "actors/state/values/keys.hpp"
+#include "actors/state/machine/partition_state.hpp"
+#include "actors/state/values/task_codec.hpp"
 #include "messages/codec.hpp"
 
 #include <algorithm>

@@ -2,10 +2,10 @@
 
 #include "actors/log/odd_id_search.hpp"
 #include "actors/log/outline_search.hpp"
-#include "actors/state/keys.hpp"
-#include "actors/state/outline_table.hpp"
-#include "actors/state/task_codec.hpp"
-#include "actors/state/task_filter.hpp"
+#include "actors/state/values/keys.hpp"
+#include "actors/state/search/outline_table.hpp"
+#include "actors/state/values/task_codec.hpp"
+#include "actors/state/values/task_filter.hpp"
 #include "messages/front_bytes.hpp"
 
 #include <algorithm>

@@ -1,6 +1,6 @@
 #include "actors/rollouts/rollout_book.hpp"
 
-#include "actors/state/rollout_hold.hpp"
+#include "actors/state/documents/rollout_hold.hpp"
 #include "messages/codec.hpp"
 
 #include <algorithm>

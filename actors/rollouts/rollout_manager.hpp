@@ -2,7 +2,7 @@
 
 #include "actors/interfaces/actors.hpp"
 #include "actors/interfaces/cluster.hpp"
-#include "actors/state/server_document.hpp"
+#include "actors/state/documents/server_document.hpp"
 
 #include <functional>
 

@@ -1,9 +1,9 @@
 #include "actors/rollouts/rollout_plan.hpp"
 
-#include "actors/state/attempt_verdict.hpp"
-#include "actors/state/edge_incarnation.hpp"
-#include "actors/state/rollout_hold.hpp"
-#include "actors/state/task_template.hpp"
+#include "actors/state/values/attempt_verdict.hpp"
+#include "actors/state/documents/edge_incarnation.hpp"
+#include "actors/state/documents/rollout_hold.hpp"
+#include "actors/state/values/task_template.hpp"
 #include "messages/codec.hpp"
 #include "messages/front_bytes.hpp"
 #include "messages/machine_tasks.hpp"

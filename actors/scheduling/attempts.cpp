@@ -1,9 +1,9 @@
 #include "actors/scheduling/attempts.hpp"
 
 #include "actors/interfaces/outcome_facts.hpp"
-#include "actors/state/edge_documents.hpp"
-#include "actors/state/keys.hpp"
-#include "actors/state/stored_gate.hpp"
+#include "actors/state/documents/edge_documents.hpp"
+#include "actors/state/values/keys.hpp"
+#include "actors/state/documents/stored_gate.hpp"
 #include "messages/codec.hpp"
 #include "messages/earlier_failures.hpp"
 #include "messages/gate.hpp"

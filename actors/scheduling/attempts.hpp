@@ -1,8 +1,8 @@
 #pragma once
 
 #include "actors/scheduling/pool_talk.hpp"
-#include "actors/state/wrong_clock.hpp"
-#include "actors/state/format.hpp"
+#include "actors/state/values/wrong_clock.hpp"
+#include "actors/state/values/format.hpp"
 #include "messages/drive.hpp"
 #include "messages/event.hpp"
 

@@ -1,6 +1,6 @@
 #include "actors/scheduling/attempts.hpp"
 
-#include "actors/state/edge_documents.hpp"
+#include "actors/state/documents/edge_documents.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -1,6 +1,6 @@
 #include "actors/scheduling/captured_files.hpp"
 
-#include "actors/state/kept_snapshots.hpp"
+#include "actors/state/workflows/kept_snapshots.hpp"
 #include "messages/compensation.hpp"
 
 #include <caf/sec.hpp>

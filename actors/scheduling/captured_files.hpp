@@ -1,8 +1,8 @@
 #pragma once
 
 #include "actors/interfaces/execution.hpp"
-#include "actors/state/change.hpp"
-#include "actors/state/wrong_clock.hpp"
+#include "actors/state/log/change.hpp"
+#include "actors/state/values/wrong_clock.hpp"
 
 #include <caf/expected.hpp>
 

@@ -1,6 +1,6 @@
 #include "actors/scheduling/fleet.hpp"
 
-#include "actors/state/gate_setting.hpp"
+#include "actors/state/documents/gate_setting.hpp"
 
 #include <algorithm>
 

@@ -2,7 +2,7 @@
 
 #include "actors/scheduling/attempts.hpp"
 #include "actors/scheduling/start_turns.hpp"
-#include "actors/state/command.hpp"
+#include "actors/state/log/command.hpp"
 
 #include <unordered_map>
 #include <unordered_set>

@@ -1,6 +1,6 @@
 #include "actors/scheduling/parked_tasks.hpp"
 
-#include "actors/state/wait_reason.hpp"
+#include "actors/state/values/wait_reason.hpp"
 
 #include <algorithm>
 

@@ -1,6 +1,6 @@
 #include "actors/scheduling/paused_tenants.hpp"
 
-#include "actors/state/constraint_class.hpp"
+#include "actors/state/values/constraint_class.hpp"
 
 namespace overwatch {
 

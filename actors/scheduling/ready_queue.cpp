@@ -1,9 +1,9 @@
 #include "actors/scheduling/ready_queue.hpp"
 
-#include "actors/state/constraint_class.hpp"
-#include "actors/state/gate_setting.hpp"
-#include "actors/state/ready_index.hpp"
-#include "actors/state/shared_limit.hpp"
+#include "actors/state/values/constraint_class.hpp"
+#include "actors/state/documents/gate_setting.hpp"
+#include "actors/state/tasks/ready_index.hpp"
+#include "actors/state/values/shared_limit.hpp"
 #include "messages/task_rank.hpp"
 #include "messages/undo_start.hpp"
 

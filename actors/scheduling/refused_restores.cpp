@@ -1,6 +1,6 @@
 #include "actors/scheduling/refused_restores.hpp"
 
-#include "actors/state/scope_set.hpp"
+#include "actors/state/values/scope_set.hpp"
 
 #include <algorithm>
 #include <functional>

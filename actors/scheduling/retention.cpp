@@ -1,6 +1,6 @@
 #include "actors/scheduling/retention.hpp"
 
-#include "actors/state/schedule_runs.hpp"
+#include "actors/state/documents/schedule_runs.hpp"
 #include "messages/codec.hpp"
 
 #include <caf/event_based_actor.hpp>

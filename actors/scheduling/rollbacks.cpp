@@ -1,6 +1,6 @@
 #include "actors/scheduling/rollbacks.hpp"
 
-#include "actors/state/scope_set.hpp"
+#include "actors/state/values/scope_set.hpp"
 #include "messages/compensation.hpp"
 
 #include <utility>

@@ -1,5 +1,5 @@
 #include "actors/scheduling/scheduler.hpp"
-#include "actors/state/wait_reason.hpp"
+#include "actors/state/values/wait_reason.hpp"
 
 #include <caf/event_based_actor.hpp>
 #include <caf/typed_response_promise.hpp>

@@ -1,5 +1,5 @@
 #include "actors/scheduling/scheduler.hpp"
-#include "actors/state/node_document.hpp"
+#include "actors/state/documents/node_document.hpp"
 #include "messages/codec.hpp"
 
 #include <caf/event_based_actor.hpp>

@@ -1,6 +1,6 @@
 #include "actors/scheduling/scheduler.hpp"
-#include "actors/state/format.hpp"
-#include "actors/state/rename_setting.hpp"
+#include "actors/state/values/format.hpp"
+#include "actors/state/documents/rename_setting.hpp"
 
 #include <caf/event_based_actor.hpp>
 

@@ -1,7 +1,7 @@
 #include "actors/scheduling/task_starts.hpp"
 
 #include "actors/seams/notification.hpp"
-#include "actors/state/partition_state.hpp"
+#include "actors/state/machine/partition_state.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -3,7 +3,7 @@
 #include "actors/scheduling/attempts.hpp"
 #include "actors/scheduling/contenders.hpp"
 #include "actors/scheduling/limit_races.hpp"
-#include "actors/state/command.hpp"
+#include "actors/state/log/command.hpp"
 
 #include <array>
 #include <chrono>

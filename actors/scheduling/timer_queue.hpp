@@ -1,7 +1,7 @@
 #pragma once
 
 #include "actors/scheduling/window.hpp"
-#include "actors/state/keys.hpp"
+#include "actors/state/values/keys.hpp"
 
 #include <string>
 #include <vector>

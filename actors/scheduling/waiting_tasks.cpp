@@ -1,7 +1,7 @@
 #include "actors/scheduling/waiting_tasks.hpp"
 
-#include "actors/state/partition_state.hpp"
-#include "actors/state/wait_reason.hpp"
+#include "actors/state/machine/partition_state.hpp"
+#include "actors/state/values/wait_reason.hpp"
 
 #include <algorithm>
 #include <utility>

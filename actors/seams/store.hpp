@@ -14,7 +14,7 @@
 
 namespace overwatch {
 
-/// The three key spaces of a node's store. Keys are described in `actors/state/keys.hpp`.
+/// The three key spaces of a node's store. Keys are described in `actors/state/values/keys.hpp`.
 enum class key_space : uint8_t {
   log,    ///< entries and hard state of the replicated logs: written with sync
   state,  ///< what `apply` made of them: rebuilt from the log after a crash

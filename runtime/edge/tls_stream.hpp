@@ -1,6 +1,6 @@
 #pragma once
 
-#include "actors/state/edge_documents.hpp"
+#include "actors/state/documents/edge_documents.hpp"
 
 #include <openssl/ssl.h>
 

@@ -1,6 +1,6 @@
 #include "runtime/storage/data_directory.hpp"
 
-#include "actors/state/format.hpp"
+#include "actors/state/values/format.hpp"
 #include "config/fs/directories.hpp"
 #include "config/fs/durable_files.hpp"
 #include "messages/error_code.hpp"

@@ -13,8 +13,8 @@
 
 namespace overwatch {
 
-/// The format (`actors/state/format.hpp`) that a reader of the store in a data directory must know; nothing when there
-/// is no store yet. Changes nothing. Errors are those of open_rocks_store.
+/// The format (`actors/state/values/format.hpp`) that a reader of the store in a data directory must know; nothing when
+/// there is no store yet. Changes nothing. Errors are those of open_rocks_store.
 caf::expected<std::optional<uint32_t>> read_storage_version(const std::filesystem::path& directory);
 
 /// A node's data directory, held for this process as long as the object lives. In it:

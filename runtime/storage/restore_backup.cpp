@@ -1,4 +1,4 @@
-#include "actors/state/format.hpp"
+#include "actors/state/values/format.hpp"
 #include "config/fs/directories.hpp"
 #include "config/fs/durable_files.hpp"
 #include "config/fs/owned_fd.hpp"

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "actors/seams/store.hpp"
-#include "actors/state/format.hpp"
+#include "actors/state/values/format.hpp"
 #include "runtime/storage/rocks_reader.hpp"
 #include "runtime/storage/value_sweep.hpp"
 

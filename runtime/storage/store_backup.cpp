@@ -1,6 +1,6 @@
 #include "runtime/storage/store_backup.hpp"
 
-#include "actors/state/format.hpp"
+#include "actors/state/values/format.hpp"
 #include "config/fs/directories.hpp"
 #include "messages/error_code.hpp"
 #include "runtime/storage/backup_contents.hpp"

@@ -2,7 +2,7 @@
 
 #include "tests/cluster/node_fixture.hpp"
 
-#include "actors/state/worker_children.hpp"
+#include "actors/state/values/worker_children.hpp"
 #include "messages/client/client.hpp"
 #include "tests/config/tls/made_certificates.hpp"
 #include "tests/support/process/background_program.hpp"

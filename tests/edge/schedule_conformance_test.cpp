@@ -1,7 +1,7 @@
 #include "actors/automation/schedule_keeper.hpp"
 #include "actors/edge/local_schedules.hpp"
 #include "actors/health/alerts/schedule_alerts.hpp"
-#include "actors/state/edge_documents.hpp"
+#include "actors/state/documents/edge_documents.hpp"
 #include "tests/actors/automation/played_log.hpp"
 #include "tests/actors/automation/played_schedules.hpp"
 #include "tests/actors/state/played_partition.hpp"

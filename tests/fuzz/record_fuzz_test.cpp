@@ -1,7 +1,7 @@
 // What the log and the store hold.
 
-#include "actors/state/command.hpp"
-#include "actors/state/partition_state.hpp"
+#include "actors/state/log/command.hpp"
+#include "actors/state/machine/partition_state.hpp"
 #include "messages/codec.hpp"
 #include "messages/gate.hpp"
 #include "messages/rule.hpp"

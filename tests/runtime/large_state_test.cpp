@@ -4,8 +4,8 @@
 #include "actors/log/chunk_codec.hpp"
 #include "actors/log/state_receiver.hpp"
 #include "actors/log/state_shipper.hpp"
-#include "actors/state/keys.hpp"
-#include "actors/state/partition_state.hpp"
+#include "actors/state/values/keys.hpp"
+#include "actors/state/machine/partition_state.hpp"
 #include "messages/codec.hpp"
 #include "tests/storage/temporary_directory.hpp"
 

@@ -1,6 +1,6 @@
 #include "actors/roles/root.hpp"
 
-#include "actors/state/partition_state.hpp"
+#include "actors/state/machine/partition_state.hpp"
 #include "http/json/task_document.hpp"
 #include "runtime/replication/make_raft_log.hpp"
 #include "runtime/role_settings.hpp"

@@ -1,8 +1,8 @@
 #include "tests/simulation/faulty_store.hpp"
 
 #include "actors/seams/invariant.hpp"
-#include "actors/state/keys.hpp"
-#include "actors/state/partition_state.hpp"
+#include "actors/state/values/keys.hpp"
+#include "actors/state/machine/partition_state.hpp"
 #include "messages/codec.hpp"
 
 #include <algorithm>

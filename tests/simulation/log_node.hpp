@@ -43,7 +43,7 @@ enum class mutation {
   unsynced_outbox
 };
 
-/// What a node keeps: what `actors/state/keys.hpp` keeps in RocksDB, in the same bytes.
+/// What a node keeps: what `actors/state/values/keys.hpp` keeps in RocksDB, in the same bytes.
 struct log_disk {
   std::string hard_state;
   std::string snapshot;

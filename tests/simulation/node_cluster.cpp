@@ -1,6 +1,6 @@
 #include "tests/simulation/node_cluster.hpp"
 
-#include "actors/state/node_document.hpp"
+#include "actors/state/documents/node_document.hpp"
 #include "messages/codec.hpp"
 #include "messages/task_spread.hpp"
 

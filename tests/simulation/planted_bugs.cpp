@@ -2,7 +2,7 @@
 
 #include "actors/interfaces/actors.hpp"
 #include "actors/interfaces/log.hpp"
-#include "actors/state/rollout_hold.hpp"
+#include "actors/state/documents/rollout_hold.hpp"
 #include "messages/codec.hpp"
 #include "runtime/replication/raft_log.hpp"
 

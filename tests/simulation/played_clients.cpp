@@ -1,6 +1,6 @@
 #include "tests/simulation/played_clients.hpp"
 
-#include "actors/state/declared_types.hpp"
+#include "actors/state/documents/declared_types.hpp"
 #include "messages/reply_handler.hpp"
 #include "messages/task_spread.hpp"
 #include "tests/simulation/played_worker.hpp"

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "actors/state/change.hpp"
+#include "actors/state/log/change.hpp"
 #include "messages/key_value.hpp"
 #include "messages/requests.hpp"
 #include "tests/simulation/log_checker.hpp"

@@ -1,4 +1,4 @@
-#include "actors/state/format.hpp"
+#include "actors/state/values/format.hpp"
 #include "runtime/storage/data_directory.hpp"
 #include "runtime/storage/store_backup.hpp"
 #include "tests/storage/temporary_directory.hpp"

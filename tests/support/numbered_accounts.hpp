@@ -1,8 +1,8 @@
 #pragma once
 
-#include "actors/state/constraint_class.hpp"
-#include "actors/state/line_name.hpp"
-#include "actors/state/shared_limit.hpp"
+#include "actors/state/values/constraint_class.hpp"
+#include "actors/state/values/line_name.hpp"
+#include "actors/state/values/shared_limit.hpp"
 
 #include <array>
 #include <functional>

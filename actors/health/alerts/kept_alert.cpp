@@ -1,7 +1,7 @@
 #include "actors/health/alerts/kept_alert.hpp"
 
 #include "actors/health/alerts/alert_text.hpp"
-#include "actors/state/alert_document.hpp"
+#include "actors/state/documents/alert_document.hpp"
 #include "messages/codec.hpp"
 #include "messages/delivery.hpp"
 

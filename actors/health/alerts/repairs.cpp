@@ -3,8 +3,8 @@
 #include "actors/health/alerts/alert_text.hpp"
 #include "actors/health/checks/confirmation.hpp"
 #include "actors/health/checks/edge_rules.hpp"
-#include "actors/state/task_template.hpp"
-#include "actors/state/unwanted_run.hpp"
+#include "actors/state/values/task_template.hpp"
+#include "actors/state/values/unwanted_run.hpp"
 
 #include <algorithm>
 

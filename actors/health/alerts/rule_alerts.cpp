@@ -1,7 +1,7 @@
 #include "actors/health/alerts/rule_alerts.hpp"
 
 #include "actors/health/alerts/problem_report.hpp"
-#include "actors/state/rule_document.hpp"
+#include "actors/state/documents/rule_document.hpp"
 #include "messages/codec.hpp"
 
 #include <utility>

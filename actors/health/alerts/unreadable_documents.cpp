@@ -2,7 +2,7 @@
 
 #include "actors/health/alerts/problem_report.hpp"
 #include "actors/rollouts/rollout.hpp"
-#include "actors/state/rollout_hold.hpp"
+#include "actors/state/documents/rollout_hold.hpp"
 #include "messages/access.hpp"
 #include "messages/codec.hpp"
 #include "messages/gate.hpp"

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "actors/health/alerts/alert_book.hpp"
-#include "actors/state/command.hpp"
+#include "actors/state/log/command.hpp"
 
 #include <array>
 #include <set>

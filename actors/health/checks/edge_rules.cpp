@@ -2,7 +2,7 @@
 
 #include "actors/health/alerts/alert_book.hpp"
 #include "actors/health/alerts/alert_text.hpp"
-#include "actors/state/edge_documents.hpp"
+#include "actors/state/documents/edge_documents.hpp"
 #include "config/text/affixes.hpp"
 
 #include <algorithm>

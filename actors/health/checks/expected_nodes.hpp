@@ -1,7 +1,7 @@
 #pragma once
 
-#include "actors/state/command.hpp"
-#include "actors/state/document_table.hpp"
+#include "actors/state/log/command.hpp"
+#include "actors/state/documents/document_table.hpp"
 
 #include <vector>
 

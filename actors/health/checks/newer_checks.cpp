@@ -1,7 +1,7 @@
 #include "actors/health/checks/newer_checks.hpp"
 
 #include "actors/health/checks/confirmation.hpp"
-#include "actors/state/format.hpp"
+#include "actors/state/values/format.hpp"
 #include "config/text/monitor_options.hpp"
 
 #include <algorithm>

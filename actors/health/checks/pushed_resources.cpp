@@ -1,7 +1,7 @@
 #include "actors/health/checks/pushed_resources.hpp"
 
 #include "actors/automation/schedule_outcomes.hpp"
-#include "actors/state/described_checks.hpp"
+#include "actors/state/values/described_checks.hpp"
 #include "config/text/glob.hpp"
 #include "messages/codec.hpp"
 #include "messages/fields/tables.hpp"

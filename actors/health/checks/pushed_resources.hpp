@@ -3,7 +3,7 @@
 #include "actors/health/checks/monitor_book.hpp"
 #include "actors/health/checks/pushed_resource.hpp"
 #include "actors/health/checks/resource_actor.hpp"
-#include "actors/state/command.hpp"
+#include "actors/state/log/command.hpp"
 
 #include <map>
 #include <set>

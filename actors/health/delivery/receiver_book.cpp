@@ -1,6 +1,6 @@
 #include "actors/health/delivery/receiver_book.hpp"
 
-#include "actors/state/document_name.hpp"
+#include "actors/state/values/document_name.hpp"
 #include "messages/codec.hpp"
 #include "messages/guarded_name.hpp"
 

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "actors/seams/notification.hpp"
-#include "actors/state/receiver_document.hpp"
+#include "actors/state/documents/receiver_document.hpp"
 #include "config/settings/managed_receiver.hpp"
 #include "messages/error_code.hpp"
 #include "messages/receiver.hpp"

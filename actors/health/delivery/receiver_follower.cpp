@@ -1,7 +1,7 @@
 #include "actors/health/delivery/receiver_follower.hpp"
 
 #include "actors/automation/document_log.hpp"
-#include "actors/state/node_document.hpp"
+#include "actors/state/documents/node_document.hpp"
 #include "messages/codec.hpp"
 
 #include <caf/typed_event_based_actor.hpp>

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "actors/state/receiver_document.hpp"
+#include "actors/state/documents/receiver_document.hpp"
 #include "messages/time.hpp"
 
 #include <atomic>

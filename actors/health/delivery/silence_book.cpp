@@ -1,8 +1,8 @@
 #include "actors/health/delivery/silence_book.hpp"
 
 #include "actors/automation/open_hours.hpp"
-#include "actors/state/described_checks.hpp"
-#include "actors/state/document_name.hpp"
+#include "actors/state/values/described_checks.hpp"
+#include "actors/state/values/document_name.hpp"
 #include "config/text/alert_selectors.hpp"
 #include "messages/fields/tables.hpp"
 

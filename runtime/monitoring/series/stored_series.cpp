@@ -1,6 +1,6 @@
 #include "runtime/monitoring/series/stored_series.hpp"
 
-#include "actors/state/keys.hpp"
+#include "actors/state/values/keys.hpp"
 #include "runtime/monitoring/series/levels.hpp"
 #include "runtime/monitoring/series/open_series.hpp"
 

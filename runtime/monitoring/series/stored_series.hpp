@@ -1,7 +1,7 @@
 #pragma once
 
 #include "actors/seams/series_store.hpp"
-#include "actors/state/series_table.hpp"
+#include "actors/state/documents/series_table.hpp"
 #include "runtime/monitoring/series/legacy_files.hpp"
 #include "runtime/monitoring/series/metric_history.hpp"
 

@@ -1,4 +1,4 @@
-#include "actors/state/keys.hpp"
+#include "actors/state/values/keys.hpp"
 #include "runtime/monitoring/series/levels.hpp"
 #include "runtime/monitoring/series/stored_series.hpp"
 

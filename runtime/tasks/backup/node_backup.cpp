@@ -1,7 +1,7 @@
 #include "runtime/tasks/backup/node_backup.hpp"
 
-#include "actors/state/keys.hpp"
-#include "actors/state/partition_state.hpp"
+#include "actors/state/values/keys.hpp"
+#include "actors/state/machine/partition_state.hpp"
 #include "config/settings/cluster_nodes.hpp"
 #include "config/text/json_member.hpp"
 #include "messages/codec.hpp"

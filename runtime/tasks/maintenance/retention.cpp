@@ -1,6 +1,6 @@
 #include "runtime/tasks/maintenance/retention.hpp"
 
-#include "actors/state/keys.hpp"
+#include "actors/state/values/keys.hpp"
 #include "runtime/handlers/json_text.hpp"
 #include "runtime/tasks/maintenance/details_file.hpp"
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "actors/state/access_setting.hpp"
+#include "actors/state/documents/access_setting.hpp"
 #include "tests/support/deterministic_node.hpp"
 
 namespace overwatch::test {

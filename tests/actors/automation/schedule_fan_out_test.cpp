@@ -1,8 +1,8 @@
 #include "actors/automation/schedule_keeper.hpp"
 
-#include "actors/state/edge_documents.hpp"
-#include "actors/state/edge_run.hpp"
-#include "actors/state/server_document.hpp"
+#include "actors/state/documents/edge_documents.hpp"
+#include "actors/state/documents/edge_run.hpp"
+#include "actors/state/documents/server_document.hpp"
 #include "config/text/run_note.hpp"
 #include "tests/actors/automation/played_log.hpp"
 #include "tests/actors/automation/played_schedules.hpp"

@@ -1,7 +1,7 @@
 #include "actors/cluster/identity.hpp"
 
 #include "actors/seams/log_codec.hpp"
-#include "actors/state/keys.hpp"
+#include "actors/state/values/keys.hpp"
 #include "tests/support/memory_store.hpp"
 
 #include <gtest/gtest.h>

@@ -1,6 +1,6 @@
 #include "actors/cluster/membership.hpp"
 
-#include "actors/state/keys.hpp"
+#include "actors/state/values/keys.hpp"
 #include "tests/support/played_network.hpp"
 
 #include <caf/event_based_actor.hpp>

@@ -2,11 +2,11 @@
 
 #include "actors/log/group_plan.hpp"
 #include "actors/seams/log_codec.hpp"
-#include "actors/state/attempt_verdict.hpp"
-#include "actors/state/edge_documents.hpp"
-#include "actors/state/format.hpp"
-#include "actors/state/keys.hpp"
-#include "actors/state/node_document.hpp"
+#include "actors/state/values/attempt_verdict.hpp"
+#include "actors/state/documents/edge_documents.hpp"
+#include "actors/state/values/format.hpp"
+#include "actors/state/values/keys.hpp"
+#include "actors/state/documents/node_document.hpp"
 #include "messages/owed_undo.hpp"
 #include "tests/actors/state/played_partition.hpp"
 

@@ -1,4 +1,4 @@
-#include "actors/state/alert_document.hpp"
+#include "actors/state/documents/alert_document.hpp"
 #include "messages/alert.hpp"
 #include "messages/codec.hpp"
 #include "messages/gate.hpp"

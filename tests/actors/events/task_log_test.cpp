@@ -1,5 +1,5 @@
 #include "actors/events/task_log.hpp"
-#include "actors/state/log_level_setting.hpp"
+#include "actors/state/documents/log_level_setting.hpp"
 #include "config/log/log.hpp"
 #include "config/settings/settings.hpp"
 #include "tests/support/temporary_directory.hpp"

@@ -1,7 +1,7 @@
 #include "actors/execution/worker_sessions.hpp"
 
 #include "actors/seams/actor_list.hpp"
-#include "actors/state/format.hpp"
+#include "actors/state/values/format.hpp"
 #include "tests/support/deterministic_node.hpp"
 
 #include <caf/default_attachable.hpp>

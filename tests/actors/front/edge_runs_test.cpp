@@ -1,8 +1,8 @@
 #include "actors/front/edge_run_checks.hpp"
 
 #include "actors/interfaces/edge.hpp"
-#include "actors/state/edge_documents.hpp"
-#include "actors/state/edge_run.hpp"
+#include "actors/state/documents/edge_documents.hpp"
+#include "actors/state/documents/edge_run.hpp"
 #include "messages/retry.hpp"
 #include "tests/actors/state/played_partition.hpp"
 #include "tests/support/deterministic_node.hpp"

@@ -1,6 +1,6 @@
 #include "actors/health/health_book.hpp"
 #include "actors/seams/notification.hpp"
-#include "actors/state/alert_document.hpp"
+#include "actors/state/documents/alert_document.hpp"
 #include "messages/alert.hpp"
 #include "messages/codec.hpp"
 #include "messages/delivery.hpp"

@@ -3,7 +3,7 @@
 #include "actors/automation/gate_manager.hpp"
 #include "config/log/log.hpp"
 #include "config/settings/settings.hpp"
-#include "actors/state/node_document.hpp"
+#include "actors/state/documents/node_document.hpp"
 #include "config/text/monitor_home.hpp"
 #include "messages/codec.hpp"
 #include "messages/heartbeat.hpp"

@@ -3,7 +3,7 @@
 #include "actors/log/member_progress.hpp"
 #include "actors/log/stuck_members.hpp"
 #include "actors/seams/log_codec.hpp"
-#include "actors/state/keys.hpp"
+#include "actors/state/values/keys.hpp"
 #include "tests/support/memory_store.hpp"
 #include "tests/support/single_log.hpp"
 

@@ -1,6 +1,6 @@
 #include "actors/log/journal.hpp"
 
-#include "actors/state/keys.hpp"
+#include "actors/state/values/keys.hpp"
 #include "tests/support/deterministic_node.hpp"
 
 #include <chrono>

@@ -1,5 +1,5 @@
 #include "actors/log/task_search.hpp"
-#include "actors/state/creation_index.hpp"
+#include "actors/state/search/creation_index.hpp"
 #include "tests/actors/state/played_partition.hpp"
 
 #include <gtest/gtest.h>

@@ -1,6 +1,6 @@
 #include "actors/log/outline_search.hpp"
 
-#include "actors/state/outline_table.hpp"
+#include "actors/state/search/outline_table.hpp"
 #include "tests/support/memory_store.hpp"
 
 #include <gtest/gtest.h>

@@ -1,8 +1,8 @@
 #include "actors/log/task_reader.hpp"
 
-#include "actors/state/keys.hpp"
-#include "actors/state/outline_table.hpp"
-#include "actors/state/task_filter.hpp"
+#include "actors/state/values/keys.hpp"
+#include "actors/state/search/outline_table.hpp"
+#include "actors/state/values/task_filter.hpp"
 #include "messages/codec.hpp"
 #include "tests/support/deterministic_node.hpp"
 

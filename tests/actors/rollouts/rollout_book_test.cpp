@@ -1,7 +1,7 @@
 #include "actors/rollouts/rollout_book.hpp"
 
-#include "actors/state/attempt_verdict.hpp"
-#include "actors/state/edge_documents.hpp"
+#include "actors/state/values/attempt_verdict.hpp"
+#include "actors/state/documents/edge_documents.hpp"
 #include "messages/machine_tasks.hpp"
 #include "tests/actors/state/played_partition.hpp"
 

@@ -1,4 +1,4 @@
-#include "actors/state/edge_documents.hpp"
+#include "actors/state/documents/edge_documents.hpp"
 #include "tests/actors/scheduling/played_fleet.hpp"
 #include "tests/actors/state/played_partition.hpp"
 

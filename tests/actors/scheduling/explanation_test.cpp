@@ -1,7 +1,7 @@
 #include "actors/scheduling/explanation.hpp"
 
 #include "actors/seams/notification.hpp"
-#include "actors/state/wait_reason.hpp"
+#include "actors/state/values/wait_reason.hpp"
 #include "messages/vehicle.hpp"
 #include "tests/actors/scheduling/played_fleet.hpp"
 

@@ -1,6 +1,6 @@
 // Tasks that share a lock start in arrival order, and step aside only while they cannot run at all.
 
-#include "actors/state/ready_index.hpp"
+#include "actors/state/tasks/ready_index.hpp"
 #include "messages/settlement.hpp"
 #include "tests/actors/scheduling/control_node.hpp"
 #include "tests/actors/state/played_partition.hpp"

@@ -1,8 +1,8 @@
 #include "actors/scheduling/ready_queue.hpp"
 
 #include "actors/log/ready_reader.hpp"
-#include "actors/state/ready_index.hpp"
-#include "actors/state/task_codec.hpp"
+#include "actors/state/tasks/ready_index.hpp"
+#include "actors/state/values/task_codec.hpp"
 #include "tests/actors/state/played_partition.hpp"
 
 #include <gmock/gmock.h>

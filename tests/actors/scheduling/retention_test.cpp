@@ -1,7 +1,7 @@
 #include "tests/actors/scheduling/control_node.hpp"
 
-#include "actors/state/keys.hpp"
-#include "actors/state/schedule_runs.hpp"
+#include "actors/state/values/keys.hpp"
+#include "actors/state/documents/schedule_runs.hpp"
 
 #include <caf/event_based_actor.hpp>
 

@@ -1,4 +1,4 @@
-#include "actors/state/keys.hpp"
+#include "actors/state/values/keys.hpp"
 #include "tests/actors/scheduling/control_node.hpp"
 
 using namespace std::chrono_literals;

@@ -1,8 +1,8 @@
 // The real scheduler, state machine and log against `scheduling_model`, with random tasks, workers and faults.
 // OVERWATCH_SCHEDULING_SEEDS=FIRST-LAST runs other seeds.
 
-#include "actors/state/constraint_class.hpp"
-#include "actors/state/wait_reason.hpp"
+#include "actors/state/values/constraint_class.hpp"
+#include "actors/state/values/wait_reason.hpp"
 #include "messages/lock_order.hpp"
 #include "messages/task_rank.hpp"
 #include "messages/worker.hpp"

@@ -1,6 +1,6 @@
 #include "messages/task_rank.hpp"
 
-#include "actors/state/format.hpp"
+#include "actors/state/values/format.hpp"
 #include "tests/actors/state/played_partition.hpp"
 
 #include <gmock/gmock.h>

@@ -1,6 +1,6 @@
 #include "actors/scheduling/waiting_tasks.hpp"
 
-#include "actors/state/wait_reason.hpp"
+#include "actors/state/values/wait_reason.hpp"
 
 #include <gtest/gtest.h>
 

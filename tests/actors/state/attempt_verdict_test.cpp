@@ -1,4 +1,4 @@
-#include "actors/state/attempt_verdict.hpp"
+#include "actors/state/values/attempt_verdict.hpp"
 
 #include "messages/steps.hpp"
 

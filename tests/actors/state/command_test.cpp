@@ -1,4 +1,4 @@
-#include "actors/state/command.hpp"
+#include "actors/state/log/command.hpp"
 
 #include "messages/codec.hpp"
 

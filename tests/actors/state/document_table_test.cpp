@@ -1,4 +1,4 @@
-#include "actors/state/document_table.hpp"
+#include "actors/state/documents/document_table.hpp"
 
 #include "tests/support/memory_store.hpp"
 

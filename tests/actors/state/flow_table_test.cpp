@@ -1,6 +1,6 @@
-#include "actors/state/flow_table.hpp"
+#include "actors/state/older/flow_table.hpp"
 
-#include "actors/state/turn_table.hpp"
+#include "actors/state/older/turn_table.hpp"
 #include "tests/support/memory_store.hpp"
 
 #include <gtest/gtest.h>

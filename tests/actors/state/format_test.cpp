@@ -1,4 +1,4 @@
-#include "actors/state/format.hpp"
+#include "actors/state/values/format.hpp"
 #include "messages/task_rank.hpp"
 #include "tests/actors/scheduling/control_node.hpp"
 #include "tests/actors/state/played_partition.hpp"

@@ -1,4 +1,4 @@
-#include "actors/state/task_filter.hpp"
+#include "actors/state/values/task_filter.hpp"
 #include "messages/codec.hpp"
 #include "messages/flow_control.hpp"
 #include "messages/schedule.hpp"

@@ -1,4 +1,4 @@
-#include "actors/state/keys.hpp"
+#include "actors/state/values/keys.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
-#include "actors/state/task_codec.hpp"
-#include "actors/state/task_memory.hpp"
+#include "actors/state/values/task_codec.hpp"
+#include "actors/state/values/task_memory.hpp"
 #include "tests/actors/state/played_partition.hpp"
 
 #include <gtest/gtest.h>

@@ -1,6 +1,6 @@
 // Tasks with different limits never share a line, and a state in which they did is repaired.
 
-#include "actors/state/line_name.hpp"
+#include "actors/state/values/line_name.hpp"
 #include "config/text/digits.hpp"
 #include "config/text/strings.hpp"
 #include "tests/actors/state/played_partition.hpp"

@@ -3,7 +3,7 @@
 #include "tests/actors/state/reference_model.hpp"
 #include "tests/support/exhaustive.hpp"
 
-#include "actors/state/wait_reason.hpp"
+#include "actors/state/values/wait_reason.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,6 +1,6 @@
-#include "actors/state/outline_table.hpp"
+#include "actors/state/search/outline_table.hpp"
 
-#include "actors/state/keys.hpp"
+#include "actors/state/values/keys.hpp"
 #include "tests/actors/state/played_partition.hpp"
 
 #include <gtest/gtest.h>

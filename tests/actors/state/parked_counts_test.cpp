@@ -1,6 +1,6 @@
-#include "actors/state/parked_counts.hpp"
+#include "actors/state/limits/parked_counts.hpp"
 
-#include "actors/state/keys.hpp"
+#include "actors/state/values/keys.hpp"
 #include "tests/actors/state/played_partition.hpp"
 #include "tests/actors/state/spec_changes.hpp"
 

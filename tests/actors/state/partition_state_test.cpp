@@ -1,4 +1,4 @@
-#include "actors/state/partition_state.hpp"
+#include "actors/state/machine/partition_state.hpp"
 
 #include "tests/actors/state/played_partition.hpp"
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "actors/state/partition_state.hpp"
+#include "actors/state/machine/partition_state.hpp"
 #include "messages/codec.hpp"
 #include "messages/key_value.hpp"
 #include "tests/support/memory_store.hpp"

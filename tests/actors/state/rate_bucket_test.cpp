@@ -1,4 +1,4 @@
-#include "actors/state/rate_bucket.hpp"
+#include "actors/state/values/rate_bucket.hpp"
 
 #include <gtest/gtest.h>
 #include <rapidcheck.h>

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "actors/state/command.hpp"
+#include "actors/state/log/command.hpp"
 #include "messages/gate.hpp"
 
 #include <deque>

@@ -1,4 +1,4 @@
-#include "actors/state/keys.hpp"
+#include "actors/state/values/keys.hpp"
 #include "messages/compensation.hpp"
 #include "messages/failure_groups.hpp"
 #include "tests/actors/state/played_partition.hpp"

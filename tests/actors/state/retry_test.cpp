@@ -1,4 +1,4 @@
-#include "actors/state/retry.hpp"
+#include "actors/state/values/retry.hpp"
 
 #include <gtest/gtest.h>
 

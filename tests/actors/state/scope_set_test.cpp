@@ -1,4 +1,4 @@
-#include "actors/state/scope_set.hpp"
+#include "actors/state/values/scope_set.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "actors/state/retry_commands.hpp"
+#include "actors/state/log/retry_commands.hpp"
 #include "messages/flow_control.hpp"
 #include "tests/actors/state/steps_fixture.hpp"
 

@@ -1,8 +1,8 @@
-#include "actors/state/constraint_class.hpp"
-#include "actors/state/keys.hpp"
-#include "actors/state/partition_state.hpp"
-#include "actors/state/ready_index.hpp"
-#include "actors/state/task_outline.hpp"
+#include "actors/state/values/constraint_class.hpp"
+#include "actors/state/values/keys.hpp"
+#include "actors/state/machine/partition_state.hpp"
+#include "actors/state/tasks/ready_index.hpp"
+#include "actors/state/search/task_outline.hpp"
 #include "messages/fnv1a.hpp"
 #include "tests/support/memory_store.hpp"
 

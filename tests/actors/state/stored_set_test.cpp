@@ -1,4 +1,4 @@
-#include "actors/state/stored_set.hpp"
+#include "actors/state/log/stored_set.hpp"
 
 #include "tests/support/memory_store.hpp"
 

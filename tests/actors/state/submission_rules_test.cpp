@@ -1,4 +1,4 @@
-#include "actors/state/submission_rules.hpp"
+#include "actors/state/values/submission_rules.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "actors/state/task_codec.hpp"
+#include "actors/state/values/task_codec.hpp"
 
 #include "messages/codec.hpp"
 

@@ -1,4 +1,4 @@
-#include "actors/state/task_filter.hpp"
+#include "actors/state/values/task_filter.hpp"
 
 #include <gtest/gtest.h>
 

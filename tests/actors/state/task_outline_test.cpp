@@ -1,6 +1,6 @@
-#include "actors/state/task_outline.hpp"
+#include "actors/state/search/task_outline.hpp"
 
-#include "actors/state/task_filter.hpp"
+#include "actors/state/values/task_filter.hpp"
 
 #include <gtest/gtest.h>
 

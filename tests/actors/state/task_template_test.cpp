@@ -1,5 +1,5 @@
-#include "actors/state/format.hpp"
-#include "actors/state/task_template.hpp"
+#include "actors/state/values/format.hpp"
+#include "actors/state/values/task_template.hpp"
 #include "tests/actors/state/played_partition.hpp"
 
 #include <gtest/gtest.h>

@@ -1,4 +1,4 @@
-#include "actors/state/workflow_order.hpp"
+#include "actors/state/values/workflow_order.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "actors/state/wrong_clock.hpp"
+#include "actors/state/values/wrong_clock.hpp"
 
 #include <gtest/gtest.h>
 

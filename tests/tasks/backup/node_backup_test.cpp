@@ -1,8 +1,8 @@
 #include "runtime/tasks/backup/node_backup.hpp"
 #include "runtime/tasks/backup/expected_mounts.hpp"
 
-#include "actors/state/keys.hpp"
-#include "actors/state/partition_state.hpp"
+#include "actors/state/values/keys.hpp"
+#include "actors/state/machine/partition_state.hpp"
 #include "messages/codec.hpp"
 #include "runtime/storage/rocks_store.hpp"
 #include "tests/handlers/attempt.hpp"

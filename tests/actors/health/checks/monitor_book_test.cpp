@@ -2,7 +2,7 @@
 
 #include "actors/health/checks/newer_checks.hpp"
 #include "actors/health/checks/resource_suffix.hpp"
-#include "actors/state/format.hpp"
+#include "actors/state/values/format.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 #include "actors/health/delivery/receiver_book.hpp"
-#include "actors/state/format.hpp"
+#include "actors/state/values/format.hpp"
 #include "messages/codec.hpp"
 #include "messages/guarded_name.hpp"
 

@@ -1,0 +1,648 @@
+#include "actors/state/lifecycle/admission_control.hpp"
+
+#include "actors/state/values/constraint_class.hpp"
+#include "actors/state/values/gate_arrival.hpp"
+#include "actors/state/values/keys.hpp"
+#include "actors/state/documents/stored_gate.hpp"
+#include "messages/codec.hpp"
+#include "messages/compensation.hpp"
+#include "messages/owed_undo.hpp"
+#include "messages/task_rank.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace overwatch {
+
+namespace {
+
+uint64_t arrival_at(timestamp time) {
+  return static_cast<uint64_t>(std::max(time.time_since_epoch().count(), static_cast<int64_t>(first_arrival)));
+}
+
+uint64_t with_contested_bit(uint64_t order, uint32_t format) {
+  return (order & ~contested_order_bits) | (format >= lock_order_format ? contested_order_bit : older_contested_bit);
+}
+
+// The ids of the tasks with `has_kept_locks` follow. The value is a `lock_keeper`.
+std::string lock_keepers_prefix(partition_id partition) { return keys::prefix(partition, 'S') + 'k'; }
+
+struct lock_keeper {
+  timestamp since; // it has held its locks from then on
+};
+
+template <class Inspector>
+typename Inspector::result_type inspect(Inspector& f, lock_keeper& x) {
+  return f(x.since);
+}
+
+// A task that began to keep its locks before `lock_order_format` has no time, and counts as having held them for long.
+timestamp keeping_since(const std::optional<std::string>& value) {
+  lock_keeper keeper;
+  return value && decode(*value, keeper) ? keeper.since : timestamp{};
+}
+
+} // namespace
+
+admission_control::admission_control(partition_context& context, task_table& tasks) : context_{context}, tasks_{tasks} {
+  for (const auto* spec : tasks.running())
+    if (has_ordered_name(*spec))
+      usage_.hold(*spec, tasks.peek(spec->id).value_or(task_entry{}).state.started_at.value_or(timestamp{}));
+  for (const auto& id : context.ids_with(keys::prefix(context.partition, 'x')))
+    rolling_back_.insert(id);
+  const auto keepers = lock_keepers_prefix(context.partition);
+  for (const auto& id : context.ids_with(keepers)) {
+    const auto since = keeping_since(context.base.get(key_space::state, keepers + row_name(id)));
+    if (const auto task = tasks.peek(id))
+      for (const auto& reason : locks_of(*task->spec))
+        usage_.hold(kept_locks_.emplace(reason, id)->first, *task->spec, since);
+  }
+}
+
+limit_waits& admission_control::limits() {
+  if (context_.format >= queue_format)
+    return queued_waits_;
+  return older_waits_;
+}
+
+// -- queueing and parking ------------------------------------------------------
+
+void admission_control::enqueue(task_entry& x) {
+  auto& state = x.state;
+  tasks_.set_status(x, task_status::queued);
+  state.due.reset();
+  if (state.order == 0) {
+    const uint8_t rank = context_.format >= ordering_format ? x.spec->further.get(task_rank).value_or(0) : 0;
+    state.order = ranked_order(rank, next_place(*x.spec));
+  }
+  const auto resumes = state.queued_at.has_value();
+  if (!resumes) {
+    state.queued_at = context_.now();
+    if (context_.format >= ordering_format && has_ordered_name(*x.spec)) // so the next one has a higher rank
+      context_.totals.last_time += std::chrono::microseconds{1};
+  }
+  join_limits(x, resumes);
+}
+
+void admission_control::join_limits(task_entry& x, bool resumes) {
+  if (!limits().queues(*x.spec) || queues_.has(*x.spec))
+    return;
+  if (wait_of(x.state).is_limit()) // it was parked before `queue_format`
+    set_waits(x, {});
+  queues_.join(*x.spec, *x.state.queued_at - context_.clock().offset, resumes);
+}
+
+void admission_control::prepare_start(task_entry& x) {
+  if (limits().queues(*x.spec))
+    enqueue(x);
+}
+
+// Each task has an arrival of its own, also within one log entry.
+uint64_t admission_control::next_place(const task_spec& spec) {
+  if (context_.format < arrival_format)
+    return older_positions_.first_place(spec);
+  auto& last = context_.totals.last_order;
+  return last = std::max(last + 1, arrival_at(context_.steady_now()));
+}
+
+// The scheduler has a task that was ready before under its present order, so that must not change here.
+void admission_control::update_order(task_entry& x, queue_standing before) {
+  older_positions_.update(x, before);
+  if (context_.format < arrival_format || before == queue_standing::ready || standing_of(x) != queue_standing::ready)
+    return;
+  auto& order = x.state.order;
+  if (before == queue_standing::parked && arrival_in_order(order) < first_arrival) // it has no position yet
+    order += arrival_at(*x.state.queued_at - context_.clock().offset) - arrival_in_order(order);
+  order = queues_.is_contested(*x.spec) ? with_contested_bit(order, context_.format) : order & ~contested_order_bits;
+}
+
+void admission_control::change_queue(task_entry& x, const task_spec& old) {
+  older_positions_.leave_ready_queue(x, old);
+  x.state.order = 0;
+  if (x.state.status != task_status::queued)
+    return;
+  enqueue(x);
+  update_order(x, queue_standing::unnumbered);
+}
+
+task_state admission_control::bequeath(const task_entry& x, const task_spec& next) {
+  task_state result;
+  if (!x.state.queued_at)
+    return result;
+  const auto& old = *x.spec;
+  const auto has_same_queue = old.task_type == next.task_type && old.importance == next.importance &&
+                              old.fairness_key == next.fairness_key &&
+                              old.further.get(task_rank) == next.further.get(task_rank);
+  result.queued_at = x.state.queued_at;
+  if (has_same_queue && constraint_class_of(old) == constraint_class_of(next))
+    result.order = x.state.order;
+  else if (context_.format >= arrival_format && arrival_in_order(x.state.order) >= first_arrival)
+    result.order = ranked_order(next.further.get(task_rank).value_or(0), arrival_in_order(x.state.order));
+  if (has_ordered_name(next))
+    queues_.join(next, *result.queued_at - context_.clock().offset, false,
+                 has_same_queue && queues_.has(old) ? &old : nullptr);
+  return result;
+}
+
+void admission_control::leave_queue(task_entry& x) {
+  older_positions_.leave_ready_queue(x, *x.spec);
+  set_waits(x, {});
+  if (queues_.has(*x.spec))
+    queues_.leave(*x.spec, false);
+  older_positions_.give_back(x);
+}
+
+change_kind admission_control::admit(task_entry& x, applied_entry& out) {
+  auto reason = blocked_outside_limits(x);
+  if (!reason)
+    reason = limits().blocker_on_arrival(x);
+  if (!reason)
+    return offer(x);
+  park(x, std::move(reason), out);
+  return change_kind::parked;
+}
+
+// Only the queues of its limits can still park the task.
+change_kind admission_control::offer(task_entry& x) {
+  const auto before = standing_of(x);
+  enqueue(x);
+  set_waits(x, queues_.has(*x.spec) ? wait_reason::from_text(queues_.assign(*x.spec)) : wait_reason{});
+  update_order(x, before);
+  return x.state.waits_for.empty() ? change_kind::queued : change_kind::parked;
+}
+
+void admission_control::admit_and_report(task_entry& x, task_status before, applied_entry& out) {
+  auto kind = admit(x, out);
+  tasks_.touch_and_report(kind, x, before, out);
+  if (kind == change_kind::parked)
+    wake_others(*x.spec, out);
+}
+
+bool admission_control::is_in_parked_order(const task_spec& spec, const wait_reason& reason) {
+  return reason.cause == wait_cause::tenant || (reason.is_limit() && !queues_.has(spec));
+}
+
+void admission_control::set_waits(task_entry& x, const wait_reason& reason) {
+  const auto before = wait_of(x.state);
+  if (before == reason)
+    return;
+  const auto& spec = *x.spec;
+  auto& key = x.state.waits_for;
+  const auto has_joined = queues_.has(spec);
+  if (!has_joined || !before.is_limit())
+    parked_.remove(key);
+  if (is_in_parked_order(spec, before)) {
+    parked_order_.remove(key, parked_rank(spec, x.state), spec.id);
+    if (!parked_.has(key))
+      parked_order_.forget(key);
+    if (before.is_limit())
+      limits().unpark(before);
+  }
+  key = reason.text();
+  if (!reason.parks() || (has_joined && reason.is_limit()))
+    return;
+  parked_.add(key);
+  if (has_joined)
+    queues_.withdraw(spec, reason.cause == wait_cause::snapshot);
+  if (is_in_parked_order(spec, reason))
+    parked_order_.add(key, parked_rank(spec, x.state), spec.id);
+}
+
+void admission_control::change_rank(task_entry& x, priority old_importance, uint64_t old_rank) {
+  if (is_in_parked_order(*x.spec, wait_of(x.state))) {
+    parked_order_.remove(x.state.waits_for, old_rank, x.spec->id);
+    parked_order_.add(x.state.waits_for, parked_rank(*x.spec, x.state), x.spec->id);
+  }
+  if (old_importance != x.spec->importance && queues_.has(*x.spec)) {
+    queues_.leave(*x.spec, false);
+    queues_.join(*x.spec, *x.state.queued_at - context_.clock().offset, false);
+  }
+}
+
+void admission_control::park(task_entry& x, wait_reason reason, applied_entry& out) {
+  const auto before = standing_of(x);
+  if (reason.cause == wait_cause::gate) {
+    if (context_.format >= turns_format && !x.state.queued_at && !wait_of(x.state).parks() &&
+        x.created_in != context_.totals.applied)
+      tasks_.edit_spec(x).further.set(reached_gate_at, context_.now());
+    tasks_.set_status(x, task_status::pending);
+    x.state.due.reset();
+  } else {
+    enqueue(x);
+  }
+  if (reason.is_limit())
+    reason = limits().park(x, std::move(reason), out);
+  set_waits(x, reason);
+  update_order(x, before);
+}
+
+bool admission_control::resume_parked(task_entry& x, applied_entry& out) {
+  const auto& spec = *x.spec;
+  const auto reason = wait_of(x.state);
+  const auto is_at_queue = reason.is_limit() && limits().queues(spec);
+  if (is_at_queue && queues_.has(spec)) { // the timer of its limit
+    x.state.due.reset();
+    limits().release(spec, out);
+    tasks_.touch_and_report(change_kind::parked, x, x.state.status, out);
+    return true;
+  }
+  if (!is_at_queue && blocked_by(x) == reason) { // the scheduler has taken it for awake, so it needs a change
+    report_change(change_kind::parked, x, x.state.status, out);
+    if (reason.is_limit())
+      limits().park(x, reason, out);
+    if (reason.cause == wait_cause::snapshot && context_.format >= lock_order_format && has_ordered_name(spec)) {
+      join_limits(x, true); // it may have been parked before `queue_format`
+      queues_.withdraw(spec, true);
+    }
+    wake_others(spec, out); // it may have been let go for another reason that it had before
+    return false;
+  }
+  admit_and_report(x, x.state.status, out);
+  return true;
+}
+
+void admission_control::park_queued(task_entry& x, wait_reason reason, applied_entry& out) {
+  park(x, std::move(reason), out);
+  tasks_.touch_and_report(change_kind::parked, x, task_status::queued, out);
+  wake_others(*x.spec, out);
+}
+
+// -- limits --------------------------------------------------------------------
+
+const std::string* admission_control::closed_gate(const task_entry& x) const {
+  for (const auto& name : x.spec->required_gates) {
+    auto gate = gates_.find(name);
+    if (gate == gates_.end())
+      continue;
+    const auto& approvals = x.state.approvals;
+    auto approved = gate->second.definition.kind == gate_kind::approval &&
+                    std::any_of(approvals.begin(), approvals.end(), [&](const approval& y) { return y.gate == name; });
+    if (!approved)
+      return &name;
+  }
+  return nullptr;
+}
+
+// The parked tasks of a resumed tenant return over several log entries. A later task of a serial limit waits for them.
+wait_reason admission_control::blocked_by_tenant(const task_entry& x) {
+  const auto& spec = *x.spec;
+  if (paused_tenants_.count(spec.fairness_key) > 0)
+    return {wait_cause::tenant, spec.fairness_key};
+  if (spec.fairness_key.empty() || !has_ordered_name(spec))
+    return {};
+  wait_reason reason{wait_cause::tenant, spec.fairness_key};
+  if (!parked_.has(reason.text()))
+    return {};
+  const auto own = shared_limits_of(spec);
+  task_state place;
+  place.queued_at = x.state.queued_at.value_or(context_.now());
+  if (std::none_of(own.begin(), own.end(), [](const auto& limit) { return limit.is_serial(); }) ||
+      !parked_order_.has_before(reason.text(), parked_rank(spec, place), spec.id))
+    return {};
+  resuming_tenants_.insert(spec.fairness_key);
+  return reason;
+}
+
+wait_reason admission_control::blocked_outside_limits(const task_entry& x) {
+  const auto& spec = *x.spec;
+  if (spec.on_closed_gate == gate_policy::wait)
+    if (const auto* gate = closed_gate(x))
+      return {wait_cause::gate, *gate};
+  if (auto reason = blocked_by_tenant(x))
+    return reason;
+  if (const auto* other = scope_in_the_way(spec, spec.placement.node))
+    return {wait_cause::snapshot, *other};
+  return {};
+}
+
+wait_reason admission_control::blocked_by(const task_entry& x) {
+  if (auto reason = blocked_outside_limits(x))
+    return reason;
+  if (auto reason = older_waits_.blocker_on_arrival(x))
+    return reason;
+  return queues_.has(*x.spec) ? wait_reason::from_text(queues_.overtaken_by(*x.spec)) : wait_reason{};
+}
+
+// The scheduler proposes a start in the entry of its submit without knowing who else waits for the task's limits.
+wait_reason admission_control::blocked_from_start(const task_entry& x, const std::string& node) {
+  if (auto reason = blocked_by(x))
+    return reason;
+  if (const auto* other = scope_in_the_way(*x.spec, node))
+    return {wait_cause::snapshot, *other};
+  // An earlier format's position precedes that of every task that was parked since. Parking gives it a new one too.
+  if (context_.format >= lock_order_format && arrival_in_order(x.state.order) < first_arrival && queues_.has(*x.spec))
+    for (const auto& id : queues_.offered_in_front(*x.spec))
+      if (const auto other = tasks_.peek(id); other && arrival_in_order(other->state.order) >= first_arrival)
+        return wait_reason::from_text(shared_limits_of(*x.spec).front().reason);
+  const auto is_direct = context_.format >= direct_start_format && x.created_in == context_.totals.applied;
+  return is_direct && queues_.has(*x.spec) ? wait_reason::from_text(queues_.contested_limit(*x.spec)) : wait_reason{};
+}
+
+void admission_control::start(const task_entry& x) {
+  const auto& spec = *x.spec;
+  if (context_.format >= reservation_format && queues_.has(spec))
+    queues_.reserve_for_overtaken(spec);
+  older_positions_.start(x);
+  usage_.start(spec);
+  if (has_snapshot_scope(spec))
+    scopes_.hold(scopes_for(spec, x.state.node));
+  if (queues_.has(spec))
+    queues_.leave(spec, true);
+}
+
+void admission_control::free_reason(const wait_reason& reason, applied_entry& out) {
+  if (auto key = reason.text(); parked_.has(key))
+    out.freed.push_back(std::move(key));
+}
+
+void admission_control::release(const task_entry& x, applied_entry& out) {
+  const auto& spec = *x.spec;
+  usage_.release(spec);
+  limits().release(spec, out);
+  if (!has_snapshot_scope(spec))
+    return;
+  release_scopes(scopes_for(spec, x.state.node), out);
+  if (awaits_restore(spec))
+    hold_scopes(x);
+}
+
+void admission_control::begin_keeping(task_entry& x) {
+  const auto locks = x.spec->further.get(has_kept_locks) ? std::vector<std::string>{} : locks_of(*x.spec);
+  if (locks.empty())
+    return;
+  const lock_keeper keeper{x.state.started_at.value_or(timestamp{})};
+  auto value = context_.format >= lock_order_format ? encode(keeper) : std::string{};
+  const auto since = keeping_since(value); // as after a restart
+  for (const auto& reason : locks) {
+    kept_locks_.emplace(reason, x.spec->id);
+    usage_.release(reason, x.spec->id);
+    usage_.hold(reason, *x.spec, since);
+  }
+  tasks_.edit_spec(x).further.set(has_kept_locks, true);
+  context_.unwritten.put(key_space::state, lock_keepers_prefix(context_.partition) + row_name(x.spec->id),
+                         std::move(value));
+}
+
+void admission_control::end_keeping(task_entry& x) {
+  if (!x.spec->further.get(has_kept_locks))
+    return;
+  for (const auto& reason : locks_of(*x.spec)) {
+    const auto [first, last] = kept_locks_.equal_range(reason); // an override admits several
+    kept_locks_.erase(std::find_if(first, last, [&](const auto& kept) { return kept.second == x.spec->id; }));
+    usage_.release(reason, x.spec->id);
+    queues_.wake(reason);
+  }
+  tasks_.edit_spec(x).further.take(has_kept_locks);
+  context_.unwritten.erase(key_space::state, lock_keepers_prefix(context_.partition) + row_name(x.spec->id));
+}
+
+// -- the scopes of snapshots ---------------------------------------------------
+
+std::vector<std::string> admission_control::scopes_for(const task_spec& spec, const std::string& node) const {
+  return context_.format >= owed_undo_format ? scopes_on(spec, node) : scopes_of(spec.snapshot);
+}
+
+std::vector<std::string> admission_control::scopes_of_finished(const task_entry& x) const {
+  return awaits_restore(*x.spec) ? file_scopes_on(*x.spec, x.state.node) : scopes_for(*x.spec, x.state.node);
+}
+
+const std::string* admission_control::held_scope_among(const std::vector<std::string>& scopes) const {
+  for (const auto& scope : scopes)
+    if (const auto* other = scopes_.overlap(scope))
+      return other;
+  return nullptr;
+}
+
+// The restore waits for its workflow's compensating tasks, so those must not wait for it.
+const std::string* admission_control::scope_in_the_way(const task_spec& spec, const std::string& node) const {
+  if (!has_snapshot_scope(spec) || (scopes_.empty() && reserved_files_.empty()))
+    return nullptr;
+  const auto scopes = scopes_for(spec, node);
+  if (const auto* held = held_scope_among(scopes); held != nullptr || spec.further.get(compensates))
+    return held;
+  for (const auto& scope : scopes) {
+    if (const auto below = reserved_files_.lower_bound(scope);
+        below != reserved_files_.end() && below->first.compare(0, scope.size(), scope) == 0)
+      return &below->first;
+    for (auto slash = scope.find('/'); slash != std::string::npos; slash = scope.find('/', slash + 1))
+      if (const auto above = reserved_files_.find(scope.substr(0, slash + 1)); above != reserved_files_.end())
+        return &above->first;
+  }
+  return nullptr;
+}
+
+void admission_control::reserve_files(const task_spec& x) {
+  if (const auto owed = owed_undo_of(x); owed && owed->stage == owed_undo::phase::awaits_turn)
+    for (const auto& scope : file_scopes_on(x, owed->node))
+      reserved_files_[scope].insert(x.id);
+}
+
+void admission_control::end_reservation(const task_spec& x, applied_entry& out) {
+  if (const auto owed = owed_undo_of(x); owed && owed->stage == owed_undo::phase::awaits_turn)
+    return;
+  for (auto i = reserved_files_.begin(); i != reserved_files_.end();) {
+    if (i->second.erase(x.id) > 0)
+      free_reason({wait_cause::snapshot, i->first}, out);
+    i = i->second.empty() ? reserved_files_.erase(i) : std::next(i);
+  }
+}
+
+void admission_control::load_scopes() {
+  scopes_ = {};
+  for (const auto* spec : tasks_.running())
+    if (has_snapshot_scope(*spec))
+      scopes_.hold(scopes_for(*spec, tasks_.peek(spec->id).value_or(task_entry{}).state.node));
+  for (const auto& id : rolling_back_)
+    if (const auto task = tasks_.peek(id))
+      scopes_.hold(scopes_of_finished(*task));
+}
+
+void admission_control::reload_scopes(applied_entry& out) {
+  load_scopes();
+  for (const auto& [reason, count] : parked_.all())
+    if (wait_reason::from_text(reason).cause == wait_cause::snapshot)
+      out.freed.push_back(reason);
+}
+
+void admission_control::hold_scopes(const task_entry& x) {
+  rolling_back_.insert(x.spec->id);
+  scopes_.hold(scopes_of_finished(x));
+}
+
+void admission_control::release_scopes(const task_entry& x, applied_entry& out) {
+  rolling_back_.erase(x.spec->id);
+  release_scopes(scopes_of_finished(x), out);
+}
+
+void admission_control::release_scopes(const std::vector<std::string>& scopes, applied_entry& out) {
+  scopes_.release(scopes);
+  for (const auto& scope : scopes)
+    free_reason({wait_cause::snapshot, scope}, out);
+}
+
+// -- the queues of limits ------------------------------------------------------
+
+void admission_control::recheck(const task_entry& x) {
+  if (limits().queues(*x.spec))
+    queues_.recheck(x.spec->id);
+}
+
+void admission_control::begin_lock_order(uint32_t previous_format) {
+  queues_.begin_conversion();
+  if (previous_format < queue_format)
+    older_ready_.begin();
+}
+
+void admission_control::return_rates(const task_spec& spec, timestamp started_at) {
+  for (const auto& x : shared_limits_of(spec))
+    if (x.is_rate() && usage_.return_start(x, started_at))
+      queues_.wake(x.reason);
+}
+
+void admission_control::change_limit(const change_limit_request& x) {
+  usage_.change(x);
+  const auto reason = reason_of_limit(x.kind, x.key);
+  queues_.wake(reason);
+  if (context_.format >= turns_format && (x.hold || x.paused.value_or(false)))
+    queues_.recheck_offered(reason); // they are no longer runnable
+  if (x.paused.value_or(false))
+    queues_.watches().wake_all();
+}
+
+// A limit brings the backlog of a paused tenant forward task by task. To bound the work of one log entry, a task is
+// offered after all. It cannot start, and the scheduler's proposal to park it continues the work.
+void admission_control::readmit(const task_id& id, size_t& parked_for_tenants, applied_entry& out) {
+  constexpr size_t max_parked_for_tenants = 1'000;
+  auto* task = tasks_.lookup(id);
+  if (!task || task->state.status != task_status::queued)
+    return;
+  const auto before = wait_of(task->state);
+  if (before && !before.is_limit())
+    return;
+  const auto is_put_off = blocked_by_tenant(*task) && ++parked_for_tenants > max_parked_for_tenants;
+  const auto kind = is_put_off ? offer(*task) : admit(*task, out);
+  tasks_.touch(*task);
+  if (wait_of(task->state) != before)
+    report_change(kind, *task, task_status::queued, out);
+}
+
+void admission_control::settle(applied_entry& out) {
+  auto set_timer = [&](const task_id& id, const shared_limit& limit, timestamp time) {
+    auto* task = tasks_.lookup(id);
+    invariant(task != nullptr && wait_of(task->state).is_limit(), "a limit's first task is parked");
+    if (std::exchange(task->state.due, time) == time)
+      return;
+    tasks_.touch_and_report(change_kind::parked, *task, task_status::queued, out);
+    if (limit.is_rate())
+      out.rate_waits.push_back({limit.reason, time, {{}, limit.limit, limit.per}});
+  };
+  auto mark_contested = [&](const task_id& id) {
+    auto* task = tasks_.lookup(id);
+    invariant(task != nullptr, "a task that a limit offers exists");
+    const auto order = with_contested_bit(task->state.order, context_.format);
+    if (std::exchange(task->state.order, order) != order)
+      tasks_.touch_and_report(change_kind::parked, *task, task_status::queued, out);
+  };
+  auto has_paused_tenant = [&](const task_id& id) {
+    const auto* task = paused_tenants_.empty() ? nullptr : tasks_.lookup(id); // an older line can name a deleted one
+    return task != nullptr && paused_tenants_.count(task->spec->fairness_key) > 0;
+  };
+  auto park_for_tenant = [&](const task_id& id) { admit_and_report(*tasks_.lookup(id), task_status::queued, out); };
+  size_t parked_for_tenants = 0;
+  const auto older = older_ready_.take_slice();
+  for (const auto& id : older)
+    queues_.recheck(id);
+  queues_.settle({[&](const task_id& id) { readmit(id, parked_for_tenants, out); }, set_timer, mark_contested,
+                  has_paused_tenant, park_for_tenant});
+  for (const auto& id : older) // the limit may have been contested before the task joined it
+    if (const auto& task = *tasks_.lookup(id); task.state.waits_for.empty() && queues_.is_contested(*task.spec))
+      mark_contested(id);
+  queues_.watches().end_entry(out);
+  for (const auto& tenant : std::exchange(resuming_tenants_, {}))
+    if (paused_tenants_.count(tenant) == 0)
+      free_reason({wait_cause::tenant, tenant}, out);
+}
+
+limit_page admission_control::list_limits(const limits_request& x) const {
+  std::map<std::string, limit_record> found;
+  auto record_of = [&](const std::string& reason) -> limit_record& {
+    return found.try_emplace(reason, record_of_limit(reason)).first->second;
+  };
+  const auto first = x.after < x.prefix ? x.prefix : x.after + '\0';
+  for (auto table : {keys::limit_table::queues, keys::limit_table::overrides}) {
+    const auto prefix = keys::limits(context_.partition, table);
+    const auto last = keys::after_prefix(prefix + x.prefix);
+    auto i = context_.base.scan(key_space::state, std::min(prefix + first, last), last);
+    for (uint32_t count = 0; i->valid() && count <= x.limit; i->next(), ++count)
+      record_of(std::string{i->key().substr(prefix.size())});
+  }
+  for (const auto* spec : tasks_.running())
+    for (const auto& limit : shared_limits_of(*spec)) {
+      if (limit.reason < first || limit.reason.compare(0, x.prefix.size(), x.prefix) != 0)
+        continue;
+      add_stated_number(record_of(limit.reason), {limit.limit, limit.per, 0, 1});
+    }
+  for (auto i = kept_locks_.lower_bound(first); i != kept_locks_.end() && i->first.rfind(x.prefix, 0) == 0; ++i)
+    add_stated_number(record_of(i->first), {1, {}, 0, 1});
+  limit_page page;
+  page.more = found.size() > x.limit;
+  for (auto i = found.begin(); i != found.end() && page.limits.size() < x.limit; ++i) {
+    queues_.describe(i->first, i->second, x.limit == 1);
+    if (const auto kept = kept_locks_.find(i->first); x.limit == 1 && kept != kept_locks_.end())
+      set_keeper(i->second, kept->second);
+    usage_.describe(i->first, i->second);
+    page.limits.push_back(std::move(i->second));
+  }
+  return page;
+}
+
+std::vector<std::string> admission_control::parked_reasons() const {
+  std::vector<std::string> result;
+  for (const auto& [reason, count] : parked_.all())
+    result.push_back(reason);
+  return result;
+}
+
+std::vector<std::string> admission_control::free_reasons() const {
+  std::vector<std::string> result;
+  for (const auto& [key, count] : parked_.all()) {
+    const auto [cause, name] = wait_reason::from_text(key);
+    if ((cause != wait_cause::gate || gates_.count(name) == 0) &&
+        (cause != wait_cause::tenant || paused_tenants_.count(name) == 0))
+      result.push_back(key);
+  }
+  return result;
+}
+
+std::vector<std::string> admission_control::closed_gates() const {
+  std::vector<std::string> result;
+  for (const auto& [name, gate] : gates_)
+    if (gate.definition.kind != gate_kind::approval)
+      result.push_back(name);
+  return result;
+}
+
+void admission_control::set_gate(const std::string& name, const std::string* value, applied_entry& out) {
+  if (auto gate = value ? read_gate(name, *value) : gate_record{}; !gate.open) {
+    gate.history.clear();
+    gates_.insert_or_assign(name, std::move(gate));
+    return;
+  }
+  gates_.erase(name);
+  free_reason({wait_cause::gate, name}, out);
+}
+
+void admission_control::set_tenant(const std::string& fairness_key, bool paused, applied_entry& out) {
+  if (paused)
+    paused_tenants_.insert(fairness_key);
+  else if (paused_tenants_.erase(fairness_key) > 0)
+    free_reason({wait_cause::tenant, fairness_key}, out);
+}
+
+void admission_control::flush(write_batch& batch, uint64_t number) {
+  parked_order_.flush(number);
+  older_positions_.flush(batch);
+  parked_.flush(batch);
+}
+
+} // namespace overwatch

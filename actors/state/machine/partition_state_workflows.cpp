@@ -1,0 +1,109 @@
+#include "actors/state/log/command_replies.hpp"
+#include "actors/state/machine/partition_state.hpp"
+#include "actors/state/documents/rename_setting.hpp"
+#include "actors/state/values/task_template.hpp"
+#include "messages/compensation.hpp"
+#include "messages/undo_start.hpp"
+#include "messages/worker.hpp"
+
+#include <algorithm>
+#include <set>
+
+/// The workflow commands that add or cancel tasks. The scheduler orders compensations:
+/// `actors/scheduling/rollbacks.hpp`.
+namespace overwatch {
+
+command_result partition_state::run(const workflow_command& x, applied_entry& out) {
+  const auto& id = x.record.id;
+  if (workflows_.lookup(id))
+    return accepted(id, task_status::pending, true);
+  std::vector<std::string> unique_keys;
+  std::set<task_id> members;
+  for (size_t i = 0; i < x.tasks.size(); ++i) {
+    const auto& spec = *x.tasks[i].spec;
+    auto refuse = [&](const char* field, std::string message) {
+      return refused(id, {ec::conflict, "/tasks/" + std::to_string(i) + field, std::move(message)});
+    };
+    if (tasks_.lookup(spec.id))
+      return refuse("/id", "task " + to_string(spec.id) + " already exists");
+    for (const auto& parent : spec.depends_on)
+      if (!members.count(parent) && !context_.is_remote(parent) && !tasks_.lookup(parent))
+        return refuse("/depends_on", "there is no task " + to_string(parent) + ": the workflow was not stored");
+    members.insert(spec.id);
+    if (spec.unique_key.empty())
+      continue;
+    if (keys_.holder_of(spec.unique_key) || std::count(unique_keys.begin(), unique_keys.end(), spec.unique_key) > 0)
+      return refuse("/unique_key", "the unique key " + spec.unique_key + " is in use: the workflow was not stored");
+    unique_keys.push_back(spec.unique_key);
+  }
+  const auto& stored = workflows_.add(x.record, static_cast<uint32_t>(x.tasks.size()));
+  for (const auto& task : x.tasks) { // parents come first
+    lifecycle_.add_task(task, false, out);
+    settle_ended(out); // from the cache
+  }
+  workflows_.report(stored.record, out);
+  return accepted(id, task_status::pending);
+}
+
+command_result partition_state::run(const cancel_workflow_command& x, applied_entry& out) {
+  auto* workflow = workflows_.lookup(x.id);
+  if (!workflow)
+    return no_such_workflow(x.id);
+  if (workflow->unfinished == 0)
+    return refused(x.id, {ec::conflict, "/status",
+                          "workflow " + to_string(x.id) + " is " + std::string{name_of(workflow->record.status)} +
+                            "; a finished workflow cannot be cancelled"});
+  workflow->record.cancel_reason = x.reason;
+  workflows_.touch(x.id);
+  cancel_members(workflow->record, x.reason, out);
+  return accepted(x.id, task_status::cancelled);
+}
+
+void partition_state::cancel_members(const workflow_record& record, const std::string& reason, applied_entry& out) {
+  auto members = record.tasks; // which change under way
+  for (const auto& member : members)
+    if (auto* task = is_terminal(member.status) ? nullptr : tasks_.lookup(member.id))
+      if (!is_terminal(task->state.status)) {
+        if (task->spec->further.get(replaced_by)) // it is still stopping, and the workflow no longer wants its work
+          tasks_.edit_spec(*task).further.take(replaced_by);
+        lifecycle_.cancel(*task, reason, out);
+      }
+}
+
+// Idempotent: a new leader proposes it again to learn whether the task has ended.
+command_result partition_state::run(const compensate_command& x, task_entry& step, applied_entry& out) {
+  const auto of = step.spec;
+  auto* workflow = workflows_.lookup(of->workflow);
+  const auto* member = workflow != nullptr ? member_of(workflow->record, x.id) : nullptr;
+  auto undo = of->further.get(compensating_task);
+  if (member == nullptr || !undo || step.state.status != task_status::completed ||
+      workflow->record.compensation != compensation_status::running)
+    return refused(x.id, wrong_status(x.id, step.state.status, "it is not due for compensation"));
+  if (member->rollback == rollback_status::running)
+    return accepted(x.id, task_status::running, true);
+  if (member->rollback != rollback_status::none)
+    return accepted(x.id, member->rollback == rollback_status::done ? task_status::completed : task_status::failed,
+                    true);
+  constexpr uint64_t last_sequence = 0xFFF; // of the ids of one millisecond
+  const auto id = tasks_.unused_id({first_task_id_at(context_.now()).high + last_sequence, x.id.low});
+  auto spec = task_from_template(*undo->spec, id, {origin_kind::task, to_string(x.id)}, context_.now());
+  spec->workflow = of->workflow;
+  spec->depends_on = {x.id};
+  for (const auto& pair : of->context)
+    if (spec->context.size() < task_limits::list_entries)
+      spec->context.insert(pair);
+  if (context_.format >= queue_format && spec->fairness_key.empty())
+    spec->fairness_key = of->fairness_key;
+  // A worker only happens to be attached to a node, so its effects are not there.
+  const auto ran_on_node = !is_driven(step.state) && !failover_terms_of(step.state.worker);
+  if (x.runs_on_node && ran_on_node && spec->placement.node.empty() && spec->placement.labels.empty())
+    spec->placement.node = current_node_name(settings_, step.state.node, step.state.started_at);
+  spec->further.set(compensates, x.id);
+  if (context_.format >= owed_undo_format)
+    spec->further.set(precedes_restores, true);
+  auto result = lifecycle_.add_task({std::move(spec), undo->payload}, false, out);
+  workflows_.begin_compensation(x.id, result.id);
+  return accepted(x.id, task_status::running);
+}
+
+} // namespace overwatch
