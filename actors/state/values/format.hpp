@@ -60,6 +60,10 @@ inline constexpr uint32_t order_changes_format = 15; ///< a node gets only the c
 inline constexpr uint32_t lock_order_format = 15;    ///< locks go by arrival; a limit offers a task of each tenant
 inline constexpr uint32_t slices_format = 15;        ///< the dependents of one task change over several log entries
 inline constexpr uint32_t line_names_format = 16;    ///< tasks with different limits never share a line
+inline constexpr uint32_t undo_paths_format = 16;    ///< a later undo reverts only the paths of its work
+inline constexpr uint32_t child_keys_format = 16;    ///< a retry keeps the keys of children and of a workflow's tasks
+inline constexpr uint32_t run_retries_format = 16;   ///< the retries of a schedule's runs start one at a time
+inline constexpr uint32_t shared_offers_format = 16; ///< the groups under one limit share its surplus offers
 inline constexpr uint32_t newest_format = 16;
 
 inline constexpr std::string_view format_setting = "format";
