@@ -244,15 +244,20 @@ private:
 
   // Nodes with an obstacle are skipped last, because they may return meanwhile.
   void start_waiting(const std::function<task_id()>& new_id) {
-    auto busy = count({node_phase::queued, node_phase::running, node_phase::restarting});
+    const auto& locks = definition_.task.spec->resources.exclusive;
+    const auto limits_only_servers = std::count(locks.begin(), locks.end(), maintenance_lock) > 0;
+    const auto slots_of = [&](const rollout_part& x) { return limits_only_servers && node_of(x).is_edge ? 0U : 1U; };
+    size_t busy = 0;
+    for_each({node_phase::queued, node_phase::running, node_phase::restarting},
+             [&](rollout_part& x) { busy += slots_of(x); });
     auto any_ready = false;
     const auto missing = find_missing_servers();
     for_each({node_phase::waiting}, [&](rollout_part& x) {
-      const auto has_slot = definition_.parallel == 0 || busy < definition_.parallel;
+      const auto has_slot = definition_.parallel == 0 || busy < definition_.parallel || slots_of(x) == 0;
       if (any_ready && !has_slot)
         return;
       if (node_of(x).obstacle) {
-        busy += is_away(x) ? 0 : 1; // it keeps its turn while it reconnects
+        busy += is_away(x) ? 0 : slots_of(x); // it keeps its turn while it reconnects
         return;
       }
       const auto& node = node_of(x);
@@ -271,7 +276,7 @@ private:
       any_ready = true;
       if (has_slot && !x.held && (others == 0 || busy + others < definition_.parallel)) {
         start(x, new_id());
-        ++busy;
+        busy += slots_of(x);
       }
     });
     if (any_ready)

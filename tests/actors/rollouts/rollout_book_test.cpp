@@ -113,6 +113,14 @@ TEST_F(RolloutBookTest, OnlyServersTakeTheMaintenanceLock) {
   EXPECT_TRUE(state->find(tasks.at("b").back())->spec.resources.exclusive.empty());
 }
 
+TEST_F(RolloutBookTest, MaintenanceLimitsOnlyServers) {
+  fleet["b"].is_edge = fleet["c"].is_edge = false;
+  definition.task = test::task(0, [](task_spec& x) { x.resources.exclusive = {std::string{maintenance_lock}}; });
+  definition.parallel = 1;
+  create();
+  EXPECT_EQ(statuses(), "running: queued queued waiting");
+}
+
 TEST_F(RolloutBookTest, ANodeWithAnUnreadableRecordFailsInsteadOfRunningAgain) {
   create();
   ASSERT_TRUE(begin("a"));
