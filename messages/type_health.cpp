@@ -10,6 +10,10 @@ void add_type_health(type_health_reply& all, type_health_reply&& one) {
   for (const auto& [task_type, task] : added.unsettled)
     if (auto& newest = all.unsettled[task_type]; task.time > newest.time)
       newest = task;
+  all.workflows.insert(all.workflows.end(), added.workflows.begin(), added.workflows.end());
+  all.more_workflows += added.more_workflows;
+  all.owed.insert(all.owed.end(), added.owed.begin(), added.owed.end());
+  all.more_owed += added.more_owed;
   const auto is_before = [](const type_health& a, const type_health& b) { return a.task_type < b.task_type; };
   for (auto& from : added.types) {
     const auto to = std::lower_bound(all.types.begin(), all.types.end(), from, is_before);

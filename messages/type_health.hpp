@@ -20,10 +20,12 @@ struct type_health_request {
   static constexpr bool only_reads = true;
   static constexpr uint32_t since_protocol = held_protocol;
   consistency level = consistency::current;
+  /// Asks for `type_health_reply::owed` too: of this workflow, or of all tasks if the id is nil. Since 0.8.0.
+  std::optional<task_id> owed_by{};
 };
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, type_health_request& x) {
-  return in_envelope(f, {}, x.level);
+  return in_envelope(f, {2, 1}, x.level, x.owed_by);
 }
 
 struct type_health {
@@ -43,19 +45,59 @@ typename Inspector::result_type inspect(Inspector& f, type_health& x) {
 struct unsettled_task {
   task_id id;
   timestamp time;
+  std::string reason{}; ///< of a restore that is owed or should be checked
 };
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, unsettled_task& x) {
-  return in_envelope(f, {}, x.id, x.time);
+  return in_envelope(f, {2, 1}, x.id, x.time, x.reason);
+}
+
+/// A restore or a compensation that a task owes, or a restore that has run and should be checked.
+struct open_undo {
+  task_id task;
+  std::string name{}; ///< of the task
+  std::string task_type{};
+  task_id workflow{}; ///< nil: none
+  bool is_compensation = false;
+  std::string node{}; ///< empty: on no particular node
+  std::string reason{};
+  std::optional<timestamp> restored_at{}; ///< none: it is owed
+};
+template <class Inspector>
+typename Inspector::result_type inspect(Inspector& f, open_undo& x) {
+  return in_envelope(f, {}, x.task, x.name, x.task_type, x.workflow, x.is_compensation, x.node, x.reason,
+                     x.restored_at);
+}
+
+/// For how long a task counts as unsettled if it owes no restore or compensation.
+inline constexpr std::chrono::hours unsettled_counts_for{1};
+
+inline constexpr size_t max_unsettled_workflows = 100;
+inline constexpr size_t max_unsettled_nodes = 20;
+inline constexpr size_t max_listed_undos = 10'000;
+
+/// A workflow with at least one `open_undo`.
+struct unsettled_workflow {
+  open_undo first;                  ///< an owed one, if there is any
+  uint64_t owed = 0;                ///< the number of its owed undos
+  std::vector<std::string> nodes{}; ///< of its open undos; at most `max_unsettled_nodes`
+};
+template <class Inspector>
+typename Inspector::result_type inspect(Inspector& f, unsettled_workflow& x) {
+  return in_envelope(f, {}, x.first, x.owed, x.nodes);
 }
 
 struct type_health_reply {
   std::vector<type_health> types;                    ///< by name
   std::map<std::string, unsettled_task> unsettled{}; ///< by type, each of which is in `types`
+  std::vector<unsettled_workflow> workflows{};       ///< at most `max_unsettled_workflows`, with the lowest ids
+  uint64_t more_workflows = 0;                       ///< that are not in `workflows`
+  std::vector<open_undo> owed{};                     ///< if requested; at most `max_listed_undos` of each partition
+  uint64_t more_owed = 0;                            ///< that are not in `owed`
 };
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, type_health_reply& x) {
-  return in_envelope(f, {2, 1}, x.types, x.unsettled);
+  return in_envelope(f, {3, 1}, x.types, x.unsettled, x.workflows, x.more_workflows, x.owed, x.more_owed);
 }
 
 /// Adds the types of another partition.

@@ -266,9 +266,18 @@ void edge_agent_state::roll_back(const task_id& repair) {
     --rollbacks_;
     settle();
   };
-  self_->request(options_.snapshotter, local_restore_timeout, restore_request{repair})
-    .then([ended](const restore_reply& x) { ended(x.error); },
-          [ended](const caf::error& why) { ended(describe(why)); });
+  const auto failed = [ended](const caf::error& why) { ended(describe(why)); };
+  const auto decided = [this, repair, ended, failed](const undo_reply& x) {
+    if (x.verdict && x.verdict->outcome == undo_outcome::refused)
+      ended({ec::conflict, {}, x.verdict->reason});
+    else if (x.verdict || x.restored.error)
+      ended(x.restored.error);
+    else // there is no record of its paths
+      self_->request(options_.snapshotter, local_restore_timeout, restore_request{repair})
+        .then([ended](const restore_reply& y) { ended(y.error); }, failed);
+  };
+  self_->request(options_.snapshotter, local_restore_timeout, undo_request{repair, undo_cause::repair})
+    .then(decided, failed);
 }
 
 // -- monitors ------------------------------------------------------------------

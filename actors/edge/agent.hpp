@@ -89,7 +89,7 @@ private:
   // The connection.
   void welcome(const edge_welcome& x);
   void obey(edge_orders& x);
-  void call(const snapshot_call& x);
+  void call(const snapshot_call& x, const undo_request& undo);
   void send(const edge_report& x);
   void send_inventory();
   void send_outbox();

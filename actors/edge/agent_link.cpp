@@ -154,7 +154,7 @@ void edge_agent_state::send(const edge_report& x) {
 void edge_agent_state::send_inventory() {
   auto inventory = std::make_shared<edge_inventory>(options_.inventory);
   inventory->held = attempts_->assigned();
-  inventory->lists_later_changes = static_cast<bool>(options_.snapshotter);
+  inventory->lists_later_changes = inventory->records_paths = static_cast<bool>(options_.snapshotter);
   edge_report report;
   report.inventory = std::move(inventory);
   send(report);
@@ -235,7 +235,7 @@ void edge_agent_state::obey(edge_orders& x) {
   for (const auto& one : x.calls) {
     if (one.action == snapshot_action::ping)
       attempts_->hear_from(x.partition);
-    call(one);
+    call(one, x.undo ? *x.undo : undo_request{one.id});
   }
   for (const auto& one : x.releases)
     if (options_.snapshotter)
@@ -243,7 +243,7 @@ void edge_agent_state::obey(edge_orders& x) {
 }
 
 // The cluster would drop the snapshots of tasks that it does not know yet.
-void edge_agent_state::call(const snapshot_call& x) {
+void edge_agent_state::call(const snapshot_call& x, const undo_request& undo) {
   auto answer = [this, number = x.number, connection = link_.number](failure error, std::string body) {
     edge_report report;
     report.answers.push_back({number, std::move(error), std::move(body)});
@@ -259,6 +259,9 @@ void edge_agent_state::call(const snapshot_call& x) {
   } else if (x.action == snapshot_action::list_later_changes) {
     self_->request(options_.snapshotter, snapshot_call_timeout, later_changes_request{x.id})
       .then([answer](const later_changes_reply& reply) { answer({}, encode(reply)); }, failed);
+  } else if (x.action == snapshot_action::undo) {
+    self_->request(options_.snapshotter, snapshot_call_timeout, undo)
+      .then([answer](const undo_reply& reply) { answer({}, encode(reply)); }, failed);
   } else {
     auto listed = [answer, own = attempts_->own_tasks()](stored_snapshots& all) {
       auto is_own = [&](const auto& one) { return std::find(own.begin(), own.end(), one.id) != own.end(); };

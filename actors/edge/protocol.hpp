@@ -114,10 +114,11 @@ struct edge_inventory {
   uint64_t memory_mb = 0;
   std::vector<edge_attempt> held{};
   bool lists_later_changes = false; ///< it knows `snapshot_action::list_later_changes`
+  bool records_paths = false;       ///< it knows `snapshot_action::undo`
 };
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, edge_inventory& x) {
-  return f(x.task_types, x.hooked_types, x.slots, x.cpus, x.memory_mb, x.held, x.lists_later_changes);
+  return f(x.task_types, x.hooked_types, x.slots, x.cpus, x.memory_mb, x.held, x.lists_later_changes, x.records_paths);
 }
 
 /// Output of assigned attempts of one partition, or the outcome of one.
@@ -154,6 +155,7 @@ enum class snapshot_action : uint8_t {
   list,
   ping, ///< answered at once: the scheduler of `edge_orders::partition` has the node's offer
   list_later_changes,
+  undo, ///< its request is in `edge_orders::undo`
 };
 
 /// A request to the node's snapshotter.
@@ -170,7 +172,7 @@ typename Inspector::result_type inspect(Inspector& f, snapshot_call& x) {
 struct snapshot_answer {
   uint64_t number = 0;
   failure error;
-  std::string body; ///< a `restore_reply`, `stored_snapshots` or `later_changes_reply`
+  std::string body; ///< a `restore_reply`, `stored_snapshots`, `later_changes_reply` or `undo_reply`
 };
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, snapshot_answer& x) {
@@ -229,10 +231,12 @@ struct edge_orders {
   std::shared_ptr<const watch_orders> monitors;
   std::vector<snapshot_call> calls;
   std::vector<release_snapshot> releases;
+  std::shared_ptr<const undo_request> undo; ///< of the only call
 };
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, edge_orders& x) {
-  return f(x.acknowledged, x.partition, x.attempts, x.stops, x.deadlines, x.charter, x.monitors, x.calls, x.releases);
+  return f(x.acknowledged, x.partition, x.attempts, x.stops, x.deadlines, x.charter, x.monitors, x.calls, x.releases,
+           x.undo);
 }
 
 } // namespace overwatch

@@ -28,6 +28,16 @@ void sanitize_answer(stored_snapshots& x) { x.tasks.resize(std::min(x.tasks.size
 
 void sanitize_answer(later_changes_reply& x) { x.tasks.resize(std::min(x.tasks.size(), max_listed_snapshots)); }
 
+void sanitize_answer(undo_reply& x) {
+  sanitize_answer(x.restored);
+  if (!x.verdict)
+    return;
+  if (x.verdict->outcome > undo_outcome::superseded)
+    x.verdict->outcome = undo_outcome::refused;
+  x.verdict->reason = std::string{front_bytes(x.verdict->reason, task_limits::message_bytes)};
+  x.verdict->later_tasks.resize(std::min(x.verdict->later_tasks.size(), max_later_changes));
+}
+
 } // namespace
 
 void edge_session_state::set_up(caf::event_based_actor* self, edge_session_options options) {
@@ -342,7 +352,7 @@ workers_reply edge_session_state::workers() const {
 }
 
 template <class Reply>
-caf::result<Reply> edge_session_state::call(snapshot_action action, const task_id& id) {
+caf::result<Reply> edge_session_state::call(snapshot_action action, const task_id& id, edge_orders orders) {
   if (calls_.size() >= max_snapshot_calls)
     return make_error(ec::overloaded, "edge node " + options_.node + " does not answer");
   auto promise = self_->make_response_promise<Reply>();
@@ -354,7 +364,6 @@ caf::result<Reply> edge_session_state::call(snapshot_action action, const task_i
       promise.deliver(make_error(ec::internal, answer.error.message.substr(0, task_limits::message_bytes)));
     }
   };
-  edge_orders orders;
   orders.calls.push_back({last_call_, action, id});
   send(orders);
   return promise;
@@ -369,9 +378,18 @@ caf::result<restore_reply> edge_session_state::restore(const restore_request& x)
 }
 
 caf::result<later_changes_reply> edge_session_state::list_later_changes(const later_changes_request& x) {
-  if (!inventory_ || !inventory_->lists_later_changes)
+  if (!inventory_ || !inventory_->lists_later_changes || restored_.count(x.id) > 0)
     return later_changes_reply{};
   return call<later_changes_reply>(snapshot_action::list_later_changes, x.id);
+}
+
+// If the node has restored the files itself, the `restore_request` that follows gets that result.
+caf::result<undo_reply> edge_session_state::undo(const undo_request& x) {
+  if (!inventory_ || !inventory_->records_paths || restored_.count(x.id) > 0)
+    return undo_reply{};
+  edge_orders orders;
+  orders.undo = std::make_shared<const undo_request>(x);
+  return call<undo_reply>(snapshot_action::undo, x.id, std::move(orders));
 }
 
 caf::result<stored_snapshots> edge_session_state::list_snapshots() {
@@ -429,6 +447,7 @@ caf::behavior edge_session(caf::stateful_actor<edge_session_state>* self, edge_s
     // As a snapshotter.
     [&state](const restore_request& x) { return state.restore(x); },
     [&state](const later_changes_request& x) { return state.list_later_changes(x); },
+    [&state](const undo_request& x) { return state.undo(x); },
     [&state](const stored_snapshots_request&) { return state.list_snapshots(); },
     [&state](const release_snapshot& x) {
       edge_orders orders;

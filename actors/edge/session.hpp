@@ -77,6 +77,7 @@ public:
   workers_reply workers() const;
   caf::result<restore_reply> restore(const restore_request& x);
   caf::result<later_changes_reply> list_later_changes(const later_changes_request& x);
+  caf::result<undo_reply> undo(const undo_request& x);
   caf::result<stored_snapshots> list_snapshots();
 
   // Timers.
@@ -107,7 +108,7 @@ private:
   void pass_progress(progress_batch x);
   void tick_soon();
   template <class Reply>
-  caf::result<Reply> call(snapshot_action action, const task_id& id);
+  caf::result<Reply> call(snapshot_action action, const task_id& id, edge_orders orders = {});
 
   // The node's outbox.
   sanitize_terms terms_of(std::chrono::seconds shift) const;

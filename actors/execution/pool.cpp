@@ -3,6 +3,7 @@
 #include "actors/execution/worker.hpp"
 #include "actors/seams/actor_list.hpp"
 #include "actors/state/values/keys.hpp"
+#include "messages/compensation.hpp"
 
 #include <caf/event_based_actor.hpp>
 #include <caf/typed_response_promise.hpp>
@@ -20,6 +21,10 @@ constexpr auto capture_timeout = std::chrono::seconds{7200}; // above the snapsh
 pool_state::~pool_state() {
   for (auto& [id, x] : running_)
     x.stop()->request(cancellation::cause::shutdown);
+  for (auto& [attempt, traits] : recorded_) {
+    traits.has_stopped = false;
+    caf::anon_send(options_.snapshotter, attempt_end{attempt.id, attempt.fence.attempt, traits});
+  }
   if (options_.places)
     options_.places->leave(member_);
 }
@@ -139,7 +144,7 @@ std::optional<assignment> pool_state::next_to_start() {
       break;
     ++slots_taken_;
     auto what = waiting_.pop();
-    if (!captures(*what.task.spec))
+    if (!involves_snapshotter(*what.task.spec))
       return what;
     begin_capture(std::move(what));
   }
@@ -226,10 +231,36 @@ bool pool_state::captures(const task_spec& spec) const {
   return !spec.snapshot.files.empty() || options_.handler.options.hooks.snapshot != nullptr;
 }
 
+bool pool_state::involves_snapshotter(const task_spec& spec) const {
+  return captures(spec) || (options_.snapshotter && spec.further.get(records_paths));
+}
+
+// What a workflow's user does after the task's end must not count as its work, so that outcome waits for the record. An
+// attached worker whose attempt is lost here may go on through another node.
+void pool_state::report_end(unsettled_outcomes::entry& x) {
+  const attempt_name attempt{x.outcome.id, x.outcome.fence};
+  auto recorded = recorded_.extract(attempt);
+  if (!recorded)
+    return;
+  auto& traits = recorded.mapped();
+  traits.has_stopped = !options_.make_worker || x.outcome.kind != violation::lost;
+  x.waits_for_record = !traits.workflow.is_nil();
+  const auto go_on = [this, attempt] {
+    outcomes_.changes_recorded(attempt);
+    send_outcomes();
+  };
+  self_->request(options_.snapshotter, capture_timeout, attempt_end{attempt.id, attempt.fence.attempt, traits})
+    .then([go_on](bool) { go_on(); }, [go_on](const caf::error&) { go_on(); });
+}
+
 void pool_state::begin_capture(assignment&& what) {
   const auto id = what.task.spec->id;
   const auto fence = what.fence;
-  capture_request request{id, fence.attempt, what.task.spec->snapshot.files, what.task};
+  const auto& spec = *what.task.spec;
+  capture_request request{id, fence.attempt, spec.snapshot.files, what.task, !captures(spec)};
+  recorded_[{id, fence}] = {spec.further.get(records_paths) ? spec.workflow : task_id{},
+                            has_compensating_task(spec) || spec.further.get(compensates).has_value(),
+                            spec.origin.kind == origin_kind::alert};
   capturing_[id] = {std::move(what), cancellation::cause::none};
   self_->request(options_.snapshotter, capture_timeout, std::move(request))
     .then([this, id, fence](const capture_reply& reply) { captured(id, fence, reply.error, reply.retryable); },

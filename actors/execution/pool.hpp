@@ -123,6 +123,8 @@ private:
   std::optional<assignment> next_to_start();
   void dismiss(std::map<uint64_t, worker_entry>::iterator worker);
   bool captures(const task_spec& spec) const;
+  bool involves_snapshotter(const task_spec& spec) const;
+  void report_end(unsettled_outcomes::entry& x);
   void begin_capture(assignment&& what);
   void captured(const task_id& id, const fencing_token& fence, const failure& error, bool retryable);
   static attempt_outcome never_began(const assignment& what, outcome how);
@@ -159,6 +161,7 @@ private:
   std::vector<uint64_t> idle_;
   uint64_t next_worker_ = 1;
   std::unordered_map<task_id, capture> capturing_;
+  attempt_map<attempt_traits> recorded_; // from the request for a capture until the snapshotter is told of the end
   waiting_attempts waiting_;
   bool must_ask_ = false;    // for some of them whether they may begin
   uint32_t slots_taken_ = 0; // by what is captured and runs, and by those of `waiting_` that have one

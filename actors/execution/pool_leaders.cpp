@@ -129,7 +129,10 @@ unsettled_outcomes::entry& pool_state::conclude(attempt_outcome&& x, uint64_t wo
   leases_.erase({x.id, x.fence});
   if (worker)
     ++workers_.at(worker).unsettled;
-  return outcomes_.add(std::move(x), self_->clock().now(), worker);
+  auto& ended = outcomes_.add(std::move(x), self_->clock().now(), worker);
+  if (!recorded_.empty())
+    report_end(ended);
+  return ended;
 }
 
 void pool_state::send_outcomes() {

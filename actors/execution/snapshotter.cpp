@@ -156,6 +156,51 @@ restore_reply run_restore(file_snapshots& files, const restore_request& x, const
   return reply;
 }
 
+undo_verdict verdict_of(const undo_decision& x) {
+  undo_verdict result{x.outcome};
+  for (const auto& name : x.captures)
+    if (const auto capture = parse_name({name, {}}))
+      result.later_tasks.push_back(capture->id);
+  const auto task = result.later_tasks.empty() ? "another task" : "task " + to_string(result.later_tasks.front());
+  const auto path = "'" + x.path + "'";
+  if (x.outcome == undo_outcome::superseded) {
+    result.reason = "nothing is left to undo, because " + task + " has rewritten its files";
+    return result;
+  }
+  result.later_tasks.clear();
+  if (x.conflict == undo_conflict::task_changed_path)
+    result.reason = task + " has changed " + path + " since";
+  else if (x.conflict == undo_conflict::task_changed_scope)
+    result.reason = task + ", whose snapshot includes " + path + ", has changed other files since";
+  else if (x.conflict == undo_conflict::other_changed_path)
+    result.reason = "something without a snapshot has changed " + path + " since";
+  if (x.outcome == undo_outcome::refused)
+    result.reason += ", so nothing was restored";
+  else if (x.conflict == undo_conflict::task_changed_scope)
+    result.reason += "; check that they fit the restored ones";
+  else if (x.conflict == undo_conflict::other_changed_path)
+    result.reason += ", so the whole scope was restored; check what that has erased";
+  return result;
+}
+
+undo_reply run_undo(file_snapshots& files, const undo_request& x, const snapshotter_options& options,
+                    const stop_check& stop) {
+  const auto all = captures_of(files, x.id);
+  if (all.empty())
+    return {};
+  const auto is_compensated = [&x](const std::string& name) {
+    const auto other = parse_name({name, {}});
+    return other && std::find(x.compensated.begin(), x.compensated.end(), other->id) != x.compensated.end();
+  };
+  const auto [decision, restored] = files.undo(all.back().name, x.cause, is_compensated, stop);
+  undo_reply reply{{}, {restored.error, restored.found, restored.counts}};
+  if (decision)
+    reply.verdict = verdict_of(*decision);
+  if (!restored.error && restored.hook_state)
+    reply.restored.error = restore_hook_state(*restored.hook_state, options);
+  return reply;
+}
+
 void run_release(file_snapshots& files, const release_snapshot& x, timestamp time) {
   for (const auto& y : captures_of(files, x.id)) {
     auto kept = x.keep_until && *x.keep_until > time;
@@ -244,6 +289,7 @@ void snapshotter_state::set_up(pointer self, std::shared_ptr<file_snapshots> fil
     files->remove_leftovers();
   };
   add({lane::brief, false, {}, std::make_shared<std::atomic<bool>>(false), std::move(operation)});
+  record({}, [files = files_] { files->end_all_attempts(); });
   // Nothing expires at the start: a restore may have become owed while the node was away.
   watch_clock_.look(options_->clock(), self_->clock().now());
   self_->delayed_send(self_, options_->expiry_interval, caf::tick_atom::value);
@@ -273,7 +319,7 @@ caf::result<Reply> snapshotter_state::ask(lane where, bool is_capture, const tas
 }
 
 void snapshotter_state::add(entry&& x) {
-  if (waiting_.size() >= options_->max_waiting) {
+  if (waiting_.size() >= options_->max_waiting && x.where != lane::recording) { // slots limit those
     if (x.what->refuse)
       x.what->refuse(
         {ec::overloaded, "", "too many snapshot operations are pending on this node; try again in a second"});
@@ -283,18 +329,25 @@ void snapshotter_state::add(entry&& x) {
   start_waiting();
 }
 
+void snapshotter_state::record(const task_id& id, std::function<void()> run) {
+  auto operation = std::make_shared<snapshot_operation>();
+  operation->run = std::move(run);
+  add({lane::recording, false, id, std::make_shared<std::atomic<bool>>(false), std::move(operation)});
+}
+
 /// Starts what may run: in order, but an operation whose task or lane is busy lets others pass.
 void snapshotter_state::start_waiting() {
   std::set<task_id> busy;
-  std::map<lane, size_t> left{{lane::copying, options_->max_copying}, {lane::brief, 1}};
+  std::map<lane, size_t> left{{lane::copying, options_->max_copying}, {lane::brief, 1}, {lane::recording, 1}};
   for (const auto& [number, x] : running_) {
     busy.insert(x.id);
     --left[x.where];
   }
   busy.erase(task_id{}); // of no task
-  for (size_t i = 0; i < waiting_.size() && left[lane::copying] + left[lane::brief] > 0;) {
+  for (size_t i = 0; i < waiting_.size() && left[lane::copying] + left[lane::brief] + left[lane::recording] > 0;) {
     auto& next = waiting_[i];
-    auto is_free = busy.count(next.id) == 0 && left[next.where] > 0;
+    auto is_free =
+      busy.count(next.id) == 0 && left[next.where] > 0 && (next.where != lane::copying || left[lane::recording] > 0);
     if (!next.id.is_nil())
       busy.insert(next.id); // what comes later for this task waits in any case
     if (!is_free) {
@@ -332,6 +385,17 @@ void snapshotter_state::finish(uint64_t number, const failure& late) {
 // -- messages ------------------------------------------------------------------
 
 caf::result<capture_reply> snapshotter_state::capture(const capture_request& x) {
+  const auto& spec = x.task.spec;
+  const auto begin = [files = files_, name = name_of(x.id, x.attempt), spec] {
+    files->begin_attempt(name, spec->workflow);
+  };
+  if (x.only_begins)
+    return ask<capture_reply>(lane::recording, true, x.id, [begin](const stop_check&, failure&) {
+      begin();
+      return capture_reply{};
+    });
+  if (spec && spec->further.get(records_paths))
+    record(x.id, begin);
   return ask<capture_reply>(lane::copying, true, x.id,
                             [x, files = files_, options = options_](const stop_check& stop, failure&) {
                               return run_capture(*files, x, *options, stop);
@@ -354,6 +418,20 @@ caf::result<restore_reply> snapshotter_state::restore(const restore_request& x) 
                             [x, files = files_, options = options_](const stop_check& stop, failure&) {
                               return run_restore(*files, x, *options, stop);
                             });
+}
+
+caf::result<undo_reply> snapshotter_state::undo(const undo_request& x) {
+  return ask<undo_reply>(lane::copying, false, x.id,
+                         [x, files = files_, options = options_](const stop_check& stop, failure&) {
+                           return run_undo(*files, x, *options, stop);
+                         });
+}
+
+caf::result<bool> snapshotter_state::end_attempt(const attempt_end& x) {
+  return ask<bool>(lane::recording, false, x.id, [x, files = files_](const stop_check&, failure&) {
+    files->end_attempt(name_of(x.id, x.attempt), x.traits);
+    return true;
+  });
 }
 
 void snapshotter_state::release(const release_snapshot& x) {
@@ -433,6 +511,8 @@ snapshotter_actor::behavior_type snapshotter(snapshotter_state::pointer self, st
     [=](const stored_snapshots_request&) { return self->state.list(); },
     [=](const snapshots_since_request&) { return self->state.since(); },
     [=](const later_changes_request& x) { return self->state.list_later_changes(x); },
+    [=](const attempt_end& x) { return self->state.end_attempt(x); },
+    [=](const undo_request& x) { return self->state.undo(x); },
     [=](caf::update_atom, bool is_connected) { self->state.set_connected(is_connected); },
     [=](caf::tick_atom) { self->state.tick(); },
   };

@@ -27,7 +27,8 @@ struct snapshot_operation {
 };
 
 /// Coordinates the operations and blocks nowhere: captures and restores run on a few threads, what is short (release,
-/// describe, list) on one more; two operations on one task never run at the same time.
+/// describe, list) on one more; two operations on one task never run at the same time. The beginnings and ends of
+/// attempts are recorded in their order on a further thread, and no later capture or restore passes them.
 ///
 /// Owns its copying actors. One that does not come back in time keeps its thread, but loses its place: it is told to
 /// stop, which it does before it touches the next entry.
@@ -45,6 +46,8 @@ public:
   caf::result<capture_reply> capture(const capture_request& x);
   void stop(const stop_capture& x);
   caf::result<restore_reply> restore(const restore_request& x);
+  caf::result<undo_reply> undo(const undo_request& x);
+  caf::result<bool> end_attempt(const attempt_end& x);
   void release(const release_snapshot& x);
   caf::result<snapshot_files> describe_files(const describe_snapshot& x);
   caf::result<stored_snapshots> list();
@@ -54,7 +57,7 @@ public:
   void tick();
 
 private:
-  enum class lane : uint8_t { copying, brief };
+  enum class lane : uint8_t { copying, brief, recording };
 
   struct entry {
     lane where = lane::copying;
@@ -67,6 +70,7 @@ private:
   template <class Reply, class Run>
   caf::result<Reply> ask(lane where, bool is_capture, const task_id& id, Run run);
   void add(entry&& x);
+  void record(const task_id& id, std::function<void()> run);
   void start_waiting();
   void start(entry&& x);
   void finish(uint64_t number, const failure& late);

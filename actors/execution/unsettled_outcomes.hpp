@@ -21,6 +21,7 @@ public:
     uint64_t worker = 0;                       ///< that waits for the confirmation; 0: none
     bool waits_for_output = false;             ///< it is not sent before `output_stored`
     std::vector<output_command> last_output{}; ///< is sent with the outcome
+    bool waits_for_record = false;             ///< it is not sent before `changes_recorded`
   };
 
   /// Keeps and queues the outcome. The reference is valid until it is settled.
@@ -37,6 +38,12 @@ public:
       i->second.sent_at = now;
       queued_[i->second.outcome.partition].push_back(name);
     }
+  }
+
+  /// Queues the outcome that waited until the snapshotter had recorded its attempt's changes.
+  void changes_recorded(const attempt_name& name) {
+    if (auto i = entries_.find(name); i != entries_.end() && std::exchange(i->second.waits_for_record, false))
+      queued_[i->second.outcome.partition].push_back(name);
   }
 
   void queue_all(partition_id partition) {
@@ -61,7 +68,8 @@ public:
     for (const auto& [partition, names] : std::exchange(queued_, {})) {
       auto& batch = batches[partition];
       for (const auto& name : names)
-        if (auto i = entries_.find(name); i != entries_.end() && !i->second.waits_for_output) {
+        if (auto i = entries_.find(name);
+            i != entries_.end() && !i->second.waits_for_output && !i->second.waits_for_record) {
           batch.ended.outcomes.push_back(i->second.outcome);
           batch.chunks.insert(batch.chunks.end(), i->second.last_output.begin(), i->second.last_output.end());
         }

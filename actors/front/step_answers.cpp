@@ -7,6 +7,7 @@
 #include "actors/state/values/wrong_clock.hpp"
 #include "messages/front_bytes.hpp"
 #include "messages/retry.hpp"
+#include "messages/snapshot_scope.hpp"
 #include "messages/task_spread.hpp"
 
 #include <algorithm>
@@ -23,7 +24,7 @@ failure check_worker_child(const task_spec& x, const access_limits& limits, cons
   if (limits.task_types.empty() && handled.count(x.task_type) > 0)
     return {ec::invalid, "/task_type",
             "tasks of type " + x.task_type + " run inside the nodes: to submit one, the worker's key must list it"};
-  if (!x.snapshot.keys.empty() || !x.snapshot.files.empty())
+  if (has_snapshot_scope(x))
     return {ec::invalid, "/snapshot", "a key with the role worker cannot submit a snapshot scope: omit this field"};
   return {};
 }

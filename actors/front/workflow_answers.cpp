@@ -5,6 +5,7 @@
 #include "actors/state/values/workflow_order.hpp"
 #include "actors/state/values/wrong_clock.hpp"
 #include "messages/compensation.hpp"
+#include "messages/snapshot_scope.hpp"
 
 #include <algorithm>
 
@@ -122,8 +123,7 @@ void workflow_answers::store(submit_workflow_request& x, caf::typed_response_pro
     spec->depends_on.reserve(spec->depends_on.size() + member.depends_on.size());
     for (const auto& parent : member.depends_on)
       spec->depends_on.push_back(ids.at(parent));
-    auto has_scope = !spec->snapshot.files.empty() || !spec->snapshot.keys.empty();
-    if (x.compensate && has_scope && spec->keep_snapshot.count() == 0 && !has_compensating_task(*spec))
+    if (x.compensate && has_snapshot_scope(*spec) && spec->keep_snapshot.count() == 0 && !has_compensating_task(*spec))
       spec->keep_snapshot = gateway_.options.keep_for_compensation;
     ids[member.name] = spec->id;
     record.tasks.push_back(

@@ -838,15 +838,18 @@ void health_manager_state::look() {
     waiting_.erase(first, last);
   }
   // Before the entry, which may start the next repair: a rollback is refused while a task runs in its scope.
-  for (const auto& id : entry_.rollbacks)
-    self_
-      ->request(scheduler_, options_.request_timeout,
-                rollback_request{id, "health_manager", "the repair did not resolve the alert"})
-      .then([](const task_record&) {},
-            [id](const caf::error& why) {
-              log_line(severity::warning, "health_manager", "cannot roll back a repair",
-                       {{"task", to_string(id)}, {"reason", describe(why).message}});
-            });
+  for (const auto& id : entry_.rollbacks) {
+    const auto warn = [id](const failure& why) {
+      if (why)
+        log_line(severity::warning, "health_manager", "cannot roll back a repair",
+                 {{"task", to_string(id)}, {"reason", why.message}});
+    };
+    const rollback_command undo{id, rollback_status::running, "the repair did not resolve the alert",
+                                format_ >= undo_paths_format};
+    self_->request(scheduler_, options_.request_timeout, propose_request{{undo}})
+      .then([warn](const propose_reply& x) { warn(x.results.front().error); },
+            [warn](const caf::error& why) { warn(describe(why)); });
+  }
   write();
 }
 

@@ -202,7 +202,15 @@ struct capture_request {
   task_id id;
   uint32_t attempt = 0;
   std::vector<std::string> files;
-  submission task; ///< for the hooks of its type
+  submission task;          ///< for the hooks of its type, and for `records_paths`
+  bool only_begins = false; ///< it has `records_paths`, but nothing to capture
+};
+
+/// Follows each `capture_request` when its attempt has ended. The reply tells that its changes are recorded.
+struct attempt_end {
+  task_id id;
+  uint32_t attempt = 0;
+  attempt_traits traits;
 };
 
 struct capture_reply {
@@ -226,6 +234,7 @@ using snapshotter_actor =
                    caf::replies_to<stored_snapshots_request>::with<stored_snapshots>,
                    caf::replies_to<snapshots_since_request>::with<snapshots_since>,
                    caf::replies_to<later_changes_request>::with<later_changes_reply>,
+                   caf::replies_to<attempt_end>::with<bool>, caf::replies_to<undo_request>::with<undo_reply>,
                    // Whether this node reaches a leader, which may have begun a restore that it does not know of.
                    caf::reacts_to<caf::update_atom, bool>,
                    // Internal: drop captures that were kept for long enough.
@@ -358,6 +367,7 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::leader_in_sight)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::work)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::pool_slots)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::capture_request)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::attempt_end)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::capture_reply)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::stop_capture)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::pool_status)

@@ -473,8 +473,26 @@ typename Inspector::result_type inspect(Inspector& f, release_snapshot& x) {
   return f(x.id, x.keep_until);
 }
 
-/// The `keep_until` of a capture that is needed until a further release; in the year 2200.
-inline constexpr timestamp until_released{std::chrono::hours{24 * 365 * 230}};
+/// Restores the paths that the task's work has changed; see `file_snapshots::undo`. Between nodes only from
+/// `undo_paths_format` on.
+struct undo_request {
+  task_id id;
+  undo_cause cause = undo_cause::failure;
+  std::vector<task_id> compensated{}; ///< later tasks that a compensating task has reverted, and compensating tasks
+};
+template <class Inspector>
+typename Inspector::result_type inspect(Inspector& f, undo_request& x) {
+  return in_envelope(f, {}, x.id, x.cause, x.compensated);
+}
+
+struct undo_reply {
+  std::optional<undo_verdict> verdict{}; ///< none without an error: the node has no record, and has done nothing
+  restore_reply restored{};
+};
+template <class Inspector>
+typename Inspector::result_type inspect(Inspector& f, undo_reply& x) {
+  return in_envelope(f, {}, x.verdict, x.restored);
+}
 
 /// Between nodes only to a server, and from `owed_undo_format` on.
 struct snapshots_since_request {};

@@ -229,7 +229,8 @@ struct role_report {
   std::vector<std::shared_ptr<const workflow_record>> workflows; ///< that are being compensated
   clock_record clock;
   std::vector<blocking_class> blocking_classes;
-  bool has_work_left = false; ///< see `applied_entry`
+  bool has_work_left = false;             ///< see `applied_entry`
+  std::vector<task_record> later_undos{}; ///< tasks whose undos wait for a node, or for the rollback of later tasks
 };
 
 /// To the scheduler: what the nodes of the cluster know, when that changes.

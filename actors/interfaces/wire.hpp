@@ -41,7 +41,7 @@ namespace overwatch {
 /// 11: the requests of version 0.5.0, likewise.
 /// 12: the requests of version 0.6.0, likewise; `hello::contents`; `bounded_offer`.
 /// 13: the requests of version 0.7.0, likewise; `hello::is_stopping`.
-/// 14: `departure_request`.
+/// 14: `departure_request`; `undo_request`.
 inline constexpr uint32_t protocol_version = 14;
 inline constexpr uint32_t contents_protocol = 12;
 inline constexpr uint32_t concurrency_protocol = 12;
@@ -285,6 +285,8 @@ OVERWATCH_MESSAGE(overwatch_nodes, overwatch::snapshots_since)
 OVERWATCH_MESSAGE(overwatch_nodes, overwatch::later_changes_request)
 OVERWATCH_MESSAGE(overwatch_nodes, overwatch::later_changes_reply)
 OVERWATCH_MESSAGE(overwatch_nodes, overwatch::departure_request)
+OVERWATCH_MESSAGE(overwatch_nodes, overwatch::undo_request)
+OVERWATCH_MESSAGE(overwatch_nodes, overwatch::undo_reply)
 CAF_END_TYPE_ID_BLOCK(overwatch_nodes)
 
 namespace overwatch {

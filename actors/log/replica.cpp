@@ -52,6 +52,7 @@ void report_role(replica_pointer self) {
   for (auto& workflow : state.machine->workflows().unfinished())
     if (workflow.compensation == compensation_status::running)
       report.workflows.push_back(std::make_shared<const workflow_record>(std::move(workflow)));
+  report.later_undos = state.machine->undos().waiting();
   self->send(state.scheduler, std::move(report));
 }
 
@@ -267,7 +268,8 @@ void exclude_kept_snapshots(replica_pointer self, std::vector<task_id>& ids) {
   const auto time = state.options.clock();
   auto is_kept = [&](const task_id& id) {
     const auto entry = state.machine->tasks().peek(id);
-    if (!entry || owed_undo_of(*entry->spec) || is_owed_compensation(state.machine->tasks(), *entry->spec))
+    if (!entry || owed_undo_of(*entry->spec) || needs_snapshot(*entry->spec) ||
+        is_owed_compensation(state.machine->tasks(), *entry->spec))
       return entry.has_value();
     const auto& task = entry->state;
     return task.snapshot_until && task.finished_at &&
@@ -395,7 +397,9 @@ replica_interface::behavior_type replica(replica_pointer self, replica_options o
     },
     [=](const task_statuses_request& x) { return self->state.machine->tasks().statuses_of(x.ids); },
     [=](const wait_request& x) { return wait_for(self, x); },
-    [=](const type_health_request&) { return self->state.machine->type_health(self->state.options.clock()); },
+    [=](const type_health_request& x) {
+      return self->state.machine->type_health(self->state.options.clock(), x.owed_by);
+    },
     [=](const stats_request&) { return self->state.machine->stats(); },
     [=](const runnable_request&) { return count_runnable(self); },
     [=](const flush_request&) -> caf::result<uint64_t> {

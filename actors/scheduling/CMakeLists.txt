@@ -16,10 +16,10 @@ overwatch_library(actors_scheduling LOOPS
     tenant_lanes.cpp
     contenders.cpp
     limit_races.cpp
-    refused_restores.cpp
     remote_parents.cpp
     retention.cpp
     rollbacks.cpp
+    rollbacks_workflows.cpp
     scheduler.cpp
     slot_demands.cpp
     start_turns.cpp
@@ -28,6 +28,7 @@ overwatch_library(actors_scheduling LOOPS
     waiting_tasks.cpp
     attempts_edges.cpp
     attempts_workers.cpp
+    scheduler_absences.cpp
     scheduler_edges.cpp
     scheduler_removals.cpp
     scheduler_renames.cpp

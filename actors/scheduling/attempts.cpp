@@ -177,6 +177,8 @@ attempts::outcomes attempts::follow(const task_change& change, uint32_t format) 
     break;
   case change_kind::cancelling:
     running.state.cancel_requested = true;
+    if (change.spec->further.get(cause_of_undo))
+      running.spec = change.spec;
     if (running.pool)
       talk_.say(*running.pool, stop_attempt{id, change.state.fence, cancellation::cause::cancelled});
     break;

@@ -45,6 +45,17 @@ bool is_lasting_change(const task_record& x, const captured_files::attempt& rest
          !x.spec.further.get(compensates) && (workflow.is_nil() || x.spec.workflow != workflow);
 }
 
+bool is_compensated(const task_record& x) {
+  return x.spec.further.get(compensates) ||
+         (has_compensating_task(x.spec) && x.state.rollback == rollback_status::done);
+}
+
+std::string describe_undo(const undo_verdict& x, const restore_counts& counts) {
+  if (x.outcome == undo_outcome::refused || x.outcome == undo_outcome::superseded)
+    return x.reason;
+  return describe_counts(counts) + (x.reason.empty() ? "" : "; " + x.reason);
+}
+
 } // namespace
 
 // -- putting back --------------------------------------------------------------
@@ -53,73 +64,109 @@ void captured_files::restore(const task_id& id, attempt of, done then) {
   forget(id);
   const auto give_up_at = of.is_overdue ? time_point::max() : options_.steady_clock() + options_.restore_limit;
   auto& x = restoring_[id] = {std::move(of), std::move(then), give_up_at};
-  follow_rename(x);
+  follow_rename(id, x);
   if (!links_.is_there(x.node) || (x.started_at && !x.has_completed))
-    hold_node(x);
+    hold_node(id, x);
   if (links_.is_there(x.node))
     ask(id, x);
 }
 
-void captured_files::hold_node(restoration& x) {
-  if (!std::exchange(x.holds_node, true))
-    links_.count_holds(x.node, 1);
+void captured_files::hold_node(const task_id& id, restoration& x) {
+  x.holds_node = true;
+  links_.hold(x.node, id, true);
 }
 
-void captured_files::follow_rename(restoration& x) {
+void captured_files::follow_rename(const task_id& id, restoration& x) {
   auto name = links_.current_name(x.node, x.started_at);
   if (x.holds_node && name != x.node) {
-    links_.count_holds(x.node, -1);
-    links_.count_holds(name, 1);
+    links_.hold(x.node, id, false);
+    links_.hold(name, id, true);
   }
   x.node = std::move(name);
 }
 
 void captured_files::forget(const task_id& id) {
   if (const auto x = restoring_.extract(id); x && x.mapped().holds_node)
-    links_.count_holds(x.mapped().node, -1);
+    links_.hold(x.mapped().node, id, false);
+}
+
+// Null if the node has left since that request.
+captured_files::restoration* captured_files::find_asked(const task_id& id, uint64_t request) {
+  const auto i = restoring_.find(id);
+  return i != restoring_.end() && i->second.request == request ? &i->second : nullptr;
 }
 
 void captured_files::ask(const task_id& id, restoration& x) {
   const auto number = x.request = ++last_request_;
-  if (!x.has_completed) {
+  if (!x.has_completed && !x.is_automatic) {
     send_restore(id, number, x.node, {});
     return;
   }
   links_.later_changes(x.node, id, [this, id, number](caf::expected<later_changes_reply> reply) {
     if (reply)
-      check_later_changes(id, number, std::move(reply->tasks), {});
+      check_later_changes(id, number, {std::move(reply->tasks)});
     else
       take_error(id, number, reply.error());
   });
 }
 
 // A task that is not found was deleted, or an edge node has not reported it yet.
-void captured_files::check_later_changes(const task_id& id, uint64_t request, std::vector<task_id> unchecked,
-                                         std::vector<task_id> found) {
-  const auto i = restoring_.find(id);
-  if (i == restoring_.end() || i->second.request != request)
+void captured_files::check_later_changes(const task_id& id, uint64_t request, later_tasks later) {
+  auto* x = find_asked(id, request);
+  if (x == nullptr)
     return;
-  auto& x = i->second;
-  if (!unchecked.empty() && found.size() < max_later_changes) {
-    const auto other = unchecked.back();
-    unchecked.pop_back();
-    links_.look_up(other, [=, restored = static_cast<const attempt&>(x)](const caf::expected<task_record>& task) {
+  if (!later.unchecked.empty() && later.lasting.size() < max_later_changes) {
+    const auto other = later.unchecked.back();
+    later.unchecked.pop_back();
+    links_.look_up(other, [=, restored = static_cast<const attempt&>(*x)](const caf::expected<task_record>& task) {
       if (!task && describe(task.error()).code != ec::not_found) {
         take_error(id, request, caf::sec::request_receiver_down);
         return;
       }
-      auto all = found;
+      auto all = later;
       if (!task || is_lasting_change(*task, restored))
-        all.insert(all.begin(), other);
-      check_later_changes(id, request, unchecked, std::move(all));
+        all.lasting.insert(all.lasting.begin(), other);
+      else if (is_compensated(*task))
+        all.compensated.push_back(other);
+      check_later_changes(id, request, std::move(all));
     });
-  } else if (x.is_automatic && !found.empty()) {
-    end(id, request, result::refused, refusal_to_erase(found));
-  } else if (links_.is_there(x.node)) {
-    send_restore(id, request, x.node, found);
+  } else if (!links_.is_there(x->node)) {
+    x->request = 0;
+  } else if (x->is_automatic) {
+    send_undo(id, request, later);
   } else {
-    x.request = 0;
+    restore_scope(id, request, later.lasting);
   }
+}
+
+void captured_files::send_undo(const task_id& id, uint64_t request, const later_tasks& later) {
+  const auto& x = restoring_.at(id);
+  links_.undo(x.node, {id, x.cause, later.compensated},
+              [this, id, request, lasting = later.lasting](caf::expected<undo_reply> reply) {
+                if (!reply)
+                  take_error(id, request, reply.error());
+                else if (reply->restored.error)
+                  end(id, request, result::failed, reply->restored.error.message);
+                else if (const auto& verdict = reply->verdict)
+                  end(id, request, verdict->outcome == undo_outcome::refused ? result::refused : result::restored,
+                      describe_undo(*verdict, reply->restored.counts), verdict);
+                else
+                  restore_scope(id, request, lasting);
+              });
+}
+
+// Without a record of its paths, only a workflow's restore is refused for later changes.
+void captured_files::restore_scope(const task_id& id, uint64_t request, const std::vector<task_id>& lasting) {
+  auto* x = find_asked(id, request);
+  if (x == nullptr)
+    return;
+  if (x->is_automatic && x->has_completed && x->cause != undo_cause::repair && !lasting.empty())
+    end(id, request, result::refused, refusal_to_erase(lasting),
+        undo_verdict{undo_outcome::refused, refusal_to_erase(lasting)});
+  else if (links_.is_there(x->node))
+    send_restore(id, request, x->node, lasting);
+  else
+    x->request = 0;
 }
 
 void captured_files::send_restore(const task_id& id, uint64_t number, const std::string& node,
@@ -139,8 +186,8 @@ void captured_files::send_restore(const task_id& id, uint64_t number, const std:
 
 // A node that has no snapshot either stopped before the capture was complete, or has lost its snapshots since.
 void captured_files::explain_absence(const task_id& id, uint64_t request) {
-  const auto* x = find(id);
-  if (x == nullptr || x->request != request)
+  const auto* x = find_asked(id, request);
+  if (x == nullptr)
     return;
   const auto decide = [this, id, request, node = x->node](bool is_lost) {
     if (is_lost)
@@ -161,27 +208,28 @@ void captured_files::explain_absence(const task_id& id, uint64_t request) {
 }
 
 void captured_files::take_error(const task_id& id, uint64_t request, const caf::error& why) {
-  const auto i = restoring_.find(id);
-  if (why == caf::sec::request_receiver_down && i != restoring_.end() && i->second.request == request)
-    i->second.request = 0; // it is asked again when the node is back
+  if (auto* x = find_asked(id, request); x != nullptr && why == caf::sec::request_receiver_down)
+    x->request = 0; // it is asked again when the node is back
   else
     end(id, request, result::failed, "the snapshotter did not respond: " + describe(why).message);
 }
 
-void captured_files::end(const task_id& id, uint64_t request, result how, std::string message) {
-  auto i = restoring_.find(id);
-  if (i == restoring_.end() || i->second.request != request)
-    return; // of a node that went away meanwhile
-  auto then = std::move(i->second.then);
+void captured_files::end(const task_id& id, uint64_t request, result how, std::string message,
+                         const std::optional<undo_verdict>& verdict) {
+  auto* x = find_asked(id, request);
+  if (x == nullptr)
+    return;
+  auto then = std::move(x->then);
   forget(id);
-  then(how, std::move(message));
+  then(how, std::move(message), verdict);
 }
 
 void captured_files::put_off(const std::string& node) {
   for (auto& [id, x] : restoring_)
     if (x.node == node) {
+      x.is_automatic |= !x.has_completed && !x.is_overdue && !links_.is_there(node); // it is no longer prompt
       x.request = 0;
-      hold_node(x);
+      hold_node(id, x);
     }
 }
 
@@ -191,16 +239,21 @@ void captured_files::look() {
   for (auto& [id, x] : restoring_) {
     if (x.request != 0)
       continue;
-    follow_rename(x);
+    follow_rename(id, x);
     if (links_.is_there(x.node))
       ask(id, x);
-    else if (x.give_up_at <= time)
+    else if (x.give_up_at <= time ||
+             (x.has_completed && x.is_automatic && !x.is_overdue && presence_of(x.node) >= node_presence::overdue))
       late.push_back(id);
   }
   for (const auto& id : late)
-    end(id, 0, result::overdue,
-        "node " + restoring_.at(id).node + ", which has the snapshot, did not reconnect within " +
-          std::to_string(options_.restore_limit.count()) + " s");
+    end(id, 0, result::overdue, describe_absence(restoring_.at(id).node));
+}
+
+std::string captured_files::describe_absence(const std::string& node) const {
+  if (presence_of(node) > node_presence::overdue)
+    return "node " + node + " has been removed";
+  return "node " + node + " did not reconnect within " + std::to_string(options_.restore_limit.count()) + " s";
 }
 
 const captured_files::restoration* captured_files::find(const task_id& id) const {

@@ -14,6 +14,15 @@
 
 namespace overwatch {
 
+/// Whether an undo can expect its node.
+enum class node_presence : uint8_t {
+  there,
+  away,
+  overdue, ///< it has been away for `snapshots.restore-limit`
+  removed_edge,
+  removed_server,
+};
+
 /// What becomes of the files that nodes captured before attempts: they are put back, kept for a while, or dropped.
 ///
 /// Owns: what is being put back. A node that is away is waited for. No snapshot is released while its task
@@ -23,13 +32,14 @@ public:
   using time_point = std::chrono::steady_clock::time_point;
 
   enum class result : uint8_t {
-    restored,
+    restored,     ///< also if nothing was left to do
     not_captured, ///< the handler never started, so nothing has changed
     failed,       ///< also if the snapshot is lost
     refused,      ///< an automatic restore would erase later changes
     overdue,      ///< the node did not return within the limit
   };
-  using done = std::function<void(result, std::string)>;
+  /// The verdict is that of an automatic restore.
+  using done = std::function<void(result, std::string, const std::optional<undo_verdict>&)>;
 
   /// The attempt whose files are restored.
   struct attempt {
@@ -38,8 +48,9 @@ public:
     bool has_begun = false;                ///< its handler is known to have run, so it had a snapshot
     bool is_overdue = false;               ///< no limit applies
     bool has_completed = false;            ///< other tasks may have changed its files since
-    bool is_automatic = false;             ///< it fails instead of erasing such changes
+    bool is_automatic = false;             ///< it is neither prompt nor an operator's, so it respects later changes
     task_id workflow{};
+    undo_cause cause = undo_cause::failure; ///< if it is automatic
   };
 
   struct options {
@@ -60,7 +71,11 @@ public:
     std::function<void(const task_id&, std::function<void(const caf::expected<task_record>&)>)> look_up;
     /// Since when the node has kept snapshots; the epoch if it cannot be asked.
     std::function<void(const std::string& node, std::function<void(caf::expected<timestamp>)>)> since;
-    std::function<void(const std::string& node, int change)> count_holds; ///< nothing starts there above 0
+    std::function<void(const std::string& node, const task_id&, bool is_held)> hold; ///< nothing starts there
+    std::function<node_presence(const std::string& node)> presence_of;
+    /// No verdict if the node cannot be asked.
+    std::function<void(const std::string& node, const undo_request&, std::function<void(caf::expected<undo_reply>)>)>
+      undo;
     /// No tasks if the node cannot be asked.
     std::function<void(const std::string& node, const task_id&,
                        std::function<void(caf::expected<later_changes_reply>)>)>
@@ -100,6 +115,12 @@ public:
   const restoration* find(const task_id& id) const;
   bool empty() const { return restoring_.empty(); }
 
+  node_presence presence_of(const std::string& node) const { return links_.presence_of(node); }
+  std::string describe_absence(const std::string& node) const; ///< of one that is overdue or removed
+  std::string current_name(const std::string& node, const std::optional<timestamp>& started_at) const {
+    return links_.current_name(node, started_at);
+  }
+
   /// Tells the node of a finished task for how long to keep its snapshot, or to drop it.
   void release(const task_spec& spec, const task_state& state);
   void drop(const std::string& node, const task_id& id);
@@ -109,15 +130,25 @@ public:
   void collect(const std::string& node);
 
 private:
-  void hold_node(restoration& x);
-  void follow_rename(restoration& x);
+  // The tasks that have changed files in the scope since.
+  struct later_tasks {
+    std::vector<task_id> unchecked;
+    std::vector<task_id> lasting{};
+    std::vector<task_id> compensated{};
+  };
+
+  void hold_node(const task_id& id, restoration& x);
+  void follow_rename(const task_id& id, restoration& x);
   void ask(const task_id& id, restoration& x);
-  void check_later_changes(const task_id& id, uint64_t request, std::vector<task_id> unchecked,
-                           std::vector<task_id> found);
+  void check_later_changes(const task_id& id, uint64_t request, later_tasks later);
+  void send_undo(const task_id& id, uint64_t request, const later_tasks& later);
+  void restore_scope(const task_id& id, uint64_t request, const std::vector<task_id>& lasting);
   void send_restore(const task_id& id, uint64_t number, const std::string& node, const std::vector<task_id>& erased);
+  restoration* find_asked(const task_id& id, uint64_t request);
   void explain_absence(const task_id& id, uint64_t request);
   void take_error(const task_id& id, uint64_t request, const caf::error& why);
-  void end(const task_id& id, uint64_t request, result how, std::string message);
+  void end(const task_id& id, uint64_t request, result how, std::string message,
+           const std::optional<undo_verdict>& verdict = {});
 
   options options_;
   const clock_record& clock_;

@@ -160,8 +160,8 @@ why_reply explain_slots(const task_record& record, const scheduler_view& by,
     reply.sentence = "No worker is claiming tasks of type " + spec.task_type + ", so there are no slots; " + queue;
     return reply;
   }
-  if (!key.is_undo &&
-      std::all_of(usable.begin(), usable.end(), [](const auto* pool) { return pool->host->holds_for_undos() > 0; })) {
+  if (!key.is_undo && std::all_of(usable.begin(), usable.end(),
+                                  [](const auto* pool) { return pool->host->work.holds.awaits_undos(); })) {
     reply.kind = wait_kind::rollback;
     reply.data["node"] = usable.front()->host->name;
     reply.sentence = "Node " + reply.data["node"] + " runs the undos that it owes before any other task; " + queue;
@@ -533,13 +533,16 @@ why_reply explain_tenant(const task_record& record, const scheduler_view& by) {
 void explain_owed_undo(const task_record& record, const owed_undo& owed, why_reply& reply) {
   const auto id = to_string(record.spec.id);
   const auto is_automatic = owed.stage == owed_undo::phase::awaits_node;
-  reply.kind = is_automatic ? wait_kind::node : wait_kind::rollback;
+  const auto is_deferred = owed.stage == owed_undo::phase::awaits_return;
+  reply.kind = is_automatic || is_deferred ? wait_kind::node : wait_kind::rollback;
   if (!owed.node.empty())
     reply.data["node"] = owed.node;
   reply.sentence += std::string{" It still owes its "} + (owed.is_compensation ? "compensation" : "restore") +
                     (owed.node.empty() ? "" : " on node " + owed.node) + ": " + record.state.rollback_message + ". ";
   if (is_automatic)
     reply.sentence += "The files are restored when that node returns.";
+  else if (is_deferred)
+    reply.sentence += "It runs when that node returns, after the node's newer undos.";
   else if (record.state.rollback == rollback_status::none && !record.spec.further.get(compensated_by))
     reply.sentence += "It is undone as soon as that is possible.";
   else if (owed.is_compensation && record.state.rollback != rollback_status::failed)
@@ -616,6 +619,8 @@ why_reply explain(const task_record& record, const scheduler_view& by) {
     reply.sentence = "The task has ended: " + std::string{name_of(state.status)} + ".";
     if (const auto owed = owed_undo_of(record.spec))
       explain_owed_undo(record, *owed, reply);
+    else if (const auto note = record.spec.further.get(latest_undo); note && !note->verdict.reason.empty())
+      reply.sentence += " Its undo: " + note->verdict.reason + '.';
     return reply;
   }
   if (state.status == task_status::running)

@@ -394,7 +394,7 @@ bool fleet::has_room(const node& x, const ready_key& task) {
 bool fleet::has_room(const pool& x, const ready_key& task) {
   if (x.owner && (x.owner->work.suspects > 0 || (task.demand.isolated == isolation::alone && x.owner->work.busy > 0)))
     return false;
-  return (x.host->work.awaited_undos == 0 || task.is_undo) && has_room(x.machine(), task);
+  return (!x.host->work.holds.admits_only_undos() || task.is_undo) && has_room(x.machine(), task);
 }
 
 // Of those on which the task may run. A task that names an edge node looks at no other pool.
@@ -470,7 +470,7 @@ bool fleet::program::can_take(bool ahead, uint32_t prefetch) const {
 
 bool fleet::is_open(const pool& x, bool ahead) const {
   return x.work.agreed && x.live && x.can_take(ahead) && !is_at_node_limit(x) && !x.host->work.draining &&
-         x.host->work.awaited_restores == 0 && !x.host->work.awaits_parked;
+         !x.host->work.holds.stops_all_tasks();
 }
 
 // Of those that can take the task, the one with the largest part of its slots free, on the node with the largest part

@@ -3,9 +3,11 @@
 #include "actors/interfaces/actors.hpp"
 #include "actors/interfaces/pool_kind.hpp"
 #include "actors/scheduling/aged_share.hpp"
+#include "actors/scheduling/node_holds.hpp"
 #include "actors/scheduling/ready_queue.hpp"
 
 #include <array>
+#include <chrono>
 #include <map>
 #include <memory>
 #include <optional>
@@ -54,15 +56,12 @@ public:
       bool draining = false;   ///< nothing starts here
       bool is_removed = false; ///< see `set_server_removed`
       std::optional<timestamp> drain_until;
-      uint32_t content_pools = 0;         ///< of `server_pools`
-      int awaited_restores = 0;           ///< nothing starts here before they have run
-      int awaited_undos = 0;              ///< only compensating tasks start here; see `undo_holds`
-      bool awaits_parked = false;         ///< nothing starts here before its first parked tasks are ready again
-      std::set<std::string> closed_gates; ///< by `gate_nodes_setting`
+      uint32_t content_pools = 0; ///< of `server_pools`
+      node_holds holds;
+      std::optional<std::chrono::steady_clock::time_point> left_at; ///< when it last lost a pool
+      std::set<std::string> closed_gates;                           ///< by `gate_nodes_setting`
       aged_share aged;
     } work;
-
-    int holds_for_undos() const { return work.awaited_restores + work.awaited_undos; }
   };
 
   /// What the pools of one attached worker have in common.

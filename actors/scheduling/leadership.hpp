@@ -54,11 +54,13 @@ struct leadership {
   captured_files files;
   rollbacks undone;
   remote_parents parents;
-  std::set<std::string> returned_nodes; ///< they have `awaits_parked`, and none of their tasks has been let go yet
-  bool knows_server_name = false;       ///< `only_server_setting` is up to date, or is being updated
-  size_t deadline_lookups = 0;          ///< tasks past their deadline that the replica is being asked for
-  std::vector<task_id> due_tasks;       ///< their timers wait for those lookups
-  alarm<timestamp> next_time;           ///< of what waits
+  std::chrono::steady_clock::time_point began_at;
+  std::set<std::string> stored_absences; ///< nodes for which it has proposed an `away_setting`
+  std::set<std::string> returned_nodes;  ///< they are held for their parked tasks, of which none has been let go yet
+  bool knows_server_name = false;        ///< `only_server_setting` is up to date, or is being updated
+  size_t deadline_lookups = 0;           ///< tasks past their deadline that the replica is being asked for
+  std::vector<task_id> due_tasks;        ///< their timers wait for those lookups
+  alarm<timestamp> next_time;            ///< of what waits
   alarm<std::chrono::steady_clock::time_point> next_parents; ///< when other partitions are asked
 };
 

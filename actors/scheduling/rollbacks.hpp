@@ -2,7 +2,6 @@
 
 #include "actors/scheduling/captured_files.hpp"
 #include "actors/scheduling/proposals.hpp"
-#include "actors/scheduling/refused_restores.hpp"
 #include "actors/scheduling/undo_holds.hpp"
 
 #include <functional>
@@ -16,10 +15,13 @@ namespace overwatch {
 
 /// Completed tasks that are rolled back: those that somebody asks for, and those of workflows that failed, one after
 /// the other, the newest first. A task of a workflow is undone by its compensating task if it has one, otherwise from
-/// its snapshot.
+/// its snapshot. The undos of a node that stays away form a sequence of their own, which runs when it returns
+/// (`rollbacks_workflows.cpp`).
 ///
 /// `captured_files` puts back what a failed attempt changed before that attempt ends. This class takes over only if the
 /// task has ended and still `awaits_restore`.
+///
+/// Invariant: all that decides an outcome is in the log, so a new leader goes on alike.
 class rollbacks {
 public:
   /// No error: it has ended, and the task says how.
@@ -32,20 +34,26 @@ public:
 
   struct links {
     finder look_up;
-    std::function<bool()> undos_stay_owed;                           ///< the partition has `owed_undo_format`
+    std::function<uint32_t()> format;                                ///< of the partition
     std::function<bool(const std::string& task_type)> runs_on_nodes; ///< as opposed to attached workers
     std::function<time_point()> steady_clock;
-    undo_holds::links holds;
+    std::function<timestamp()> clock;
+    std::function<void(const std::string& node, const task_id& workflow, bool is_held)> hold;
   };
 
   /// A compensation that has not begun within `limit` is overdue.
-  rollbacks(proposals& to, captured_files& files, std::chrono::seconds limit, links x)
-    : proposals_{to}, files_{files}, limit_{limit}, links_{std::move(x)}, holds_{limit, links_.holds} {}
+  rollbacks(proposals& to, captured_files& files, std::chrono::seconds limit, links x);
 
   void ask(const rollback_request& x, answer done);
 
   /// Takes every change of a task.
   void follow(const task_change& change);
+
+  /// Takes each of `role_report::later_undos`, before any workflow.
+  void resume(const task_record& x);
+
+  /// Begins an automatic restore, as soon as no other task holds its scope.
+  void begin_restore(const task_id& id);
 
   /// The finished task is being rolled back, or `awaits_restore`: its files are put back, and the log is told.
   void undo(const task_spec& spec, const task_state& state);
@@ -53,9 +61,9 @@ public:
   /// The node is unreachable, or has started again. Its restores are repeated before it gets other tasks.
   void node_left(const std::string& node);
 
-  /// Reports the compensations that are overdue. Call it regularly while `is_busy`.
+  /// Goes on with what waits for a node, and reports what is overdue. Call it regularly while `is_busy`.
   void look();
-  bool is_busy() const { return !workflows_.empty(); }
+  bool is_busy() const { return !sequences_.empty() || !superseded_.empty(); }
 
   /// Undoes the completed tasks of a workflow.
   void compensate(const workflow_record& x);
@@ -64,39 +72,63 @@ public:
   void give_up();
 
 private:
-  // Completed tasks of a workflow that are still to be rolled back.
-  struct compensation {
-    std::set<std::pair<timestamp, task_id>> tasks;     // by when they ended
-    std::map<task_id, std::string> compensating_types; // of those that have a compensating task
-    size_t missing = 0;                                // tasks of which that is not known yet
-    size_t undoing = 0;                                // those that are being rolled back
-    bool failed = false;
-    task_id current;                        // the newest of those
-    time_point look_at = time_point::max(); // whether it is overdue
+  // The undo of one completed task of a workflow.
+  struct step {
+    task_id id;
+    std::string compensating_type{};       // empty: it is a restore
+    std::string node{};                    // where it has to run; empty: on no particular node
+    std::optional<timestamp> started_at{}; // of the task, if the undo follows it to a renamed server
+    bool may_leave_node = false;           // if that server is removed
   };
 
-  void go_on(const task_id& workflow);
-  void await(compensation& x, const task_id& member);
-  void begin_restore(const task_id& id);
-  void follow_refusals(const task_spec& spec, const task_state& state);
-  void run_compensating_task(const task_id& step, const std::string& task_type);
+  // A workflow, and the absent node whose undos these are. Without a node, it is the workflow's own compensation.
+  using sequence_key = std::pair<task_id, std::string>;
+  using position = std::pair<timestamp, task_id>; // by when the task ended
+
+  // Undos that run one after the other.
+  struct sequence {
+    std::map<position, step> remaining;
+    std::map<task_id, std::pair<position, step>> running; // several only if an operator has begun some
+    size_t missing = 0;                                   // tasks that are being looked up
+    bool is_moving = false; // a command is on its way that defers an undo, or moves it to another server
+    bool failed = false;
+    time_point look_at = time_point::max(); // whether the running one is overdue
+  };
+
+  bool has_format(uint32_t x) const { return links_.format() >= x; }
+  void follow_superseded(const task_spec& spec);
+  void release_superseded();
+
+  // Workflows.
+  std::optional<step> step_of(const task_record& x) const;
+  std::string node_of(const step& x) const;
+  node_presence presence_for(const step& x) const;
+  void add_member(const task_id& workflow, const task_id& id, const task_record* task);
+  void add_deferred(const task_id& workflow, const position& at, step x);
+  void go_on(const sequence_key& key);
+  void begin(const sequence_key& key, position at);
+  void look_after_running(const sequence_key& key, time_point now);
+  void defer(const sequence_key& key, const position& at, const step& x);
+  void run_compensating_task(const step& x);
   void check_overdue(const task_id& member);
   void report_overdue(const task_id& member, std::string why);
   void member_ended(const task_id& id, bool done);
+  std::optional<sequence_key> leave_sequence(const task_id& id, bool done);
 
   proposals& proposals_;
   captured_files& files_;
   std::chrono::seconds limit_;
   links links_;
   undo_holds holds_;
-  refused_restores refused_;
   std::set<task_id> compensated_now_; // their compensating tasks are running
   std::set<task_id> restoring_;       // from `undo` until the log has the result
   std::set<task_id> blocked_;         // their restore waits for a scope
   uint64_t freed_scopes_ = 0;
   std::map<task_id, std::vector<answer>> waiting_;
-  std::map<task_id, compensation> workflows_;
-  std::map<task_id, task_id> workflow_of_; // of what is undone for one
+  std::map<sequence_key, sequence> sequences_;
+  std::map<task_id, sequence_key> sequence_of_;        // of each undo that remains or runs
+  std::map<task_id, std::vector<task_id>> superseded_; // and by which tasks
+  time_point next_release_;
 };
 
 } // namespace overwatch

@@ -115,6 +115,9 @@ void scheduler_state::take_role(const role_report& x, replica_actor replica) {
   enter_early();
   if (!lead_)
     return;
+  lead_->began_at = self_->clock().now();
+  for (const auto& task : x.later_undos)
+    lead_->undone.resume(task);
   use_clock(x.clock);
   lead_->blockers.expect(x, self_->clock().now());
   if (x.has_work_left)
@@ -144,7 +147,8 @@ leadership::links scheduler_state::make_links() {
     ask<task_record>(lead_->replica, page_timeout, get_request{id}, found, [then](const auto&) { then(nullptr); });
   };
   to.undos.steady_clock = [this] { return self_->clock().now(); };
-  to.undos.undos_stay_owed = [this] { return format_ >= owed_undo_format; };
+  to.undos.clock = options_.clock;
+  to.undos.format = [this] { return format_; };
   to.undos.runs_on_nodes = [this](const std::string& task_type) { // the pools may not have reported to a new leader yet
     const auto& pools = fleet_.pools_of(task_type);
     const auto is_own = [](const fleet::pool* x) { return x->kind == pool_kind::local || x->is_edge(); };
@@ -181,19 +185,21 @@ leadership::links scheduler_state::make_links() {
   to.files.current_name = [this](const std::string& node, const std::optional<timestamp>& started_at) {
     return current_node_name(settings_, node, started_at);
   };
-  auto count_holds = [this](const std::string& node, int& holds, int change) {
-    holds = std::max(0, holds + change); // a removed edge node is forgotten with its count
-    const auto all = fleet_.at(node).holds_for_undos();
-    const auto is_shared = options_.partition == control_partition && lead_->partitions > 1;
-    if (is_shared && format_ >= owed_undo_format && all == (change > 0 ? 1 : 0))
-      lead_->entries.add(setting_command{restoring_setting(node), all > 0 ? "1" : ""});
+  to.files.undo = [=](const std::string& node, const undo_request& x, const auto& then) {
+    if (format_ < undo_paths_format)
+      then(undo_reply{});
+    else
+      ask<undo_reply>(
+        snapshotter_of(node), restore_timeout, x, [then](undo_reply& y) { then(std::move(y)); },
+        [then](const caf::error& y) { then(y); });
   };
-  to.files.count_holds = [=](const std::string& node, int change) {
-    count_holds(node, fleet_.at(node).work.awaited_restores, change);
+  to.files.presence_of = [this](const std::string& node) { return presence_of(node); };
+  to.files.hold = [this](const std::string& node, const task_id& task, bool is_held) {
+    hold_node(node, hold_cause::restore, task, is_held);
   };
-  to.undos.holds = {to.files.is_there, [=](const std::string& node, int change) {
-                      count_holds(node, fleet_.at(node).work.awaited_undos, change);
-                    }};
+  to.undos.hold = [this](const std::string& node, const task_id& workflow, bool is_held) {
+    hold_node(node, hold_cause::undos, workflow, is_held);
+  };
   to.files.release = [=](const std::string& node, const release_snapshot& x) { self_->send(snapshotter_of(node), x); };
   to.files.list = [=](const std::string& node, const auto& then) {
     // When there is no answer, the next leader looks again.
@@ -229,7 +235,7 @@ void scheduler_state::load_running(const role_report& x) {
         lead_->demands.answer(node);
     if (options_.partition == control_partition) // an earlier leader may have ended a restore, but not its setting
       for (const auto& [key, value] : settings_)
-        if (const auto node = restoring_node(key); node && fleet_.at(*node).holds_for_undos() == 0)
+        if (const auto node = restoring_node(key); node && !fleet_.at(*node).work.holds.awaits_undos())
           lead_->entries.add(setting_command{key, {}});
     arm_watch();
     schedule_send();
@@ -373,7 +379,6 @@ void scheduler_state::answer_settled() {
 // -- settings ------------------------------------------------------------------
 
 void scheduler_state::use_setting(const std::string& key, const std::string& value) {
-  const auto was_set = settings_.count(key) > 0;
   if (value.empty())
     settings_.erase(key);
   else
@@ -405,10 +410,8 @@ void scheduler_state::use_setting(const std::string& key, const std::string& val
   } else if (auto edge = removed_edge(key)) {
     set_removed(*edge, !value.empty());
   } else if (auto held = restoring_node(key)) {
-    if (options_.partition != control_partition && was_set == value.empty()) {
-      auto& holds = fleet_.at(*held).work.awaited_restores;
-      holds = std::max(0, holds + (was_set ? -1 : 1));
-    }
+    if (options_.partition != control_partition)
+      fleet_.at(*held).work.holds.set(hold_cause::other_partition, {}, !value.empty());
   } else if (auto node = drained_node(key)) {
     if (value.empty())
       fleet_.end_drain(*node);
@@ -513,6 +516,8 @@ void scheduler_state::applied(const applied_entry& entry) {
   for (const auto& workflow : entry.workflows)
     if (workflow->compensation == compensation_status::running)
       lead_->undone.compensate(*workflow);
+  for (const auto& id : entry.due_restores)
+    lead_->undone.begin_restore(id);
   for (const auto& task : entry.unneeded_snapshots)
     if (fleet_.captures(task.spec))
       lead_->files.release(task.spec, task.state);
@@ -602,7 +607,7 @@ void scheduler_state::let_go() {
     return;
   lead_->entries.add(std::move(promotions), [this, nodes = std::move(returned)](const caf::expected<propose_reply>&) {
     for (const auto& node : nodes)
-      fleet_.at(node).work.awaits_parked = false;
+      hold_node(node, hold_cause::parked_tasks, {}, false);
     if (!nodes.empty())
       schedule_send();
   });
@@ -822,6 +827,7 @@ void scheduler_state::agree(fleet::pool& pool, const pool_offer& x) {
   auto had_agreed = pool.work.agreed;
   end_attempts(lead_->running.agree(pool, x));
   if (pool.work.agreed && !had_agreed) {
+    end_absence(pool.host->name);
     await_parked(pool.host->name);
     release_parked(pool.host->name);
     let_go();
@@ -891,6 +897,7 @@ void scheduler_state::remove_pool(const fleet::address& who) {
   auto pool = fleet_.remove(who);
   if (!pool || !lead_)
     return;
+  pool->host->work.left_at = self_->clock().now();
   lead_->demands.forget(*pool);
   end_attempts(lead_->running.remove(*pool, self_->clock().now()));
 }
@@ -1124,12 +1131,18 @@ void scheduler_state::end_attempt(attempt_outcome x) {
   const auto has_files = !running.spec->snapshot.files.empty();
   const auto is_lost = x.kind == violation::lost && !x.requeue;
   const auto is_unsure = x.kind == violation::lost && offline_allowance_of(running.state.worker);
-  const captured_files::attempt of{running.state.node, has_files && is_lost ? running.state.started_at : std::nullopt,
-                                   has_files && x.started_at && !is_unsure};
-  lead_->files.restore(x.id, of, [this, x](captured_files::result how, std::string message) {
+  captured_files::attempt of{running.state.node, has_files && is_lost ? running.state.started_at : std::nullopt,
+                             has_files && x.started_at && !is_unsure};
+  // An edge node makes its prompt restores itself, so one that the cluster asks for is late.
+  const auto* node = fleet_.find_node(running.state.node);
+  of.is_automatic = offline_allowance_of(running.state.worker) || (is_lost && (node == nullptr || node->pools == 0));
+  of.cause = undo_cause_of(*running.spec, running.state);
+  lead_->files.restore(x.id, of, [this, x](captured_files::result how, std::string message, const auto& verdict) {
     using result = captured_files::result;
     if (!lead_->running.find(x.id, x.fence)) // somebody ended it meanwhile
       return;
+    if (verdict && format_ >= undo_paths_format)
+      lead_->entries.add(undo_verdict_command{x.id, *verdict});
     if (how == result::overdue && format_ >= owed_undo_format)
       lead_->entries.add(overdue_undo_command{x.id, {}});
     const auto status = how == result::restored       ? rollback_status::done

@@ -133,6 +133,11 @@ private:
   void await_parked(const std::string& node);
   std::vector<std::string> take_returned_nodes();
 
+  // Absent nodes.
+  node_presence presence_of(const std::string& name);
+  void end_absence(const std::string& node);
+  void hold_node(const std::string& node, hold_cause cause, const task_id& owner, bool is_held);
+
   // The clock.
   void look_at_clock();
   void correct_clock(const clock_step& step);

@@ -105,7 +105,7 @@ void scheduler_state::release_parked(const std::string& node) {
 void scheduler_state::await_parked(const std::string& node) {
   if (!lead_->waiting.parked().waits_for(wait_reason{wait_cause::node, node}.text()))
     return;
-  fleet_.at(node).work.awaits_parked = true;
+  hold_node(node, hold_cause::parked_tasks, {}, true);
   lead_->returned_nodes.insert(node);
 }
 

@@ -2,6 +2,7 @@
 
 #include "messages/error_code.hpp"
 #include "messages/task.hpp"
+#include "messages/undo_verdict.hpp"
 
 #include <array>
 #include <cstdint>
@@ -66,6 +67,36 @@ struct restore_result {
   std::optional<std::string> hook_state;
 };
 
+/// What the record of a capture's paths must know of its attempt.
+struct attempt_traits {
+  task_id workflow{};            ///< nil unless the workflow may restore files
+  bool has_compensation = false; ///< a compensating task may revert it, or it is one
+  bool is_repair = false;        ///< it can be undone automatically for as long as its capture is kept
+  bool has_stopped = true;       ///< false: its handler may still be running, so its changes are not known yet
+};
+
+/// Who has changed something since the work. The values are the rows of the table in `docs/snapshots.md`.
+enum class undo_conflict : uint8_t { task_changed_path, task_changed_scope, other_changed_path, none };
+
+struct undo_decision {
+  undo_conflict conflict = undo_conflict::none;
+  undo_outcome outcome = undo_outcome::restored;
+  std::string path{};                  ///< one of the work's paths that the conflict is about
+  std::vector<std::string> captures{}; ///< of the tasks in the conflict; the first one is about `path`
+};
+template <class Inspector>
+typename Inspector::result_type inspect(Inspector& f, undo_decision& x) {
+  return f(x.conflict, x.outcome, x.path, x.captures);
+}
+
+struct undo_result {
+  std::optional<undo_decision> decision; ///< none without an error: there is no record, and nothing was done
+  restore_result restored;
+};
+
+/// Selects captures by name.
+using capture_filter = std::function<bool(const std::string&)>;
+
 struct snapshot_description {
   failure error; ///< `not_found` when there is no such snapshot
   std::vector<captured_entry> entries;
@@ -76,6 +107,9 @@ struct snapshot_description {
   timestamp captured_at;
   bool hook_state = false; ///< the handler's hook has captured something too
 };
+
+/// The `keep_until` of a capture that is needed until a further release; in the year 2200.
+inline constexpr timestamp until_released{std::chrono::hours{24 * 365 * 230}};
 
 struct stored_snapshot {
   std::string name;
@@ -95,10 +129,28 @@ public:
   /// Makes the paths what they were: again and again with the same end, also after a crash in the middle.
   virtual restore_result restore(const std::string& name, const stop_check& stop) = 0;
 
+  /// Restores only the paths of the capture's work, unless later changes forbid that. Idempotent like `restore`.
+  /// `is_compensated` selects later captures whose work a compensating task has reverted.
+  virtual undo_result undo(const std::string& /*name*/, undo_cause /*cause*/, const capture_filter& /*is_compensated*/,
+                           const stop_check& /*stop*/) {
+    return {};
+  }
+
+  /// An attempt of a workflow that may restore files is about to run. It need not have a capture. What changes until
+  /// `end_attempt` becomes part of the work of that workflow's captures.
+  virtual void begin_attempt(const std::string& /*name*/, const task_id& /*workflow*/) {}
+
+  /// Records what the attempt has changed. Call it for each attempt that has a capture or has begun. A capture whose
+  /// record cannot be kept up to date loses it.
+  virtual void end_attempt(const std::string& /*name*/, const attempt_traits& /*traits*/) {}
+
+  /// No attempt that has begun is running any more. Call it after a start.
+  virtual void end_all_attempts() {}
+
   /// Forgets a capture; one that is not there is no error.
   virtual failure drop(const std::string& name) = 0;
 
-  /// Remembers durably until when a capture is kept.
+  /// Remembers durably until when a capture is kept. Except for a repair, only `until_released` keeps its record too.
   virtual failure keep(const std::string& name, timestamp until) = 0;
 
   virtual snapshot_description describe(const std::string& name, size_t max_entries) = 0;
@@ -107,7 +159,7 @@ public:
   virtual std::vector<stored_snapshot> list(const std::string& prefix) = 0;
 
   /// The names of later captures whose attempts have changed files in this one's scope, and were not restored. What an
-  /// attempt has changed is determined when its capture is first kept or dropped.
+  /// attempt has changed is determined at its end, or else when its capture is first kept or dropped.
   virtual failure list_later_changes(const std::string& /*name*/, std::vector<std::string>& /*names*/) { return {}; }
 
   /// When the place of the captures was first used; the first call records `now`. If an attempt started before that,

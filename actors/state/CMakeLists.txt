@@ -63,7 +63,9 @@ overwatch_library(actors_state LOOPS
     steps/step_commands_undo.cpp
     steps/task_resumption.cpp
     workflows/kept_snapshots.cpp
+    workflows/open_undos.cpp
     workflows/owed_undos.cpp
+    workflows/owed_undos_later.cpp
     workflows/task_retries.cpp
     workflows/workflow_table.cpp
     machine/partition_state.cpp

@@ -2,6 +2,7 @@
 
 #include "config/text/percent.hpp"
 #include "config/text/strings.hpp"
+#include "messages/snapshot_scope.hpp"
 
 #include <algorithm>
 #include <set>
@@ -18,7 +19,7 @@ problem beyond_limits(const caller& who, std::string message) {
 std::optional<problem> refuse_spec_or_scope(const caller& who, const task_spec& spec) {
   if (auto refused = refuse_spec(who, spec))
     return refused;
-  if (!is_limited(who) || (spec.snapshot.keys.empty() && spec.snapshot.files.empty()))
+  if (!is_limited(who) || !has_snapshot_scope(spec))
     return std::nullopt;
   return beyond_limits(who, "some tasks, and a rollback of `snapshot` changes KV keys and files that other tasks use: "
                             "omit `snapshot`, or use a key without limits");

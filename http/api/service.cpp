@@ -5,14 +5,14 @@ namespace overwatch::http {
 const std::vector<route>& native_routes() {
   static const auto routes = [] {
     std::vector<route> out;
-    for (auto* rows : {task_routes,     batch_routes,    task_action_routes, task_log_routes,       task_control_routes,
-                       workflow_routes, gate_routes,     key_routes,         schedule_routes,       rule_routes,
-                       monitor_routes,  alert_routes,    silence_routes,     receiver_routes,       control_routes,
-                       stats_routes,    config_routes,   pool_routes,        worker_routes,         resource_routes,
-                       cluster_routes,  event_routes,    metrics_routes,     health_summary_routes, health_routes,
-                       access_routes,   door_routes,     vehicle_routes,     bulk_routes,           task_type_routes,
-                       step_routes,     failure_routes,  edge_routes,        rollout_routes,        task_wait_routes,
-                       limit_routes,    incident_routes, actor_routes})
+    for (auto* rows : {task_routes,      batch_routes,     task_action_routes, task_log_routes, task_control_routes,
+                       workflow_routes,  owed_undo_routes, gate_routes,        key_routes,      schedule_routes,
+                       rule_routes,      monitor_routes,   alert_routes,       silence_routes,  receiver_routes,
+                       control_routes,   stats_routes,     config_routes,      pool_routes,     worker_routes,
+                       resource_routes,  cluster_routes,   event_routes,       metrics_routes,  health_summary_routes,
+                       health_routes,    access_routes,    door_routes,        vehicle_routes,  bulk_routes,
+                       task_type_routes, step_routes,      failure_routes,     edge_routes,     rollout_routes,
+                       task_wait_routes, limit_routes,     incident_routes,    actor_routes})
       for (auto& row : rows())
         out.push_back(row);
     return out;

@@ -177,6 +177,8 @@ std::vector<route> batch_routes();
 std::vector<route> bulk_routes();
 std::vector<route> failure_routes();
 std::vector<route> workflow_routes();
+std::vector<route> owed_undo_routes();
+response no_such_workflow(const request& x); ///< for the routes of both
 std::vector<route> gate_routes();
 std::vector<route> key_routes();
 std::vector<route> limit_routes();

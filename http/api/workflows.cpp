@@ -15,6 +15,10 @@
 /// Workflows: submit, list, get, cancel and retry.
 namespace overwatch::http {
 
+response no_such_workflow(const request& x) {
+  return error_response(404, "not_found", "no workflow has the id \"" + x.values.front() + "\"; an id is a UUID");
+}
+
 namespace {
 
 namespace limits = task_limits;
@@ -105,10 +109,6 @@ response workflow_response(const caf::expected<workflow_record>& workflow, const
   response out;
   append_workflow(out.body, *workflow, held);
   return out;
-}
-
-response no_such_workflow(const request& x) {
-  return error_response(404, "not_found", "no workflow has the id \"" + x.values.front() + "\"; an id is a UUID");
 }
 
 response create_workflow(service& s, const request& x) {

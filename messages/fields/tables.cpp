@@ -30,14 +30,14 @@ const any_table& table_named(std::string_view name) {
     reading_fields, monitored_resource_fields, pushed_value_fields, silence_fields, silence_state_fields,
     receiver_change_fields, receiver_state_fields, limit_change_fields, limit_state_fields, concurrency_fields,
     rate_fields, task_spec_fields, task_request_fields, signal_fields, task_state_fields, task_link_fields,
-    unsettled_fields, attempt_fields, status_change_fields, log_entry_fields, why_fields, snapshot_state_fields,
-    new_approval_fields, rollback_fields, cancel_fields, step_fields, step_write_fields, published_values_fields,
-    new_workflow_fields, workflow_state_fields, workflow_member_fields, alert_fields, alert_entry_fields,
-    delivery_fields, alert_change_fields, alert_resolution_fields, access_key_fields, access_key_state_fields,
-    access_change_fields, rollout_fields, new_rollout_fields, rollout_change_fields, rollout_state_fields,
-    rollout_node_fields, node_status_fields, node_resources_fields, edge_fields, join_token_fields, pool_fields,
-    worker_fields, actors_fields, server_fields, partition_fields, replica_fields, series_point_fields,
-    task_count_fields, receiver_test_fields);
+    unsettled_fields, owed_undo_fields, attempt_fields, status_change_fields, log_entry_fields, why_fields,
+    snapshot_state_fields, new_approval_fields, rollback_fields, cancel_fields, step_fields, step_write_fields,
+    published_values_fields, new_workflow_fields, workflow_state_fields, workflow_member_fields, alert_fields,
+    alert_entry_fields, delivery_fields, alert_change_fields, alert_resolution_fields, access_key_fields,
+    access_key_state_fields, access_change_fields, rollout_fields, new_rollout_fields, rollout_change_fields,
+    rollout_state_fields, rollout_node_fields, node_status_fields, node_resources_fields, edge_fields,
+    join_token_fields, pool_fields, worker_fields, actors_fields, server_fields, partition_fields, replica_fields,
+    series_point_fields, task_count_fields, receiver_test_fields);
   for (const auto* x : all)
     if (const auto* found = find_table(x, name))
       return *found;

@@ -19,6 +19,7 @@
 #include "messages/settlement.hpp"
 #include "messages/steps.hpp"
 #include "messages/task_history.hpp"
+#include "messages/type_health.hpp"
 #include "messages/workflow.hpp"
 
 /// The tables of all resources, under the name of the file that has them. A `*_state_fields` table has what responses
@@ -95,6 +96,7 @@ const table<task_spec>& task_request_fields();
 const table<task_state>& task_state_fields();
 const table<task_spec>& task_link_fields();
 const table<unsettled_work>& unsettled_fields();
+const table<open_undo>& owed_undo_fields();
 const table<attempt_record>& attempt_fields();
 const table<status_change>& status_change_fields();
 const table<log_entry>& log_entry_fields();

@@ -13,6 +13,10 @@ std::string_view latest_error_message(const task_state& x) {
   return x.error.kind == violation::none ? std::string_view{} : std::string_view{x.error.message};
 }
 
+std::string_view kind_of_owed_undo(const open_undo& x) {
+  return name_of(x.is_compensation ? owed_kind::compensation : owed_kind::restore);
+}
+
 bool has_cached_result(const task_state& x) { return !x.cached_from.is_nil(); }
 
 template <const auto& Field>
@@ -145,6 +149,20 @@ const table<task_spec>& task_link_fields() {
       .if_set(),
   };
   static const table<task_spec> all{"task_link", rows};
+  return all;
+}
+
+const table<open_undo>& owed_undo_fields() {
+  static const auto rows = {
+    field<&open_undo::task>("task", "The task that owes it."),
+    field<&open_undo::name>("name", "The name of that task."),
+    field<&open_undo::task_type>("task_type", "The type of that task."),
+    field<&open_undo::workflow>("workflow", "The workflow of that task.").or_null(),
+    view<kind_of_owed_undo>("kind", "What is owed: `restore` or `compensation`."),
+    field<&open_undo::node>("node", "The node on which it has to run.").or_null(),
+    field<&open_undo::reason>("reason", "Why it has not run."),
+  };
+  static const table<open_undo> all{"owed_undo", rows};
   return all;
 }
 

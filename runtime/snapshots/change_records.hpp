@@ -11,10 +11,10 @@ namespace overwatch::snapshots {
 /// Remembers which paths an attempt has changed in the scopes of older snapshots, so that their restores do not erase
 /// its work unnoticed. Paths are resolved, so a link and its target are the same.
 ///
-/// Invariants: a snapshot is *open* from its capture until it is kept, restored or dropped; what its attempt has
-/// changed is then the difference between the snapshot and the files. A record outlives its snapshot, and is deleted
-/// some time after the last older snapshot that it overlaps. Records are durable; the store adds its snapshots after
-/// each start.
+/// Invariants: a snapshot is *open* from its capture until its attempt ends, or it is kept, restored or dropped; what
+/// its attempt has changed is then the difference between the snapshot and the files. A record outlives its snapshot,
+/// and is deleted some time after the last older snapshot that it overlaps. Records are durable; the store adds its
+/// snapshots after each start.
 ///
 /// Not thread-safe. The functions that use the directory block, and throw `trouble`.
 class change_records {
@@ -35,6 +35,7 @@ public:
   /// Closes the snapshot, and records the paths that its attempt has changed.
   void close(const std::string& name, const std::vector<std::string>& paths);
   bool is_open(const std::string& name) const;
+  std::vector<std::string> scopes_of(const std::string& name) const { return snapshots_.at(name).paths; }
 
   /// The snapshot was restored, which has changed these paths. That replaces the changes of its attempt. The paths
   /// matter only if it `has_later_snapshot`.

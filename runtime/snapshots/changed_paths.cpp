@@ -4,6 +4,7 @@
 #include "runtime/snapshots/content.hpp"
 #include "runtime/snapshots/metadata.hpp"
 #include "runtime/snapshots/places.hpp"
+#include "runtime/snapshots/trouble.hpp"
 
 #include <fcntl.h>
 
@@ -23,10 +24,15 @@ bool has_captured_content(const manifest& before, const snapshot_records& conten
   const auto file = directory ? open_file(directory.get(), name_of(path)) : owned_fd{};
   if (!file || read_attributes(file.get(), path) != x.metadata.attributes)
     return false;
-  if (x.place != content_place::alone)
-    return x.place == content_place::none || content.read_content(first, x) == read_piece(file.get(), 0, x.size, path);
-  const auto kept = open_file(content.files(), content_name(first));
-  return kept && same_content(kept.get(), file.get(), x.size, path, [] { return false; });
+  try {
+    if (x.place != content_place::alone)
+      return x.place == content_place::none ||
+             content.read_content(first, x) == read_piece(file.get(), 0, x.size, path);
+    const auto kept = open_file(content.files(), content_name(first));
+    return kept && same_content(kept.get(), file.get(), x.size, path, [] { return false; });
+  } catch (const trouble&) {
+    return false; // it has been truncated since the scan
+  }
 }
 
 bool has_same_status(const saved_entry& x, const saved_entry& y) {

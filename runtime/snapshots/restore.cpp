@@ -51,7 +51,8 @@ std::string restorer::temporary_name(uint32_t number) const {
   return ".overwatch-restore-" + name_ + "-" + std::to_string(number);
 }
 
-void restorer::run() {
+void restorer::run(const std::set<std::string>* only) {
+  only_ = only;
   check_contents();
   for (const auto& scope : x_.scopes)
     roots_.check(scope.path);
@@ -81,6 +82,8 @@ void restorer::check_contents() const {
 // -- scopes --------------------------------------------------------------------
 
 void restorer::restore_scope(const saved_scope& scope) {
+  if (!is_selected(scope.path) && !has_selected_below(scope.path))
+    return;
   auto parent = open_parent(scope);
   if (!parent) { // neither the path nor its directory was there, nor are they now
     ++counts_.unchanged;
@@ -195,6 +198,8 @@ void restorer::restore_directory(const shared_directory& directory, uint32_t num
   last.directory = inside;
   last.entry = number;
   last.counted = !present;
+  if (present && !is_selected(path))
+    last.own_mode = st->st_mode & 07777;
   wait(std::move(last));
 }
 
@@ -205,6 +210,10 @@ void restorer::remove_appeared(int directory, uint32_t number, const std::string
   for (const auto& name : names_in(directory, path)) {
     if (known.count(name) != 0)
       continue;
+    if (only_ != nullptr) {
+      remove_selected(directory, name, path + "/" + name);
+      continue;
+    }
     remove_tree(directory, name, path + "/" + name, stop_);
     touched(directory);
     ++counts_.removed;
@@ -226,6 +235,12 @@ void restorer::wait(waiting&& x) {
 }
 
 void restorer::finish_directory(const waiting& x) {
+  if (struct stat st{}; x.own_mode) { // it may have been made writable
+    if (::fstat(x.directory->get(), &st) != 0 ||
+        ((st.st_mode & 07777) != *x.own_mode && ::fchmod(x.directory->get(), *x.own_mode) != 0))
+      fail("set the mode of", x_.path_of(x.entry));
+    return;
+  }
   auto differed = put_back(x.directory->get(), x_.entries[x.entry].metadata, x_.path_of(x.entry));
   if (differed)
     touched(x.directory->get());

@@ -26,8 +26,8 @@ public:
            const snapshot_limits& limits, const std::function<bool()>& stop);
   ~restorer();
 
-  /// Throws `trouble`.
-  void run();
+  /// Throws `trouble`. With `only`, it leaves all other paths alone, and removes a directory only if that is empty.
+  void run(const std::set<std::string>* only = nullptr);
 
   const restore_counts& counts() const { return counts_; }
 
@@ -39,9 +39,10 @@ private:
   struct waiting {
     shared_directory directory;
     uint32_t entry = no_entry;
-    std::string temporary; // of a file to be renamed; empty: the directory itself is finished
-    owned_fd file;         // while few files wait
-    bool counted = false;  // a directory that is counted already
+    std::string temporary;          // of a file to be renamed; empty: the directory itself is finished
+    owned_fd file;                  // while few files wait
+    bool counted = false;           // a directory that is counted already
+    std::optional<mode_t> own_mode; // of a directory that is not selected: it keeps this, and its other metadata
   };
 
   void check_contents() const;
@@ -51,6 +52,11 @@ private:
   void remove_empty_ancestors(const saved_scope& scope);
   void make_ancestor(const saved_ancestor& x);
   void finish_ancestors();
+
+  bool is_selected(const std::string& path) const { return only_ == nullptr || only_->count(path) > 0; }
+  bool has_selected_below(const std::string& path) const;
+  bool remove_selected(int directory, const std::string& name, const std::string& path);
+  bool prepare_selected(int directory, uint32_t number, std::optional<struct stat>& st);
 
   void restore_entry(const shared_directory& directory, uint32_t number);
   void restore_absence(int directory, uint32_t number, bool present);
@@ -83,6 +89,7 @@ private:
   const root_set& roots_;
   const snapshot_limits& limits_;
   const std::function<bool()>& stop_;
+  const std::set<std::string>* only_ = nullptr;
   restore_counts counts_;
   std::vector<std::vector<uint32_t>> children_;
   std::vector<waiting> queue_;

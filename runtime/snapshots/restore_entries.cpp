@@ -35,6 +35,8 @@ void restorer::restore_entry(const shared_directory& directory, uint32_t number)
   check_stopped(stop_);
   const auto& x = x_.entries[number];
   auto st = look_at(directory->get(), x.name, x_.path_of(number));
+  if (only_ != nullptr && !prepare_selected(directory->get(), number, st))
+    return;
   switch (x.kind) {
   case captured_kind::absent:
     return restore_absence(directory->get(), number, st.has_value());

@@ -39,6 +39,13 @@ public:
     return std::move(result_);
   }
 
+  manifest run_again(const std::vector<std::string>& scopes) {
+    is_rescan_ = true;
+    for (const auto& path : scopes)
+      add_scope(path);
+    return std::move(result_);
+  }
+
 private:
   /// A task that writes to a named link changes its target, which may be a link too or may not exist yet. A link to a
   /// directory is usually named in order to redirect it, while a service still writes in the old target. So that target
@@ -180,13 +187,18 @@ private:
         refuse_store(path);
       return true;
     case captured_kind::symlink:
-      x.target = read_target(at.directory, at.name, path);
+      try {
+        x.target = read_target(at.directory, at.name, path);
+      } catch (const trouble&) {
+        if (!is_rescan_) // there, the empty target shows that the link has changed
+          throw;
+      }
       break;
     case captured_kind::socket:
       note(result_, "'" + path + "' is a socket: skipped");
       break;
     case captured_kind::device:
-      if (::geteuid() != 0)
+      if (::geteuid() != 0 && !is_rescan_)
         throw trouble{ec::invalid, "'" + path + "' is a device: only a node that runs as root can capture it", false};
       break;
     default:
@@ -204,7 +216,10 @@ private:
                     "'" + path + "' is nested too deeply: a scope may have " + std::to_string(max_scope_depth) +
                       " levels of directories",
                     false};
-    if (error == ENOENT || error == ENOTDIR || error == ELOOP)
+    const auto has_vanished = error == ENOENT || error == ENOTDIR || error == ELOOP;
+    if (has_vanished && is_rescan_)
+      return;
+    if (has_vanished)
       throw tree_changed{path};
     fail(at == step::stat ? "stat" : at == step::open ? "open" : "list", path, error);
   }
@@ -242,6 +257,7 @@ private:
   const snapshot_limits& limits_;
   const std::string& store_;
   const std::function<bool()>& stop_;
+  bool is_rescan_ = false;
   uint64_t store_device_ = 0;
   uint64_t store_inode_ = 0;
   manifest result_;
@@ -259,6 +275,15 @@ void note(manifest& x, const std::string& sentence) {
 manifest scan(const root_set& roots, const std::vector<std::string>& paths, const snapshot_limits& limits,
               const std::string& store, const std::function<bool()>& stop) {
   return scanner{roots, limits, store, stop}.run(paths);
+}
+
+manifest rescan(const root_set& roots, const std::vector<std::string>& scopes, snapshot_limits limits,
+                const std::string& store) {
+  constexpr uint64_t growth = 10;
+  const std::function<bool()> never = [] { return false; };
+  limits.max_bytes = UINT64_MAX;
+  limits.max_entries *= growth;
+  return scanner{roots, limits, store, never}.run_again(scopes);
 }
 
 } // namespace overwatch::snapshots

@@ -27,4 +27,9 @@ void note(manifest& x, const std::string& sentence);
 manifest scan(const root_set& roots, const std::vector<std::string>& paths, const snapshot_limits& limits,
               const std::string& store, const std::function<bool()>& stop);
 
+/// Scans the scopes of a capture again, to find changes. It follows no link and tolerates entries that vanish. Content
+/// has no limit, and entries have ten times theirs. Throws `trouble`.
+manifest rescan(const root_set& roots, const std::vector<std::string>& scopes, snapshot_limits limits,
+                const std::string& store);
+
 } // namespace overwatch::snapshots

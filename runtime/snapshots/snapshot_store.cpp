@@ -6,8 +6,8 @@
 #include "messages/codec.hpp"
 #include "runtime/snapshots/capture.hpp"
 #include "runtime/snapshots/changed_paths.hpp"
+#include "runtime/snapshots/guarded.hpp"
 #include "runtime/snapshots/metadata.hpp"
-#include "runtime/snapshots/restore.hpp"
 #include "runtime/snapshots/tree_removal.hpp"
 #include "runtime/snapshots/trouble.hpp"
 
@@ -81,37 +81,6 @@ private:
   bool is_kept_ = false;
 };
 
-trouble trouble_of(const bundle_error& x) {
-  const auto message =
-    "the snapshot database (" + std::string{database_name} + " in snapshots.directory) failed: " + x.what();
-  if (x.cause() == bundle_error::kind::no_space)
-    return {ec::no_space, message + "; free some space and try again", true};
-  if (x.cause() == bundle_error::kind::damaged)
-    return {ec::internal, message + "; to discard all file snapshots, stop the node and remove that directory", false};
-  return {ec::unavailable, message + "; check the disk, and that no other node uses the directory", true};
-}
-
-/// Runs `body`; what it throws becomes a failure.
-template <class Body>
-failure guarded(Body body, bool* retryable = nullptr) {
-  failure result;
-  auto again = true;
-  try {
-    body();
-  } catch (const trouble& x) {
-    result = x.reason();
-    again = x.retryable();
-  } catch (const bundle_error& x) {
-    result = trouble_of(x).reason();
-    again = trouble_of(x).retryable();
-  } catch (const std::exception& x) { // no memory, above all
-    result = {ec::internal, "/snapshot/files", std::string{"the snapshot failed: "} + x.what()};
-  }
-  if (retryable)
-    *retryable = result && again;
-  return result;
-}
-
 staging_directory::~staging_directory() {
   if (!is_kept_)
     guarded([&] { remove_tree(store_, name_, name_, {}); }); // else it is removed at the next start
@@ -157,72 +126,6 @@ snapshot_records snapshot_store::records_of(const std::string& name) {
   require_name(name);
   std::string path;
   return {database_, open_store(path).get(), name};
-}
-
-// -- later changes -------------------------------------------------------------
-
-// A damaged snapshot is left out: its own operations report it.
-void snapshot_store::load_changes() {
-  std::multimap<timestamp, std::pair<stored_snapshot, std::vector<std::string>>> found;
-  for (const auto& snapshot : list({}))
-    guarded([&] {
-      if (const auto x = records_of(snapshot.name).read_manifest())
-        found.insert({x->started, {snapshot, scope_paths_of(*x)}});
-    });
-  auto& changes = changes_.emplace(options_.directory);
-  for (auto& [started, x] : found)
-    changes.add_snapshot(x.first.name, started, std::move(x.second), !x.first.keep_until);
-}
-
-template <class Use>
-auto snapshot_store::with_changes(Use use) {
-  const std::lock_guard<std::mutex> guard{changes_mutex_};
-  if (!changes_)
-    load_changes();
-  return use(*changes_);
-}
-
-// A scope that can no longer be scanned counts as changed.
-std::vector<std::string> snapshot_store::changes_since_capture(const std::string& name) {
-  const auto records = records_of(name);
-  const auto before = records.read_manifest();
-  if (!before)
-    return {};
-  auto result = scope_paths_of(*before);
-  guarded([&] {
-    std::string path;
-    open_store(path);
-    const auto after = scan(roots_, result, options_.limits, path, [] { return false; });
-    result = changed_paths(*before, records, after, options_.limits.recent);
-  });
-  return result;
-}
-
-// A failure must not prevent a drop, which may free the disk. A record that could not be written stays in memory.
-void snapshot_store::record_changes(const std::string& name) {
-  guarded([&] {
-    if (!with_changes([&](change_records& x) { return x.is_open(name); }))
-      return;
-    const auto is_needed = with_changes([&](change_records& x) { return x.needs_record(name); });
-    const auto paths = is_needed ? changes_since_capture(name) : std::vector<std::string>{};
-    with_changes([&](change_records& x) { x.close(name, paths); });
-  });
-}
-
-// An open snapshot may be closed meanwhile, so the records are read last.
-failure snapshot_store::list_later_changes(const std::string& name, std::vector<std::string>& names) {
-  return guarded([&] {
-    std::set<std::string> found;
-    for (const auto& other : with_changes([&](change_records& x) { return x.open_after(name); })) {
-      std::vector<std::string> paths;
-      if (guarded([&] { paths = changes_since_capture(other); }) ||
-          with_changes([&](change_records& x) { return x.overlaps(name, paths); }))
-        found.insert(other);
-    }
-    for (auto& other : with_changes([&](change_records& x) { return x.recorded_after(name); }))
-      found.insert(std::move(other));
-    names.assign(found.begin(), found.end());
-  });
 }
 
 // -- capture -------------------------------------------------------------------
@@ -291,31 +194,6 @@ void snapshot_store::require_space(int store, uint64_t bytes) const {
                   true};
 }
 
-// -- restore -------------------------------------------------------------------
-
-restore_result snapshot_store::restore(const std::string& name, const stop_check& stop) {
-  restore_result result;
-  result.error = guarded([&] {
-    auto records = records_of(name);
-    result.found = true; // also if it is unreadable
-    auto x = records.read_manifest();
-    result.found = x.has_value();
-    if (!x)
-      return;
-    std::vector<std::string> reverted;
-    guarded([&] {
-      if (with_changes([&](change_records& y) { return y.has_later_snapshot(name); }))
-        reverted = changes_since_capture(name);
-    });
-    restorer work{*x, records, name, roots_, options_.limits, stop};
-    work.run();
-    guarded([&] { with_changes([&](change_records& y) { y.add_restore(name, reverted); }); });
-    result.counts = work.counts();
-    result.hook_state = std::move(x->hook_state);
-  });
-  return result;
-}
-
 // -- keeping and dropping ------------------------------------------------------
 
 failure snapshot_store::drop(const std::string& name) {
@@ -324,7 +202,10 @@ failure snapshot_store::drop(const std::string& name) {
     busy_name busy{*this, name};
     std::string path;
     auto store = open_store(path);
-    record_changes(name);
+    with_work([&](work_tracker& work) {
+      record_changes(work, name, std::nullopt);
+      work.drop(name);
+    });
     erase_from_database(database_, name);
     guarded([&] { with_changes([&](change_records& x) { x.remove_snapshot(name); }); });
     auto files = name + std::string{files_suffix};
@@ -346,7 +227,11 @@ failure snapshot_store::keep(const std::string& name, timestamp until) {
     busy_name busy{*this, name};
     std::string path;
     auto store = open_store(path);
-    record_changes(name);
+    with_work([&](work_tracker& work) {
+      record_changes(work, name, std::nullopt);
+      if (until != until_released)
+        work.release(name);
+    });
     staging_directory staging{store.get(), name + std::string{partial}};
     records.set_expiry(until, path + '/' + staging.name());
   });

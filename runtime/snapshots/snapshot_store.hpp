@@ -5,6 +5,7 @@
 #include "runtime/snapshots/places.hpp"
 #include "runtime/snapshots/scan.hpp"
 #include "runtime/snapshots/snapshot_records.hpp"
+#include "runtime/snapshots/work_tracker.hpp"
 
 #include <mutex>
 #include <set>
@@ -26,6 +27,11 @@ public:
 
   capture_result capture(const std::string& name, const capture_scope& scope, const stop_check& stop) override;
   restore_result restore(const std::string& name, const stop_check& stop) override;
+  undo_result undo(const std::string& name, undo_cause cause, const capture_filter& is_compensated,
+                   const stop_check& stop) override;
+  void begin_attempt(const std::string& name, const task_id& workflow) override;
+  void end_attempt(const std::string& name, const attempt_traits& traits) override;
+  void end_all_attempts() override;
   failure drop(const std::string& name) override;
   failure keep(const std::string& name, timestamp until) override;
   snapshot_description describe(const std::string& name, size_t max_entries) override;
@@ -45,10 +51,23 @@ private:
 
   /// Calls `use` with the change records, while no other thread has them.
   template <class Use>
-  auto with_changes(Use use);
+  auto with_changes(Use use) {
+    const std::lock_guard<std::mutex> guard{changes_mutex_};
+    if (!changes_)
+      load_changes();
+    return use(*changes_);
+  }
   void load_changes();
-  std::vector<std::string> changes_since_capture(const std::string& name);
-  void record_changes(const std::string& name);
+
+  /// The same for the work records. It ignores errors. `use` may call `with_changes`, but not the other way round.
+  void with_work(const std::function<void(snapshots::work_tracker&)>& use);
+  snapshots::manifest require_manifest(const std::string& name);
+  snapshots::manifest rescan(const std::vector<std::string>& scopes);
+  snapshots::work_record::change read_change(const std::string& name);
+  void record_changes(snapshots::work_tracker& work, const std::string& name,
+                      const std::optional<attempt_traits>& traits);
+  restore_result restore_paths(const std::string& name, const snapshots::work_record::plan* plan,
+                               const stop_check& stop);
 
   snapshot_store_options options_;
   snapshots::root_set roots_;
@@ -57,6 +76,8 @@ private:
   std::set<std::string> busy_; // names that an operation makes or removes now
   std::mutex changes_mutex_;
   std::optional<snapshots::change_records> changes_; // loaded on first use
+  std::mutex work_mutex_;
+  std::optional<snapshots::work_tracker> work_; // likewise
 };
 
 } // namespace overwatch

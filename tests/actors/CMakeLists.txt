@@ -91,7 +91,6 @@ overwatch_test(actors
     scheduling/scheduler_control_test.cpp
     scheduling/scheduler_nodes_test.cpp
     scheduling/undo_holds_test.cpp
-    scheduling/refused_restores_test.cpp
     scheduling/scheduler_pages_test.cpp
     scheduling/scheduler_parents_test.cpp
     scheduling/scheduler_room_test.cpp
@@ -166,6 +165,7 @@ overwatch_test(actors
     front/handler_table_test.cpp
     log/failure_search_test.cpp
     log/odd_id_search_test.cpp
+    state/later_undos_test.cpp
     state/retry_links_test.cpp
     state/state_tables_test.cpp
     state/stored_set_test.cpp

@@ -10,17 +10,18 @@ export function controlChecks({ api, call, create, ended }) {
     await call(method, path, { values, body: "{", expect: 400 });
   }
 
-  // Returns the id of a task whose automatic rollback has failed, because it would erase a later change.
-  async function oweRestore() {
-    const write = { name: "write", task_type: "noop", snapshot: { keys: ["owed/"] } };
+  // Returns a workflow whose first task owes its compensation, because the compensating task was cancelled.
+  async function oweCompensation() {
+    const write = { name: "write", task_type: "noop", compensation: { task_type: "without_a_worker" } };
     const tasks = [write, { name: "later", task_type: "noop", scheduled_at: "+1h" }];
-    let workflow = (await call("POST", root + "/workflows", { content: { name: "owes", compensate: true, tasks } })).value;
-    const { id } = await ended(workflow.tasks.find((x) => x.name === "write").id);
-    await ended((await create(write)).id);
+    let workflow = (await call("POST", root + "/workflows", { content: { name: "owes", tasks } })).value;
+    let task = await ended(workflow.tasks[0].id);
     const values = [workflow.id];
     await call("POST", root + "/workflows/{id}/cancel", { values });
+    while (task.compensated_by === null) task = (await call("GET", root + "/tasks/{id}", { values: [task.id] })).value;
+    await call("POST", root + "/tasks/{id}/cancel", { values: [task.compensated_by] });
     while (workflow.finished_at === null) workflow = (await call("GET", root + "/workflows/{id}", { values })).value;
-    return id;
+    return workflow;
   }
 
   async function checkTaskControl() {
@@ -70,7 +71,14 @@ export function controlChecks({ api, call, create, ended }) {
     await call("POST", one + "/rollback", { values: [kept.id], content: { by: "ann", reason: "wrong" } });
     await call("POST", one + "/rollback", { values: [done.id], expect: 409 });
     await call("POST", one + "/rollback/give-up", { values: [done.id], content: { reason: "gone" }, expect: 409, valid: true });
-    await call("POST", one + "/rollback/give-up", { values: [await oweRestore()], content: { reason: "gone" } });
+    await call("POST", one + "/rollback/give-up", { values: [(await oweCompensation()).tasks[0].id], content: { reason: "gone" } });
+    const owing = [(await oweCompensation()).id];
+    const giveUpAll = root + "/workflows/{id}/rollback/give-up";
+    await call("GET", root + "/undos");
+    await refused("POST", giveUpAll, owing, [{ by: 5 }]);
+    await call("POST", giveUpAll, { values: owing, content: { reason: "gone" } });
+    await call("POST", giveUpAll, { values: owing, expect: 409 });
+    await call("POST", giveUpAll, { values: [nobody], expect: 404 });
     await call("GET", one + "/snapshot", { values: [done.id] });
     for (const id of [nobody, "x"]) {
       await call("PATCH", one, { values: [id], content: { priority: "low" }, expect: 404, valid: true });

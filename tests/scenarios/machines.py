@@ -167,9 +167,9 @@ class Machines:
         return next(server for server in self.servers if server.name == leader).cli(*arguments)
 
     def has_alert(self) -> bool:
-        """Whether the `unsettled` alert of commands is open."""
+        """Whether the `unsettled` alert of commands or of a workflow is open."""
         alerts = self.get("alerts?state=open&monitor=task_queue")["alerts"]
-        return any((alert["resource_id"], alert["metric"]) == ("type:user_task", "unsettled") for alert in alerts)
+        return any(alert["metric"] == "unsettled" for alert in alerts)
 
     # -- tasks and workflows
 

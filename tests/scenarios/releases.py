@@ -1,5 +1,6 @@
 """Random releases and outages on four machines; then their files must agree with the tasks: releases.py OVERWATCH.
 
+Afterwards other writers share the releases' files, and their work must survive (`shared_sites.py`).
 OVERWATCH_FAULT_SEED selects the releases and the outages, but not their timing.
 """
 
@@ -10,6 +11,7 @@ import unittest
 
 from fleet import isolate
 from machines import APPROVAL, Json, Machines, has_ended, owed
+from shared_sites import SharedSites
 from waiting import eventually
 
 OVERWATCH = os.path.abspath(sys.argv[1])
@@ -93,6 +95,10 @@ class ReleasesTest(unittest.TestCase):
             for outage in self.plan_outages():
                 self.release_during_outage(*outage)
                 self.check()
+            print("other writers share the site", flush=True)
+            for undo in self.cluster.get("undos")["undos"]:
+                self.cluster.call("POST", f"tasks/{undo['task']}/rollback/give-up", {})
+            SharedSites(self.cluster, self.random).play(24)
         except Exception:
             self.cluster.print_logs()
             raise

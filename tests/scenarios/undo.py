@@ -260,7 +260,6 @@ class UndoTest(unittest.TestCase):
         self.ended(workflow)
         eventually(lambda: later in cluster.task(tasks["deploy"])["rollback_message"])
         self.assertEqual(cluster.read("edge", self.version), "second")
-        cluster.call("POST", f"tasks/{tasks['deploy']}/rollback", {})
         self.settled(tasks["deploy"])
 
     def test_an_automatic_rollback_does_not_revert_one_by_hand(self) -> None:
@@ -270,16 +269,62 @@ class UndoTest(unittest.TestCase):
         cluster.call("POST", f"tasks/{bad}/rollback", {})
         self.settled(bad)
         self.reject(tasks)
-        self.assertEqual((self.ended(workflow)["compensation"], cluster.read("s1", self.version)), ("failed", "old"))
+        self.assertEqual((self.ended(workflow)["compensation"], cluster.read("s1", self.version)), ("done", "old"))
         self.assertIn(bad, cluster.task(tasks["deploy"])["rollback_message"])
-        cluster.call("POST", f"tasks/{tasks['deploy']}/rollback/give-up", {})
+
+    def test_a_cancel_keeps_a_later_deploy_without_a_snapshot_and_its_workflow_is_given_up(self) -> None:
+        cluster, nodes = self.cluster, ["s1", "edge"]
+        workflow, tasks = cluster.submit_chain(**{x: self.deploy(x, "stale") for x in nodes}, promote=APPROVAL)
+        self.assert_completes(tasks["edge"])
+        for node in nodes:
+            self.assert_completes(cluster.submit(cluster.command(f"echo fix > {self.version}", node)))
+        self.reject(tasks)
+        self.assertEqual(self.ended(workflow)["compensation"], "failed")
+        self.assertEqual([cluster.read(node, self.version) for node in nodes], ["fix", "fix"])
+        self.assertIn(self.version, cluster.get(f"tasks/{tasks['s1']}/why")["sentence"])
+        self.assertCountEqual(
+            [(x["task"], x["node"]) for x in cluster.get("undos")["undos"]], [(tasks[x], x) for x in nodes]
+        )
+        self.assertIn(tasks["edge"], cluster.cli("rollback"))
+
+        def own_alerts() -> list[Json]:
+            return [x for x in cluster.get("alerts?state=open")["alerts"] if x["resource_id"] == f"workflow:{workflow}"]
+
+        eventually(lambda: any("edge" in str(alert) for alert in own_alerts()))
+        cluster.cli("rollback", workflow, "--give-up")
+        self.assertEqual(cluster.get("undos")["undos"], [])
+        eventually(lambda: not own_alerts())
+
+    def test_an_absent_node_delays_only_its_own_undos(self) -> None:
+        cluster = self.cluster
+        notes = {
+            x: cluster.command("true", "edge", compensation=cluster.command(f"echo {x} >> {self.version}"))
+            for x in "ab"
+        }
+        chain = {
+            "a": notes["a"],
+            "van": self.deploy("edge", "new"),
+            "server": self.deploy("s1", "new"),
+            "b": notes["b"],
+        }
+        workflow, tasks = cluster.submit_chain(**chain, promote=APPROVAL)
+        self.assert_completes(tasks["b"])
+        cluster.edge.kill()
+        self.reject(tasks)
+        self.assertEqual((self.ended(workflow)["compensation"], cluster.read("s1", self.version)), ("failed", "old"))
+        self.assert_completes(cluster.submit(self.deploy("s1", "fixed")))
+        for name, kind in (("a", "compensation"), ("van", "restore"), ("b", "compensation")):
+            self.assertEqual(owed(cluster.task(tasks[name])), [(kind, "edge")])
+
+        cluster.nodes[cluster.leader()].kill()  # the order must outlast the leader
+        self.assert_first_users_see("edge", "old\na")
+        eventually(lambda: cluster.workflow(workflow)["compensation"] == "done")
 
     def test_the_undos_behind_an_overdue_compensation_are_owed(self) -> None:
         cluster = self.cluster
-        register = cluster.command("true", "edge", compensation=cluster.command("true"))
+        register = cluster.command("true", compensation={"task_type": "without_a_worker"})
         workflow, tasks = cluster.submit_chain(deploy=self.deploy("s1", "new"), register=register, promote=APPROVAL)
         self.assert_completes(tasks["register"])
-        cluster.edge.kill()
         self.reject(tasks)
         eventually(lambda: owed(cluster.task(tasks["deploy"])) == [("restore", "s1")])
         self.assertIn(tasks["register"], cluster.get(f"tasks/{tasks['deploy']}/why")["sentence"])
@@ -287,7 +332,8 @@ class UndoTest(unittest.TestCase):
         eventually(lambda: cluster.get(f"tasks/{successor}/why")["kind"] == "snapshot")
         cluster.servers[0].kill()  # the reservation of the files must outlast a restart
         cluster.revive()
-        self.assertEqual(self.ended(workflow)["compensation"], "done")
+        cluster.call("POST", f"tasks/{tasks['register']}/rollback/give-up", {})
+        self.ended(workflow)
         self.settled(tasks["deploy"])
         self.assert_completes(successor)
         self.assertEqual([cluster.read("s1", path) for path in (self.version, f"{self.app}/seen")], ["old", "old"])
@@ -303,19 +349,21 @@ class UndoTest(unittest.TestCase):
             self.reject(tasks)
             eventually(lambda node=node, tasks=tasks: owed(cluster.task(tasks["deploy"])) == [("restore", node)])
             self.assert_first_users_see(node, "old")
-            self.assertEqual(self.ended(workflow)["compensation"], "done")
+            eventually(lambda workflow=workflow: cluster.workflow(workflow)["compensation"] == "done")
 
-    def test_a_refused_restore_runs_when_the_later_releases_are_undone(self) -> None:
+    def test_a_superseded_restore_runs_when_the_later_releases_are_undone(self) -> None:
         cluster = self.cluster
         releases = [self.begin_release(self.deploy("s1", version)) for version in ("first", "second", "second")]
         for workflow, tasks in releases[:-1]:
             self.reject(tasks)
-            self.assertEqual(self.ended(workflow)["compensation"], "failed")
-        self.assertEqual(cluster.read("s1", self.version), "second")
+            self.assertEqual(self.ended(workflow)["compensation"], "done")
+        self.assertEqual((cluster.read("s1", self.version), cluster.get("undos")["undos"]), ("second", []))
+        cluster.nodes[cluster.leader()].kill()  # the next leader must know of them
+        cluster.revive()
         self.reject(releases[-1][1])
         workflow, tasks = releases[0]
-        self.assertEqual(self.settled(tasks["deploy"])["rollback"], "done")
-        self.assertEqual(cluster.read("s1", self.version), "old")
+        eventually(lambda: cluster.read("s1", self.version) == "old")
+        eventually(lambda: cluster.task(tasks["deploy"])["rollback"] == "done")
         self.assertEqual(cluster.workflow(workflow)["compensation"], "done")
 
     def test_only_a_rollback_by_hand_erases_a_later_change(self) -> None:

@@ -5,6 +5,7 @@
 #include "actors/health/checks/edge_rules.hpp"
 #include "actors/state/values/task_template.hpp"
 #include "actors/state/values/unwanted_run.hpp"
+#include "messages/snapshot_scope.hpp"
 
 #include <algorithm>
 
@@ -24,7 +25,7 @@ submission repair_task(const submission& plan, const kept_alert& alert, const mo
   spec->context["resource"] = cut(title_of(record.resource_type, record.resource_id), task_limits::label_bytes);
   if (const auto fixed = fixed_node_of(monitor); spec->placement.empty())
     spec->placement.node = fixed.empty() ? record.node : fixed;
-  if (!spec->snapshot.keys.empty() || !spec->snapshot.files.empty())
+  if (has_snapshot_scope(*spec))
     spec->keep_snapshot =
       std::max(spec->keep_snapshot, monitor.repair.check_after + recovery_delay(monitor) + keep_to_undo);
   return {std::move(spec), plan.payload};
@@ -108,7 +109,7 @@ void repairs::judge(alert_book& alerts, const task_id& id, const monitor_definit
     alerts.settle(id, now);
     return;
   }
-  auto can_undo = last.completed && (!plan.task.spec->snapshot.keys.empty() || !plan.task.spec->snapshot.files.empty());
+  auto can_undo = last.completed && has_snapshot_scope(*plan.task.spec);
   alert.tell(alert_step::not_repaired, now,
              can_undo ? "the repair did not resolve the alert; rolling back its changes"
                       : "the repair did not resolve the alert",

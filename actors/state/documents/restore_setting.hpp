@@ -19,4 +19,7 @@ inline std::optional<std::string> restoring_node(std::string_view setting) {
   return setting_suffix(setting, restoring_prefix);
 }
 
+/// `away.<node>` has the time at which a node left, from when an undo begins to wait for it until it returns.
+inline std::string away_setting(std::string_view node) { return std::string{"away."}.append(node); }
+
 } // namespace overwatch

@@ -42,6 +42,11 @@ timestamp keeping_since(const std::optional<std::string>& value) {
   return value && decode(*value, keeper) ? keeper.since : timestamp{};
 }
 
+bool reserves_files(const task_spec& x) {
+  using phase = owed_undo::phase;
+  return is_in_phase(x, phase::awaits_turn) || is_in_phase(x, phase::awaits_return) || is_in_phase(x, phase::reserved);
+}
+
 } // namespace
 
 admission_control::admission_control(partition_context& context, task_table& tasks) : context_{context}, tasks_{tasks} {
@@ -406,45 +411,24 @@ std::vector<std::string> admission_control::scopes_of_finished(const task_entry&
   return awaits_restore(*x.spec) ? file_scopes_on(*x.spec, x.state.node) : scopes_for(*x.spec, x.state.node);
 }
 
-const std::string* admission_control::held_scope_among(const std::vector<std::string>& scopes) const {
-  for (const auto& scope : scopes)
-    if (const auto* other = scopes_.overlap(scope))
-      return other;
-  return nullptr;
-}
-
 // The restore waits for its workflow's compensating tasks, so those must not wait for it.
 const std::string* admission_control::scope_in_the_way(const task_spec& spec, const std::string& node) const {
   if (!has_snapshot_scope(spec) || (scopes_.empty() && reserved_files_.empty()))
     return nullptr;
   const auto scopes = scopes_for(spec, node);
-  if (const auto* held = held_scope_among(scopes); held != nullptr || spec.further.get(compensates))
-    return held;
-  for (const auto& scope : scopes) {
-    if (const auto below = reserved_files_.lower_bound(scope);
-        below != reserved_files_.end() && below->first.compare(0, scope.size(), scope) == 0)
-      return &below->first;
-    for (auto slash = scope.find('/'); slash != std::string::npos; slash = scope.find('/', slash + 1))
-      if (const auto above = reserved_files_.find(scope.substr(0, slash + 1)); above != reserved_files_.end())
-        return &above->first;
-  }
-  return nullptr;
+  const auto* held = scopes_.overlap(scopes);
+  return held != nullptr || spec.further.get(compensates) ? held : reserved_files_.overlap(scopes);
 }
 
 void admission_control::reserve_files(const task_spec& x) {
-  if (const auto owed = owed_undo_of(x); owed && owed->stage == owed_undo::phase::awaits_turn)
-    for (const auto& scope : file_scopes_on(x, owed->node))
-      reserved_files_[scope].insert(x.id);
+  if (reserves_files(x))
+    reserved_files_.hold(file_scopes_on(x, x.further.get(undo_owed)->node), x.id);
 }
 
 void admission_control::end_reservation(const task_spec& x, applied_entry& out) {
-  if (const auto owed = owed_undo_of(x); owed && owed->stage == owed_undo::phase::awaits_turn)
-    return;
-  for (auto i = reserved_files_.begin(); i != reserved_files_.end();) {
-    if (i->second.erase(x.id) > 0)
-      free_reason({wait_cause::snapshot, i->first}, out);
-    i = i->second.empty() ? reserved_files_.erase(i) : std::next(i);
-  }
+  if (!reserves_files(x))
+    for (const auto& scope : reserved_files_.release_all(x.id))
+      free_reason({wait_cause::snapshot, scope}, out);
 }
 
 void admission_control::load_scopes() {

@@ -86,8 +86,8 @@ public:
 
   /// The rollback of a completed task holds only scopes.
   std::vector<std::string> scopes_for(const task_spec& spec, const std::string& node) const;
-  const std::string* held_scope_among(const std::vector<std::string>& scopes) const; ///< one that overlaps, or null
-  void load_scopes();                                                                ///< once the format is known
+  const scope_set& held_scopes() const { return scopes_; }
+  void load_scopes();                     ///< once the format is known
   void reload_scopes(applied_entry& out); ///< when `owed_undo_format` takes effect
 
   /// For a finished task. It holds all its scopes during a rollback, and only its files while it `awaits_restore`, so
@@ -95,7 +95,7 @@ public:
   void hold_scopes(const task_entry& x);
   void release_scopes(const task_entry& x, applied_entry& out);
 
-  /// The files of a restore that `awaits_turn` are reserved. Each does nothing unless the task's phase calls for it.
+  /// The files of an undo that waits for its turn are reserved. Each does nothing unless the task's phase calls for it.
   void reserve_files(const task_spec& x);
   void end_reservation(const task_spec& x, applied_entry& out);
 
@@ -144,8 +144,8 @@ private:
   std::set<std::string> paused_tenants_;
   std::set<std::string> resuming_tenants_; // a task had to wait behind their parked ones; empty between log entries
   scope_set scopes_;
-  std::map<std::string, std::set<task_id>> reserved_files_; // by scope; these may overlap
-  std::set<task_id> rolling_back_;                          // the finished tasks that hold scopes
+  scope_set reserved_files_;
+  std::set<task_id> rolling_back_; // the finished tasks that hold scopes
 };
 
 } // namespace overwatch

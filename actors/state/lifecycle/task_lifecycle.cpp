@@ -527,6 +527,19 @@ void task_lifecycle::restore_keys(task_entry& x, applied_entry& out) {
     documents_.put(document_kind::key, key, nullptr, ++context_.totals.last_version, context_.now(), out);
 }
 
+// True if the keys in the task's scope are still those that it has captured.
+bool task_lifecycle::has_saved_keys(const task_entry& x) const {
+  const auto saved = tasks_.find_saved(x.spec->id);
+  if (!saved)
+    return false;
+  auto next = saved->keys.begin();
+  for (const auto& prefix : prefixes_of(*x.spec))
+    for (auto [i, last] = documents_.with_prefix(document_kind::key, prefix); i != last; ++i, ++next)
+      if (next == saved->keys.end() || next->key != i->first.second || next->version != i->second.version)
+        return false;
+  return next == saved->keys.end();
+}
+
 // An attempt has ended: restores its KV keys, or keeps their snapshot. The command reports on its files.
 void task_lifecycle::settle_rollback(task_entry& x, const finish_command& how, applied_entry& out) {
   auto& state = x.state;
@@ -538,6 +551,7 @@ void task_lifecycle::settle_rollback(task_entry& x, const finish_command& how, a
   tasks_.touch(x);
   if (how.kind == violation::none && !how.requeue) {
     state.rollback = rollback_status::none;
+    x.changed_no_key = context_.format >= undo_paths_format && !scope.keys.empty() && has_saved_keys(x);
     if (x.spec->keep_snapshot.count() > 0)
       state.snapshot_until = context_.now() + x.spec->keep_snapshot;
     else

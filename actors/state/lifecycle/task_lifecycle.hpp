@@ -114,6 +114,7 @@ private:
   bool start_over(task_entry& x);
   void link_steps(const task_spec& x, applied_entry& out);
   failure save_keys(task_entry& x);
+  bool has_saved_keys(const task_entry& x) const;
   void settle_rollback(task_entry& x, const finish_command& how, applied_entry& out);
 
   partition_context& context_;

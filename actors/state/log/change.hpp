@@ -93,6 +93,7 @@ struct applied_entry {
   std::vector<document_change> documents;
   std::vector<std::shared_ptr<const workflow_record>> workflows; ///< whose status or compensation changed
   std::vector<task_record> unneeded_snapshots; ///< tasks whose workflow has ended: only `keep_snapshot` counts now
+  std::vector<task_id> due_restores;           ///< that are to be tried again; see `undo_note::is_due`
   std::vector<rate_wait> rate_waits;
   std::vector<std::string> freed; ///< reasons for which parked tasks may try again; see `wait_reason.hpp`
   std::vector<task_id> watched;   ///< parents and children in other partitions whose end a task here needs to know

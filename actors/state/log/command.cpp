@@ -80,6 +80,14 @@ bool inspect(Inspector& f, overdue_undo_command& x) {
   return f(x.id, x.message);
 }
 template <class Inspector>
+bool inspect(Inspector& f, defer_undo_command& x) {
+  return f(x.id, x.node, x.is_owed, x.message);
+}
+template <class Inspector>
+bool inspect(Inspector& f, undo_verdict_command& x) {
+  return f(x.id, x.verdict);
+}
+template <class Inspector>
 bool inspect(Inspector& f, cancel_workflow_command& x) {
   return f(x.id, x.reason);
 }
@@ -338,6 +346,10 @@ bool uses_flow_control(const command& x) {
 } // namespace
 
 uint32_t needed_format(const command& x) {
+  if (const auto* undo = std::get_if<compensate_command>(&x); (undo != nullptr && undo->leaves_node) ||
+                                                              std::holds_alternative<defer_undo_command>(x) ||
+                                                              std::holds_alternative<undo_verdict_command>(x))
+    return undo_paths_format;
   if (std::holds_alternative<overdue_undo_command>(x) || std::holds_alternative<give_up_undo_request>(x))
     return owed_undo_format;
   if (const auto* write = std::get_if<write_steps_request>(&x);

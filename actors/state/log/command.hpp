@@ -162,7 +162,7 @@ struct rollback_command {
   task_id id;
   rollback_status status = rollback_status::running;
   std::string message;
-  bool is_automatic = false; ///< its workflow begins it, so it must not erase later changes; from `owed_undo_format` on
+  bool is_automatic = false; ///< no operator begins it, so it must not erase later changes; from `owed_undo_format` on
 };
 
 /// The field of the error with which an automatic rollback is refused while another task holds its scope.
@@ -172,6 +172,22 @@ inline constexpr std::string_view busy_scope_field = "/snapshot";
 struct overdue_undo_command {
   task_id id;
   std::string message;
+};
+
+/// An undo of a workflow that has not begun, or a compensating task that has not ended, waits apart. Its phase becomes
+/// `awaits_return` if `is_owed`, and otherwise `reserved`.
+struct defer_undo_command {
+  task_id id;
+  std::string node;
+  bool is_owed = true;
+  std::string message{};
+};
+
+/// The node's decision about an automatic restore. It precedes the command that ends the rollback or the attempt.
+/// Alone, and as `superseded` without later tasks, it releases the snapshot of a superseded task.
+struct undo_verdict_command {
+  task_id id;
+  undo_verdict verdict;
 };
 
 /// Stores a whole workflow. The ids of all its tasks and of their parents are set.
@@ -253,7 +269,8 @@ using command =
                mirror_command, parents_ended_command, clock_command, move_times_command, drive_command, import_command,
                output_command, series_command, write_steps_request, signal_request, retry_command,
                retry_workflow_command, compensate_command, park_command, change_limit_request, run_now_request,
-               overdue_undo_command, give_up_undo_request, step_aside_command, continue_command>;
+               overdue_undo_command, give_up_undo_request, step_aside_command, continue_command, defer_undo_command,
+               undo_verdict_command>;
 
 /// The format that all members must know before it is proposed.
 uint32_t needed_format(const command& x);

@@ -41,12 +41,17 @@ typename Inspector::result_type inspect(Inspector& f, retry_workflow_command& x)
 struct compensate_command {
   task_id id;                ///< of the step
   bool runs_on_node = false; ///< nodes run the compensating task's type themselves; from `owed_undo_format` on
+  /// The server that ran the step has been removed. If neither task has a placement, the compensating task runs
+  /// elsewhere. The result is `existing` if it stays on that server, because it has started.
+  bool leaves_node = false;
 };
 
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, compensate_command& x) {
   auto done = f(x.id);
-  return Inspector::reads_state && !x.runs_on_node ? done : f(x.runs_on_node); // the bytes of earlier releases
+  if (!Inspector::reads_state || x.leaves_node)
+    return f(x.runs_on_node, x.leaves_node);
+  return x.runs_on_node ? f(x.runs_on_node) : done; // the bytes of earlier releases
 }
 
 } // namespace overwatch

@@ -63,21 +63,24 @@ command_result partition_state::run(const Command& x, applied_entry& out) {
     return workflows_.finish_compensation(x, out);
   else if (auto* task = tasks_.lookup(x.id); task == nullptr)
     return refused(x.id, no_such_task(x.id));
-  else if constexpr (is_one_of<Command, start_command, finish_command>)
+  else if constexpr (is_one_of<Command, start_command>)
+    return lifecycle_.run(x, undos_.prepare_start(*task), out);
+  else if constexpr (is_one_of<Command, finish_command>)
     return lifecycle_.run(x, *task, out);
   else if constexpr (is_one_of<Command, cancel_command>)
     return lifecycle_.cancel_for_client(*task, x.reason, out);
   else if constexpr (is_one_of<Command, write_steps_request, signal_request>)
     return step_commands_.run(x, *task, out);
-  else if constexpr (is_one_of<Command, rollback_command, overdue_undo_command, give_up_undo_request>)
+  else if constexpr (is_one_of<Command, rollback_command, overdue_undo_command, give_up_undo_request,
+                               defer_undo_command, undo_verdict_command>)
     return undos_.run(x, *task, out);
   else
     return run(x, *task, out);
 }
 
-type_health_reply partition_state::type_health(timestamp now) const {
+type_health_reply partition_state::type_health(timestamp now, const std::optional<task_id>& owed_by) const {
   auto reply = lifecycle_.health().all();
-  undos_.add_to(reply, now);
+  undos_.open().add_to(reply, now, owed_by);
   return reply;
 }
 

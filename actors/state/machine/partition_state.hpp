@@ -50,6 +50,7 @@ public:
   const admission_control& admission() const { return admission_; }
   const dependency_graph& dependencies() const { return dependencies_; }
   const workflow_table& workflows() const { return workflows_; }
+  const open_undos& undos() const { return undos_.open(); }
   std::optional<task_record> find(const task_id& id) const { return tasks_.find(id); }
   caf::expected<step_page> steps(const steps_request& x) const { return step_commands_.page(x); }
   caf::expected<values_reply> values(const values_request& x) const { return step_commands_.values(x); }
@@ -57,7 +58,9 @@ public:
     return steps_.peek_run(id, name);
   }
   stats_reply stats() const;
-  type_health_reply type_health(timestamp now = {}) const; ///< an owed undo counts as unsettled at `now`
+  type_health_reply
+  type_health(timestamp now = {},
+              const std::optional<task_id>& owed_by = {}) const; ///< an owed undo counts as unsettled at `now`
 
   /// Takes out the tasks that an unfinished child or workflow, an owed undo, a retry or a unique key still needs.
   void exclude_needed(std::vector<task_id>& ids);

@@ -2,6 +2,7 @@
 #include "actors/state/machine/partition_state.hpp"
 #include "actors/state/documents/rename_setting.hpp"
 #include "actors/state/values/task_template.hpp"
+#include "actors/state/workflows/owed_compensation.hpp"
 #include "messages/compensation.hpp"
 #include "messages/undo_start.hpp"
 #include "messages/worker.hpp"
@@ -36,7 +37,12 @@ command_result partition_state::run(const workflow_command& x, applied_entry& ou
       return refuse("/unique_key", "the unique key " + spec.unique_key + " is in use: the workflow was not stored");
     unique_keys.push_back(spec.unique_key);
   }
-  const auto& stored = workflows_.add(x.record, static_cast<uint32_t>(x.tasks.size()));
+  auto& stored = workflows_.add(x.record, static_cast<uint32_t>(x.tasks.size()));
+  stored.may_restore_files = context_.format >= undo_paths_format &&
+                             x.record.compensation == compensation_status::ready &&
+                             std::any_of(x.tasks.begin(), x.tasks.end(), [](const submission& task) {
+                               return !task.spec->snapshot.files.empty() && !has_compensating_task(*task.spec);
+                             });
   for (const auto& task : x.tasks) { // parents come first
     lifecycle_.add_task(task, false, out);
     settle_ended(out); // from the cache
@@ -66,6 +72,8 @@ void partition_state::cancel_members(const workflow_record& record, const std::s
       if (!is_terminal(task->state.status)) {
         if (task->spec->further.get(replaced_by)) // it is still stopping, and the workflow no longer wants its work
           tasks_.edit_spec(*task).further.take(replaced_by);
+        if (context_.format >= undo_paths_format && !record.failed_task.empty() && !task->spec->snapshot.files.empty())
+          tasks_.edit_spec(*task).further.set(cause_of_undo, undo_cause::failure);
         lifecycle_.cancel(*task, reason, out);
       }
 }
@@ -76,14 +84,24 @@ command_result partition_state::run(const compensate_command& x, task_entry& ste
   auto* workflow = workflows_.lookup(of->workflow);
   const auto* member = workflow != nullptr ? member_of(workflow->record, x.id) : nullptr;
   auto undo = of->further.get(compensating_task);
-  if (member == nullptr || !undo || step.state.status != task_status::completed ||
-      workflow->record.compensation != compensation_status::running)
+  const auto is_deferred = is_in_phase(*of, owed_undo::phase::awaits_return);
+  const auto is_due =
+    is_deferred || (member != nullptr && workflow->record.compensation == compensation_status::running);
+  if (!is_due || !undo || step.state.status != task_status::completed)
     return refused(x.id, wrong_status(x.id, step.state.status, "it is not due for compensation"));
-  if (member->rollback == rollback_status::running)
-    return accepted(x.id, task_status::running, true);
-  if (member->rollback != rollback_status::none)
+  auto* earlier = tasks_.lookup(of->further.get(compensated_by).value_or(task_id{}));
+  const auto is_running = is_deferred ? earlier != nullptr && !is_terminal(earlier->state.status)
+                                      : member->rollback == rollback_status::running;
+  const auto moves = x.leaves_node && of->placement.empty() && undo->spec->placement.empty();
+  if (is_running) {
+    const auto has_moved = moves && earlier != nullptr && earlier->spec->placement.empty();
+    if (!moves || has_moved || earlier == nullptr || earlier->state.fence.attempt > 0 ||
+        earlier->spec->further.get(retry_of))
+      return accepted(x.id, task_status::running, !has_moved);
+  } else if (!is_deferred && member->rollback != rollback_status::none) {
     return accepted(x.id, member->rollback == rollback_status::done ? task_status::completed : task_status::failed,
                     true);
+  }
   constexpr uint64_t last_sequence = 0xFFF; // of the ids of one millisecond
   const auto id = tasks_.unused_id({first_task_id_at(context_.now()).high + last_sequence, x.id.low});
   auto spec = task_from_template(*undo->spec, id, {origin_kind::task, to_string(x.id)}, context_.now());
@@ -94,15 +112,17 @@ command_result partition_state::run(const compensate_command& x, task_entry& ste
       spec->context.insert(pair);
   if (context_.format >= queue_format && spec->fairness_key.empty())
     spec->fairness_key = of->fairness_key;
-  // A worker only happens to be attached to a node, so its effects are not there.
-  const auto ran_on_node = !is_driven(step.state) && !failover_terms_of(step.state.worker);
-  if (x.runs_on_node && ran_on_node && spec->placement.node.empty() && spec->placement.labels.empty())
+  if (x.runs_on_node && !moves && follows_its_step(*spec, step.state))
     spec->placement.node = current_node_name(settings_, step.state.node, step.state.started_at);
   spec->further.set(compensates, x.id);
   if (context_.format >= owed_undo_format)
     spec->further.set(precedes_restores, true);
   auto result = lifecycle_.add_task({std::move(spec), undo->payload}, false, out);
   workflows_.begin_compensation(x.id, result.id);
+  if (moves)
+    undos_.compensation_moved(step, out);
+  if (is_running)
+    lifecycle_.cancel(*earlier, "its server was removed, so task " + to_string(result.id) + " runs instead", out);
   return accepted(x.id, task_status::running);
 }
 

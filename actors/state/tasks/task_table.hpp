@@ -74,6 +74,7 @@ struct task_entry {
   bool spec_stored = false;
   bool saved_stored = false;
   bool history_stored = false;
+  bool changed_no_key = false; ///< of an attempt that has completed the task in the current log entry
 
   void drop_saved() {
     saved.reset();

@@ -42,20 +42,48 @@ std::string describe_scope(const std::string& scope) {
   return scope.substr(path) + " on node " + scope.substr(1, path - 1);
 }
 
+// A held scope around `scope` also begins its predecessor, so the search goes on with their common prefix.
 const std::string* scope_set::overlap(const std::string& scope) const {
   auto next = held_.lower_bound(scope);
-  if (next != held_.end() && strings::starts_with(*next, scope))
-    return &*next;
-  // Of the held scopes that `scope` begins with, none can have another one between it and `scope`: that would begin
-  // with it too, and held scopes do not overlap.
-  if (next != held_.begin() && strings::starts_with(scope, *std::prev(next)))
-    return &*std::prev(next);
+  if (next != held_.end() && strings::starts_with(next->first, scope))
+    return &next->first;
+  const std::string* widest = nullptr;
+  while (next != held_.begin()) {
+    const auto& before = std::prev(next)->first;
+    const auto common = std::mismatch(before.begin(), before.end(), scope.begin(), scope.end()).first;
+    if (common == before.end())
+      widest = &(--next)->first;
+    else
+      next = held_.upper_bound(std::string{before.begin(), common});
+  }
+  return widest;
+}
+
+const std::string* scope_set::overlap(const std::vector<std::string>& scopes) const {
+  for (const auto& scope : scopes)
+    if (const auto* other = overlap(scope))
+      return other;
   return nullptr;
+}
+
+void scope_set::hold(const std::vector<std::string>& scopes, const task_id& owner) {
+  for (const auto& scope : scopes)
+    held_[scope].insert(owner);
 }
 
 void scope_set::release(const std::vector<std::string>& scopes) {
   for (const auto& scope : scopes)
     held_.erase(scope);
+}
+
+std::vector<std::string> scope_set::release_all(const task_id& owner) {
+  std::vector<std::string> result;
+  for (auto i = held_.begin(); i != held_.end();) {
+    if (i->second.erase(owner) > 0)
+      result.push_back(i->first);
+    i = i->second.empty() ? held_.erase(i) : std::next(i);
+  }
+  return result;
 }
 
 } // namespace overwatch

@@ -1,14 +1,13 @@
 #pragma once
 
-#include "messages/task.hpp"
+#include "messages/snapshot_scope.hpp"
 
+#include <map>
 #include <set>
 #include <string>
 #include <vector>
 
 namespace overwatch {
-
-inline bool has_snapshot_scope(const task_spec& x) { return !x.snapshot.files.empty() || !x.snapshot.keys.empty(); }
 
 /// The scopes of a snapshot as text in which overlap is: one begins with the other. `f` and a path that ends in a
 /// slash, or `k` and a prefix of keys. Those that lie within another one of the same task are left out.
@@ -25,18 +24,27 @@ std::vector<std::string> file_scopes_on(const task_spec& x, const std::string& n
 /// For messages: the prefix of keys or the path, followed by its node if it has one.
 std::string describe_scope(const std::string& scope);
 
-/// Scopes that are held; none of them overlaps with another.
+/// Scopes that are held, each by one or more tasks. Only this class decides whether scopes overlap.
 class scope_set {
 public:
-  /// The held scope that overlaps with `scope`, or null.
+  scope_set() = default;
+  explicit scope_set(const std::vector<std::string>& scopes) { hold(scopes); }
+
+  /// The first held scope that lies within `scope`, or else the widest one around it. Null if there is none.
   const std::string* overlap(const std::string& scope) const;
 
-  void hold(const std::vector<std::string>& scopes) { held_.insert(scopes.begin(), scopes.end()); }
+  /// The same for the first of `scopes` that has one.
+  const std::string* overlap(const std::vector<std::string>& scopes) const;
+
+  void hold(const std::vector<std::string>& scopes, const task_id& owner = {});
   void release(const std::vector<std::string>& scopes);
+
+  /// Returns the scopes that `owner` has held.
+  std::vector<std::string> release_all(const task_id& owner);
   bool empty() const { return held_.empty(); }
 
 private:
-  std::set<std::string> held_;
+  std::map<std::string, std::set<task_id>> held_;
 };
 
 } // namespace overwatch

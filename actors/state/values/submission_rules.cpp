@@ -10,6 +10,7 @@
 #include "messages/held_tasks.hpp"
 #include "messages/lock_order.hpp"
 #include "messages/settlement.hpp"
+#include "messages/snapshot_scope.hpp"
 #include "messages/worker.hpp"
 
 #include <algorithm>
@@ -168,7 +169,7 @@ failure check_step_writer(const task_spec& spec, const task_state& state, const 
   if (state.status != task_status::running || state.fence != fence)
     return {ec::conflict, "/token",
             "this attempt of task " + to_string(spec.id) + " has ended, so it has no access to the steps: stop it"};
-  if (!spec.snapshot.keys.empty() || !spec.snapshot.files.empty())
+  if (has_snapshot_scope(spec))
     return {ec::invalid, "/steps",
             "task " + to_string(spec.id) +
               " has a snapshot scope, whose rollback would revert what a stored step has "

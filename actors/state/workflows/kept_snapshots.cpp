@@ -51,7 +51,7 @@ std::vector<task_id> kept_snapshots::overlapping(const task_entry& x) const {
 
 // The tasks of one workflow are rolled back in reverse order, so they do not count for each other.
 void kept_snapshots::add_change(const task_entry& x) {
-  for (const auto& id : overlapping(x)) {
+  for (const auto& id : x.changed_no_key ? std::vector<task_id>{} : overlapping(x)) {
     auto* earlier = tasks_.lookup(id);
     if (earlier == nullptr || (!x.spec->workflow.is_nil() && earlier->spec->workflow == x.spec->workflow))
       continue;

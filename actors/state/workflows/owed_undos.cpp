@@ -1,7 +1,6 @@
 #include "actors/state/workflows/owed_undos.hpp"
 
 #include "actors/state/log/command_replies.hpp"
-#include "actors/state/values/keys.hpp"
 #include "actors/state/values/scope_set.hpp"
 #include "messages/compensation.hpp"
 
@@ -14,21 +13,14 @@ namespace {
 
 using owed_phase = owed_undo::phase;
 
-// The ids of the listed tasks follow.
-std::string owing_prefix(partition_id partition) { return keys::prefix(partition, 'S') + 'o'; }
-
 bool is_restoring(const task_entry& x) {
   return x.state.status == task_status::completed && x.state.rollback == rollback_status::running;
 }
 
-bool is_given_up(const task_entry& x) { return x.spec->further.get(undo_owed) && !owed_undo_of(*x.spec); }
+bool is_given_up(const task_entry& x) { return is_in_phase(*x.spec, owed_phase::given_up); }
 
 owed_undo restore_of(const task_entry& x, owed_phase stage) {
   return {false, stage, x.spec->snapshot.files.empty() ? std::string{} : x.state.node};
-}
-
-std::vector<task_id> later_changes_of(const task_spec& x) {
-  return x.further.get(later_changes).value_or(std::vector<task_id>{});
 }
 
 } // namespace
@@ -36,11 +28,8 @@ std::vector<task_id> later_changes_of(const task_spec& x) {
 owed_undos::owed_undos(partition_context& context, task_table& tasks, admission_control& admission,
                        workflow_table& workflows, task_lifecycle& lifecycle)
   : context_{context}, tasks_{tasks}, admission_{admission}, workflows_{workflows}, lifecycle_{lifecycle} {
-  for (const auto& id : context.ids_with(owing_prefix(context.partition)))
-    if (const auto task = tasks.peek(id)) {
-      owing_[task->spec->task_type].insert(id);
-      admission_.reserve_files(*task->spec);
-    }
+  for (const auto& id : open_.ids())
+    admission_.reserve_files(*tasks.peek(id)->spec);
 }
 
 // -- what is owed --------------------------------------------------------------
@@ -53,19 +42,12 @@ void owed_undos::owe(task_entry& x, const std::optional<owed_undo>& what) {
   else
     tasks_.edit_spec(x).further.take(undo_owed);
   if (is_terminal(x.state.status))
-    list(*x.spec);
+    list(x);
 }
 
-void owed_undos::list(const task_spec& x) {
-  auto key = owing_prefix(context_.partition) + row_name(x.id);
-  auto& ids = owing_[x.task_type];
-  admission_.reserve_files(x);
-  if (!owed_undo_of(x) && ids.erase(x.id) > 0)
-    context_.unwritten.erase(key_space::state, std::move(key));
-  else if (owed_undo_of(x) && ids.insert(x.id).second)
-    context_.unwritten.put(key_space::state, std::move(key), {});
-  if (ids.empty())
-    owing_.erase(x.task_type);
+void owed_undos::list(const task_entry& x) {
+  admission_.reserve_files(*x.spec);
+  open_.update(x);
 }
 
 void owed_undos::owe_compensation(task_entry& step) {
@@ -74,11 +56,17 @@ void owed_undos::owe_compensation(task_entry& step) {
     owe(step, owed_undo{true, owed_phase::open, task != nullptr ? task->spec->placement.node : std::string{}});
 }
 
+void owed_undos::compensation_moved(task_entry& step, applied_entry& out) {
+  if (owed_undo_of(*step.spec))
+    owe_compensation(step);
+  admission_.end_reservation(*step.spec, out);
+}
+
 void owed_undos::task_ended(task_entry& x, applied_entry& out) {
   if (context_.format < owed_undo_format)
     return;
-  if (x.spec->further.get(undo_owed))
-    list(*x.spec);
+  if (x.spec->further.get(undo_owed) || x.spec->further.get(latest_undo))
+    list(x);
   if (x.state.status == task_status::completed && x.state.fence.attempt > 0 && has_snapshot_scope(*x.spec)) {
     kept_.add_change(x);
     if (x.state.snapshot_until && workflows_.may_compensate(x.spec->workflow)) {
@@ -94,9 +82,12 @@ void owed_undos::task_ended(task_entry& x, applied_entry& out) {
     return;
   if (x.state.status != task_status::completed) {
     owe_compensation(*step);
+    admission_.end_reservation(*step->spec, out);
     return;
   }
   owe(*step, std::nullopt);
+  admission_.end_reservation(*step->spec, out);
+  follow_rollback(*step, out);
   kept_.remove_change(x); // it has only reverted its step
   kept_.remove_change(*step);
 }
@@ -104,17 +95,15 @@ void owed_undos::task_ended(task_entry& x, applied_entry& out) {
 void owed_undos::task_removed(const task_entry& x) {
   if (x.state.snapshot_until)
     kept_.forget(x);
+  open_.erase(x.spec->id);
 }
 
-void owed_undos::add_to(type_health_reply& health, timestamp now) const {
-  auto& types = health.types;
-  for (const auto& [task_type, ids] : owing_) {
-    const auto place = std::lower_bound(types.begin(), types.end(), task_type,
-                                        [](const type_health& x, const std::string& y) { return x.task_type < y; });
-    if (place == types.end() || place->task_type != task_type)
-      types.insert(place, type_health{task_type});
-    health.unsettled[task_type] = {*ids.begin(), now};
-  }
+task_entry& owed_undos::prepare_start(task_entry& x) {
+  const auto* workflow = workflows_.lookup(x.spec->workflow);
+  if (workflow != nullptr && workflow->may_restore_files &&
+      (x.spec->task_type != "noop" || has_snapshot_scope(*x.spec)))
+    tasks_.edit_spec(x).further.set(records_paths, true);
+  return x;
 }
 
 // -- rollbacks -----------------------------------------------------------------
@@ -132,6 +121,7 @@ command_result owed_undos::report(task_entry& task, rollback_status status, std:
   task.state.rollback_message = std::move(message);
   tasks_.touch(task);
   workflows_.member_rolled_back(task);
+  open_.update(task);
   report_change(change_kind::rollback, task, task.state.status, out);
   return accepted(task.spec->id, task.state.status);
 }
@@ -158,26 +148,33 @@ command_result owed_undos::run(const rollback_command& x, task_entry& task, appl
 // In a task that has not completed, `running` would mean that its steps are being undone.
 command_result owed_undos::begin_rollback(const rollback_command& x, task_entry& task, applied_entry& out) {
   const auto is_completed = task.state.status == task_status::completed;
-  const auto fail = [&](const std::string& why) {
-    owe(task, restore_of(task, owed_phase::open));
-    return report(task, rollback_status::failed, why, out);
-  };
-  if (x.is_automatic && task.state.rollback == rollback_status::done)
+  if (x.is_automatic && task.state.rollback == rollback_status::done && superseding_tasks_of(*task.spec).empty())
     return refused(x.id, wrong_status(x.id, task.state.status, "it has already been rolled back"));
-  if (!keeps_snapshot(task) && x.is_automatic && !is_given_up(task))
-    return fail("the snapshot has expired");
+  if (x.is_automatic && is_completed && context_.format >= undo_paths_format && !task.spec->further.get(cause_of_undo))
+    tasks_.edit_spec(task).further.set(cause_of_undo, workflows_.cause_of_undo_in(task.spec->workflow));
+  if (!keeps_snapshot(task) && x.is_automatic && !is_given_up(task)) {
+    end_refused(task, out);
+    return report(task, rollback_status::failed, "the snapshot has expired", out);
+  }
   if (!keeps_snapshot(task))
     return refused(x.id, {ec::conflict, "/id",
                           "no snapshot of task " + to_string(x.id) +
                             " is kept: submit a task with keep_snapshot to allow a rollback"});
   const auto& node = task.state.node;
-  if (const auto* other = admission_.held_scope_among(is_completed ? admission_.scopes_for(*task.spec, node)
-                                                                   : file_scopes_on(*task.spec, node)))
+  if (const auto* other = admission_.held_scopes().overlap(is_completed ? admission_.scopes_for(*task.spec, node)
+                                                                        : file_scopes_on(*task.spec, node)))
     return refused(x.id, {ec::conflict, x.is_automatic ? std::string{busy_scope_field} : "/id",
                           "a running task has " + describe_scope(*other) +
                             " in its snapshot, which overlaps: try again when it has ended"});
-  if (const auto later = later_changes_of(*task.spec); x.is_automatic && !later.empty())
-    return fail(refusal_to_erase(later));
+  if (const auto later = later_key_changes(task); x.is_automatic && !later.empty()) {
+    note_verdict(task, {undo_outcome::refused, refusal_to_erase(later)});
+    end_refused(task, out);
+    return report(task, rollback_status::failed, refusal_to_erase(later), out);
+  }
+  if (auto note = task.spec->further.get(latest_undo); note && x.is_automatic) // only `is_due` outlasts the verdict
+    note_verdict(task, {});
+  else if (note)
+    tasks_.edit_spec(task).further.take(latest_undo);
   if (x.is_automatic != task.spec->further.get(restores_automatically).value_or(false))
     tasks_.edit_spec(task).further.set(restores_automatically, x.is_automatic);
   if (!is_completed)
@@ -186,42 +183,84 @@ command_result owed_undos::begin_rollback(const rollback_command& x, task_entry&
   return report(task, is_completed ? rollback_status::running : task.state.rollback, x.message, out);
 }
 
+// A repair that cannot be undone without harm is simply left as it is.
+void owed_undos::end_refused(task_entry& task, applied_entry& out) {
+  if (undo_cause_of(*task.spec, task.state) == undo_cause::repair) {
+    owe(task, std::nullopt);
+    tasks_.edit_spec(task).further.take(latest_undo);
+  } else {
+    owe(task, restore_of(task, owed_phase::open));
+  }
+  end_retry(task, out);
+}
+
+std::vector<task_id> owed_undos::later_key_changes(const task_entry& x) const {
+  const auto later = x.spec->further.get(has_restored_keys) ? std::nullopt : x.spec->further.get(later_changes);
+  return later.value_or(std::vector<task_id>{});
+}
+
+// Keys belong to no node, so they may be restored before the files.
+void owed_undos::restore_keys_once(task_entry& x, applied_entry& out) {
+  if (x.spec->snapshot.keys.empty() || x.spec->further.get(has_restored_keys))
+    return;
+  lifecycle_.restore_keys(x, out);
+  if (context_.format >= undo_paths_format)
+    tasks_.edit_spec(x).further.set(has_restored_keys, true);
+}
+
+void owed_undos::drop_snapshot(task_entry& x) {
+  x.drop_saved();
+  x.state.snapshot_until.reset();
+}
+
 command_result owed_undos::end_rollback(task_entry& task, rollback_status status, std::string message,
                                         applied_entry& out) {
+  const auto note = task.spec->further.get(latest_undo);
+  const auto later = later_key_changes(task);
   if (status == rollback_status::done && is_restoring(task) && !awaits_restore(*task.spec))
-    lifecycle_.restore_keys(task, out);
+    restore_keys_once(task, out);
   admission_.release_scopes(task, out);
   if (status != rollback_status::done) {
-    owe(task, restore_of(task, owed_phase::open));
+    if (note && note->verdict.outcome == undo_outcome::refused) {
+      end_refused(task, out);
+    } else {
+      tasks_.edit_spec(task).further.take(latest_undo);
+      owe(task, restore_of(task, owed_phase::open));
+    }
     return report(task, status, std::move(message), out);
   }
-  task.drop_saved();
-  task.state.snapshot_until.reset();
   owe(task, std::nullopt);
   if (task.spec->further.get(kept_for_workflow))
     tasks_.edit_spec(task).further.take(kept_for_workflow);
-  if (const auto later = later_changes_of(*task.spec); !later.empty())
+  if (!later.empty())
     message += "; this has erased " + describe_later_changes(later);
   if (task.state.status == task_status::completed)
     kept_.remove_change(task);
   else if (!unsettled_of(*task.spec).items.empty() || is_settling(*task.spec)) // the undos of its steps decide
     status = task.state.rollback;
+  if (superseding_tasks_of(*task.spec).empty())
+    drop_snapshot(task);
+  if (!note || note->verdict.outcome != undo_outcome::superseded || !task.spec->snapshot.keys.empty())
+    follow_rollback(task, out);
+  end_retry(task, out);
   return report(task, status, std::move(message), out);
 }
 
 // -- time limits and operators -------------------------------------------------
 
-// Keys belong to no node, so they do not wait for one.
 command_result owed_undos::run(const overdue_undo_command& x, task_entry& task, applied_entry& out) {
   const auto& state = task.state;
   if (state.status == task_status::running) { // the `finish_command` follows
     owe(task, restore_of(task, owed_phase::awaits_node));
+    if (context_.format >= undo_paths_format)
+      tasks_.edit_spec(task).further.set(restores_automatically, true);
     return accepted(x.id, state.status);
   }
-  if (state.status != task_status::completed || state.rollback == rollback_status::done || awaits_restore(*task.spec))
+  if (state.status != task_status::completed || state.rollback == rollback_status::done || awaits_restore(*task.spec) ||
+      (is_in_phase(*task.spec, owed_phase::awaits_return) && !is_restoring(task)))
     return refused(x.id, wrong_status(x.id, state.status, "no undo of it is due"));
   if (is_restoring(task)) {
-    lifecycle_.restore_keys(task, out);
+    restore_keys_once(task, out);
     admission_.release_scopes(task, out);
     owe(task, restore_of(task, owed_phase::awaits_node));
     admission_.hold_scopes(task);
@@ -229,10 +268,11 @@ command_result owed_undos::run(const overdue_undo_command& x, task_entry& task, 
   }
   if (has_compensating_task(*task.spec))
     owe_compensation(task);
-  else if (!task.spec->further.get(undo_owed))
+  else if (!owed_undo_of(*task.spec) && !is_given_up(task))
     owe(task, restore_of(task, owed_phase::awaits_turn));
   task.state.rollback_message = x.message;
   tasks_.touch(task);
+  open_.update(task);
   return accepted(x.id, state.status);
 }
 
@@ -247,8 +287,8 @@ command_result owed_undos::run(const give_up_undo_request& x, task_entry& task, 
   owed->stage = owed_phase::given_up;
   owe(task, owed);
   tasks_.edit_spec(task).further.take(kept_for_workflow);
-  task.drop_saved();
-  task.state.snapshot_until.reset();
+  tasks_.edit_spec(task).further.take(latest_undo);
+  drop_snapshot(task);
   kept_.forget(task);
   const auto message =
     "given up by " + (x.by.empty() ? "api" : x.by) + ": " + (x.reason.empty() ? "no reason given" : x.reason);

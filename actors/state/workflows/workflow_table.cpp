@@ -136,6 +136,13 @@ bool workflow_table::may_compensate(const task_id& id) {
          workflow->record.compensation == compensation_status::ready;
 }
 
+undo_cause workflow_table::cause_of_undo_in(const task_id& id) {
+  const auto* workflow = lookup(id);
+  if (workflow == nullptr)
+    return undo_cause::repair;
+  return workflow->record.status == workflow_status::failed ? undo_cause::failure : undo_cause::cancel;
+}
+
 void workflow_table::member_rolled_back(const task_entry& x) {
   auto* workflow = lookup(x.spec->workflow);
   auto* member = workflow ? member_of(workflow->record, x.spec->id) : nullptr;
@@ -147,6 +154,9 @@ void workflow_table::member_rolled_back(const task_entry& x) {
   if (context_.format >= owed_undo_format && record.compensation == compensation_status::failed &&
       is_compensated(record))
     record.compensation = compensation_status::done;
+  if (context_.format >= undo_paths_format && record.compensation == compensation_status::done &&
+      x.state.rollback == rollback_status::failed && owed_undo_of(*x.spec))
+    record.compensation = compensation_status::failed; // the work that superseded it has been rolled back
 }
 
 void workflow_table::member_removed(const task_spec& spec) {
@@ -171,7 +181,7 @@ void workflow_table::keep_for_retry(const workflow_record& record) {
 void workflow_table::begin_compensation(const task_id& step_id, const task_id& task) {
   auto& step = *tasks_.lookup(step_id); // the task's parent
   tasks_.edit_spec(step).further.set(compensated_by, task);
-  if (step.spec->further.get(undo_owed) && !owed_undo_of(*step.spec)) // it was given up, and is wanted again
+  if (is_in_phase(*step.spec, owed_undo::phase::given_up)) // it is wanted again
     tasks_.edit_spec(step).further.take(undo_owed);
   auto* workflow = lookup(step.spec->workflow);
   if (workflow == nullptr)
@@ -243,8 +253,7 @@ bool workflow_table::is_compensated(const workflow_record& record) {
     const auto* task = member.rollback == rollback_status::none ? tasks_.lookup(member.id) : nullptr;
     if (task == nullptr)
       return member.rollback == rollback_status::none;
-    const auto& scope = task->spec->snapshot;
-    auto has_snapshot = task->state.snapshot_until && (!scope.files.empty() || !scope.keys.empty());
+    auto has_snapshot = task->state.snapshot_until && has_snapshot_scope(*task->spec);
     return !has_snapshot && !has_compensating_task(*task->spec);
   });
 }

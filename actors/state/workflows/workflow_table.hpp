@@ -15,12 +15,15 @@ struct workflow_state {
   uint32_t unfinished = 0;           ///< tasks
   uint32_t stored = 0;               ///< tasks that were not removed
   bool compensation_skipped = false; ///< it was `ready` when the workflow was cancelled; stored only if true
+  bool may_restore_files = false;    ///< its tasks get `records_paths`; likewise
 };
 
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, workflow_state& x) {
   auto done = f(x.record, x.unfinished, x.stored);
-  return Inspector::reads_state && !x.compensation_skipped ? done : f(x.compensation_skipped);
+  if (!Inspector::reads_state || x.may_restore_files)
+    return f(x.compensation_skipped, x.may_restore_files);
+  return x.compensation_skipped ? f(x.compensation_skipped) : done;
 }
 
 /// The workflows of a partition: their members, outcome and compensation. It neither adds nor cancels tasks. While a
@@ -52,8 +55,9 @@ public:
   /// If all members have ended, finishes the workflow or starts its compensation.
   void finish_if_done(workflow_state& workflow, applied_entry& out);
   void member_rolled_back(const task_entry& x);
-  bool may_compensate(const task_id& id);     ///< the workflow has `compensate`, and has not ended
-  void member_removed(const task_spec& spec); ///< the workflow is removed with its last task
+  bool may_compensate(const task_id& id);         ///< the workflow has `compensate`, and has not ended
+  undo_cause cause_of_undo_in(const task_id& id); ///< without a workflow, only a repair is undone automatically
+  void member_removed(const task_spec& spec);     ///< the workflow is removed with its last task
 
   /// `task` has been added: a compensating task of the step, or a retry of one.
   void begin_compensation(const task_id& step_id, const task_id& task);

@@ -25,6 +25,7 @@ overwatch_library(monitors
     sqlite_watch.cpp
     system_probe.cpp
     task_queue_probe.cpp
+    unsettled_workflows.cpp
     tree_size.cpp
     vehicle_probe.cpp
     workspace_probe.cpp

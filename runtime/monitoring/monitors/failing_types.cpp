@@ -9,7 +9,6 @@ namespace {
 
 constexpr std::chrono::hours failures_count_for{24}; // a type that no longer runs does not alert forever
 constexpr std::chrono::hours skipped_undo_counts_for{1};
-constexpr std::chrono::hours unsettled_counts_for{1};
 constexpr std::chrono::minutes recovered_type_stays{10};
 
 double recent_failure_percent(const type_health& x, timestamp now) {
@@ -20,10 +19,11 @@ bool skipped_undo_lately(const type_health& x, timestamp now) {
   return x.undo_skipped_at > now - skipped_undo_counts_for;
 }
 
-// Nil if there is none.
-task_id lately_unsettled_task(const type_health_reply& all, const std::string& task_type, timestamp now) {
+// Its id is nil if there is none.
+unsettled_task lately_unsettled_task(const type_health_reply& all, const std::string& task_type, timestamp now) {
   const auto found = all.unsettled.find(task_type);
-  return found != all.unsettled.end() && found->second.time > now - unsettled_counts_for ? found->second.id : task_id{};
+  return found != all.unsettled.end() && found->second.time > now - unsettled_counts_for ? found->second
+                                                                                         : unsettled_task{};
 }
 
 probe_finding finding_of_type(const std::string& task_type) {
@@ -32,7 +32,7 @@ probe_finding finding_of_type(const std::string& task_type) {
   return result;
 }
 
-probe_finding measure_type(const type_health& x, const task_id& unsettled_task, timestamp now) {
+probe_finding measure_type(const type_health& x, const unsettled_task& left, timestamp now) {
   auto result = finding_of_type(x.task_type);
   const auto add = [&result](std::string_view name, double value, const std::string& note) {
     result.values.push_back(measured(monitor_kind::task_queue, name, value, value > 0 ? note : std::string{}));
@@ -42,9 +42,11 @@ probe_finding measure_type(const type_health& x, const task_id& unsettled_task, 
   add("held_tasks", static_cast<double>(x.held), "retry or cancel them; " + command + " shows the errors");
   add("undo_skipped", skipped_undo_lately(x, now) ? 1 : 0,
       "the rollback of task " + to_string(x.undo_skipped_in) + " skipped an undo; check that its step had no effect");
-  add("unsettled", unsettled_task.is_nil() ? 0 : 1,
-      "a task ended with undos, restores, cleanups or signals left; `overwatch show " + to_string(unsettled_task) +
-        "` lists them");
+  add("unsettled", left.id.is_nil() ? 0 : 1,
+      left.reason.empty()
+        ? "a task ended with undos, restores, cleanups or signals left; `overwatch show " + to_string(left.id) +
+            "` lists them"
+        : "the restore of a task needs attention: " + left.reason + "; see `overwatch why " + to_string(left.id) + '`');
   return result;
 }
 
@@ -64,7 +66,7 @@ std::vector<probe_finding> failing_types::find(const caf::expected<type_health_r
   for (const auto& x : reply->types) {
     current.emplace(x.task_type, &x);
     if (x.held > 0 || recent_failure_percent(x, now) > 50 || skipped_undo_lately(x, now) ||
-        !lately_unsettled_task(*reply, x.task_type, now).is_nil())
+        !lately_unsettled_task(*reply, x.task_type, now).id.is_nil())
       last_bad_[x.task_type] = now;
   }
   for (auto i = last_bad_.begin(); i != last_bad_.end();) {

@@ -7,6 +7,7 @@
 #include "runtime/monitoring/monitors/gates_without_value.hpp"
 #include "runtime/monitoring/monitors/kinds.hpp"
 #include "runtime/monitoring/monitors/metrics.hpp"
+#include "runtime/monitoring/monitors/unsettled_workflows.hpp"
 #include "runtime/monitoring/monitors/oldest_waiting.hpp"
 
 namespace overwatch::monitors {
@@ -31,9 +32,13 @@ public:
 
   std::vector<probe_finding> look(milliseconds) override {
     std::vector<probe_finding> result{check_queue()};
-    if (services_.type_health)
-      for (auto& type : types_.find(services_.type_health(), now()))
+    if (services_.type_health) {
+      const auto health = services_.type_health();
+      for (auto& type : types_.find(health, now()))
         result.push_back(std::move(type));
+      for (auto& workflow : workflows_.find(health, now()))
+        result.push_back(std::move(workflow));
+    }
     if (services_.gate_readings)
       for (auto& gate : gates_.find(services_.gate_readings(), now()))
         result.push_back(std::move(gate));
@@ -111,6 +116,7 @@ private:
   oldest_waiting oldest_;
   failure_share failures_;
   failing_types types_;
+  unsettled_workflows workflows_;
   gates_without_value gates_;
   /// Oldest first, and at least a second apart.
   std::deque<outcome_counters> checks_;

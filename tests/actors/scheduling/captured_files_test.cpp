@@ -1,5 +1,7 @@
 #include "actors/scheduling/captured_files.hpp"
 
+#include "messages/compensation.hpp"
+
 #include <caf/sec.hpp>
 #include <gtest/gtest.h>
 
@@ -23,7 +25,12 @@ protected:
     x.list = [this](const std::string&, const auto& then) { then(stored); };
     x.since = [this](const std::string&, const auto& then) { then(has_snapshots_since); };
     x.later_changes = [this](const std::string&, const task_id&, const auto& then) { then(later); };
-    x.count_holds = [this](const std::string&, int change) { holds += change; };
+    x.hold = [this](const std::string&, const task_id&, bool is_held) { holds = is_held ? 1 : 0; };
+    x.presence_of = [](const std::string&) { return node_presence::away; };
+    x.undo = [this](const std::string&, const undo_request& what, const auto& then) {
+      undone.push_back(what);
+      then(decided);
+    };
     x.look_up = [this](const task_id& id, const auto& then) {
       if (auto found = tasks.find(id); found != tasks.end())
         then(found->second);
@@ -34,7 +41,7 @@ protected:
   }
 
   void restore(captured_files::attempt of = {"far"}) {
-    subject.restore(id, std::move(of), [this](result how, const std::string& message) {
+    subject.restore(id, std::move(of), [this](result how, const std::string& message, const auto& /*verdict*/) {
       ended = how;
       said = message;
     });
@@ -48,6 +55,8 @@ protected:
   std::vector<release_snapshot> released;
   stored_snapshots stored;
   later_changes_reply later;
+  std::vector<undo_request> undone;
+  undo_reply decided;
   std::map<task_id, task_record> tasks;
   std::optional<result> ended;
   timestamp has_snapshots_since{};
@@ -92,6 +101,27 @@ TEST_F(CapturedFilesTest, OnlyARestoreByHandErasesLastingChanges) {
   asked[1](restored());
   EXPECT_EQ(ended, result::restored);
   EXPECT_NE(said.find("erased the later changes of task " + to_string(unreported)), std::string::npos) << said;
+}
+
+TEST_F(CapturedFilesTest, TheNodeDecidesARestoreThatIsNotPrompt) {
+  const task_id compensating{2, 1};
+  tasks[compensating].spec.further.set(compensates, task_id{3, 1});
+  later.tasks = {compensating, {4, 1}};
+  decided.verdict = undo_verdict{undo_outcome::superseded, "nothing is left"};
+  restore({"far", {}, true, false, true, true, {}, undo_cause::cancel});
+  EXPECT_EQ(ended, result::restored);
+  EXPECT_EQ(said, "nothing is left");
+  ASSERT_EQ(undone.size(), 1U);
+  EXPECT_EQ(undone[0].cause, undo_cause::cancel);
+  EXPECT_EQ(undone[0].compensated, std::vector{compensating});
+
+  restore();
+  EXPECT_EQ(asked.size(), 1U) << "a prompt one restores the whole scope";
+  there.clear();
+  subject.put_off("far");
+  there = {"far"};
+  subject.look();
+  EXPECT_EQ(undone.size(), 2U) << "it has become late";
 }
 
 TEST_F(CapturedFilesTest, NodeThatIsAwayIsWaitedFor) {

@@ -9,10 +9,11 @@ namespace overwatch::test {
 /// The test is the log: it takes what is proposed, and says what it did.
 class RollbacksTest : public ::testing::Test {
 protected:
-  static captured_files::links no_nodes() {
+  captured_files::links no_nodes() {
     captured_files::links x;
     x.is_there = [](const std::string&) { return false; };
-    x.count_holds = [](const std::string&, int) {};
+    x.hold = [](const std::string&, const task_id&, bool) {};
+    x.presence_of = [this](const std::string&) { return presence; };
     return x;
   }
 
@@ -22,10 +23,11 @@ protected:
       then(i != tasks.end() ? &i->second : nullptr);
     };
     return {look_up,
-            [] { return true; },
+            [] { return newest_format; },
             [](const std::string&) { return false; },
             std::chrono::steady_clock::now,
-            {no_nodes().is_there, no_nodes().count_holds}};
+            now,
+            no_nodes().hold};
   }
 
   void add_completed(uint64_t n, std::vector<std::string> files = {}) {
@@ -64,6 +66,8 @@ protected:
           } else {
             applied.results.back().error = {fault, {}, "its scope is taken"};
           }
+        } else if (const auto* deferred = std::get_if<defer_undo_command>(&x)) {
+          done.push_back("deferred " + std::to_string(deferred->id.high));
         } else if (const auto* end = std::get_if<compensated_command>(&x)) {
           done.push_back(end->done ? "compensated" : "not compensated");
         }
@@ -94,6 +98,7 @@ protected:
   std::map<task_id, task_record> tasks;
   std::vector<ec> answers;
   uint64_t number = 0;
+  node_presence presence = node_presence::there;
   clock_record clock;
   proposals entries{{}};
   captured_files files{{}, clock, no_nodes()};
@@ -132,6 +137,34 @@ TEST_F(RollbacksTest, WorkflowIsUndoneFromItsEnd) {
   subject.compensate(workflow({1, 2, 3}));
   subject.compensate(workflow({1, 2, 3}));
   EXPECT_EQ(apply(), (log{"3", "1", "compensated"}));
+}
+
+TEST_F(RollbacksTest, AnAbsentNodeDelaysOnlyItsOwnUndos) {
+  add_completed(1, {"/srv/data"});
+  add_completed(2);
+  add_completed(3, {"/srv/data"});
+  presence = node_presence::away;
+  subject.compensate(workflow({1, 2, 3}));
+  EXPECT_EQ(apply(), log{});
+  presence = node_presence::overdue;
+  subject.look();
+  EXPECT_EQ(apply(), (log{"deferred 3", "2", "deferred 1", "not compensated"}));
+  presence = node_presence::there;
+  subject.look();
+  EXPECT_EQ(apply(), log{"3"}) << "the older one waits for it";
+}
+
+TEST_F(RollbacksTest, ANewLeaderRunsTheDeferredUndosNewestFirst) {
+  for (const uint64_t n : {2, 3, 1}) {
+    add_completed(n);
+    auto& task = tasks[{n, 1}];
+    task.spec.further.set(undo_owed, {false, owed_undo::phase::awaits_return, "far"});
+    subject.resume(task);
+    task.spec.further.take(undo_owed);
+  }
+  subject.look();
+  EXPECT_EQ(apply(), (log{"3", "2", "1"}));
+  EXPECT_FALSE(subject.is_busy());
 }
 
 TEST_F(RollbacksTest, WhatCannotBeUndoneStopsNoOthers) {

@@ -404,6 +404,8 @@ protected:
         [](const stored_snapshots_request&) { return stored_snapshots{}; },
         [](const snapshots_since_request&) { return snapshots_since{}; },
         [](const later_changes_request&) { return later_changes_reply{}; },
+        [](const attempt_end&) { return true; },
+        [](const undo_request&) { return undo_reply{}; },
         [](caf::update_atom, bool) {},
         [](caf::tick_atom) {},
       };

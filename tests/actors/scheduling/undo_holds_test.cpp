@@ -17,8 +17,11 @@ protected:
   }
 
   void pass(seconds duration, bool is_undoing) {
-    for (const auto end = time + duration; time <= end; time += seconds{1})
-      holds.look(time, [&](const task_id&) { return is_undoing; });
+    for (const auto end = time + duration; time <= end; time += seconds{1}) {
+      if (is_undoing)
+        holds.undo_runs(second, time);
+      holds.look(time);
+    }
   }
 
   task_id workflow{1, 1};
@@ -26,18 +29,21 @@ protected:
   task_id second{1, 3};
   undo_holds::time_point time;
   bool is_back = false;
-  int held = 0;
+  int held = 0; // it is a single hold, since only `a` is ever away
+  std::set<task_id> reserved;
   undo_holds holds{limit,
-                   {[this](const std::string&) { return is_back; }, [this](const std::string&, int x) { held += x; }}};
+                   {[this](const std::string&) { return is_back; },
+                    [this](const std::string&, const task_id&, bool is_held) { held = is_held ? 1 : 0; },
+                    [this](const std::string&, const task_id& task) { reserved.insert(task); }}};
 };
 
 TEST_F(UndoHoldsTest, ANodeIsHeldUntilItsLastRestoreHasEnded) {
   pass(2 * limit, false);
   is_back = true;
   pass(limit / 2, true);
-  holds.undo_ended(workflow, second, time);
+  holds.undo_ended(second, time);
   EXPECT_EQ(held, 1);
-  holds.undo_ended(workflow, first, time);
+  holds.undo_ended(first, time);
   EXPECT_EQ(held, 0);
   holds.node_left("a");
   EXPECT_EQ(held, 0);
@@ -47,6 +53,7 @@ TEST_F(UndoHoldsTest, AnUndoThatCannotRunDoesNotStallTheNode) {
   is_back = true;
   pass(undo_holds::idle_limit, false);
   EXPECT_EQ(held, 0);
+  EXPECT_EQ(reserved, (std::set{first, second}));
   pass(undo_holds::idle_limit, true);
   EXPECT_EQ(held, 0) << "the node has been there meanwhile";
   holds.node_left("a");
@@ -57,15 +64,16 @@ TEST_F(UndoHoldsTest, AnEndlessUndoHoldsTheNodeOnlyUntilTheLimit) {
   is_back = true;
   pass(limit, true);
   EXPECT_EQ(held, 0);
-  holds.undo_ended(workflow, second, time);
-  holds.undo_ended(workflow, first, time);
+  holds.undo_ended(second, time);
+  holds.undo_ended(first, time);
   EXPECT_EQ(held, 0);
 }
 
 TEST_F(UndoHoldsTest, ANodeThatWasNotAwayIsNotHeld) {
   is_back = true;
+  held = 0;
   holds.expect(workflow, {1, 4}, "b");
-  EXPECT_EQ(held, 1);
+  EXPECT_EQ(held, 0);
 }
 
 } // namespace overwatch::test

@@ -1,5 +1,6 @@
 #include "runtime/cli/client/command.hpp"
 #include "runtime/cli/commands/command_tree.hpp"
+#include "runtime/cli/commands/tasks/owed_undos.hpp"
 
 #include "runtime/cli/client/account.hpp"
 #include "runtime/cli/client/arguments.hpp"
@@ -56,13 +57,12 @@ struct rollback_options {
 // The exit code is `failed` unless all was put back.
 exit_code roll_back_task(const command_context& context, const rollback_options& options) {
   const auto body = json_of(body_of(options.who));
+  if (options.id.empty())
+    return list_owed_undos(context);
+  if (options.gives_up)
+    return give_up_undos(context, options.id, body);
   const auto client = context.client();
   const auto id = whole_id(client, options.id);
-  if (options.gives_up) {
-    answer(context, client.request("POST", path_of_task(id) + "/rollback/give-up", body),
-           [&](const json::value&) { context.console.out << printable(id) << "  its undo was given up\n"; });
-    return exit_code::good;
-  }
   const auto reply = client.request("POST", path_of_task(id) + "/rollback", body, longest_rollback);
   const auto task = content_of(reply);
   const auto state = text_of(task, "rollback");
@@ -197,10 +197,13 @@ void add_control_commands(CLI::App& app, command_context& context) {
 
   auto undo = std::make_shared<rollback_options>();
   auto* rollback = app.add_subcommand("rollback", "Undo a completed task while its snapshot is kept");
-  rollback->add_option("TASK", undo->id, "Task id")->required()->type_name("ID");
+  auto* undone = rollback->add_option("TASK", undo->id, "Task id, or with --give-up also a workflow id");
+  undone->type_name("ID")->check([](const std::string& x) { return x.empty() ? "the id is empty" : std::string{}; });
   add_account_options(rollback, undo->who, false);
-  rollback->add_flag("--give-up", undo->gives_up, "Give up the restore or compensation that the task still owes");
-  rollback->footer("Waits for the rollback to finish. The exit code is 1 if anything could not be restored.\n"
+  rollback->add_flag("--give-up", undo->gives_up, "Give up the restores and compensations that it still owes")
+    ->needs(undone);
+  rollback->footer("Without an id, it lists the restores and compensations that are owed.\n"
+                   "Waits for the rollback to finish. The exit code is 1 if anything could not be restored.\n"
                    "Example:\n"
                    "  overwatch rollback 019ab3d2-8f41-7c05-a3e1-5d0c9f2b7a64 --reason \"wrong release\"");
   runs(rollback, context, [&context, undo] { return roll_back_task(context, *undo); });
