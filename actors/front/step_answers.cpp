@@ -2,6 +2,8 @@
 
 #include "actors/front/gateway_requests.hpp"
 #include "actors/front/request_checks.hpp"
+#include "actors/state/steps/retry_fields.hpp"
+#include "actors/state/tasks/child_marks.hpp"
 #include "actors/state/values/submission_rules.hpp"
 #include "actors/state/values/worker_children.hpp"
 #include "actors/state/values/wrong_clock.hpp"
@@ -49,6 +51,8 @@ void derive_child_ids(task_spec& child, const task_spec& parent, const std::stri
     for (auto& id : runs->ids)
       id = derived_child_id(id, generation, name);
     child.further.set(earlier_children, *runs);
+    if (const auto keeps = parent.further.get(strict_retry); keeps && !child_marks::is_of_map(name))
+      child.further.set(strict_parent, *keeps);
   }
 }
 
@@ -56,6 +60,7 @@ std::shared_ptr<task_spec> child_spec(const task_spec& x, const task_spec& paren
   auto spec = std::make_shared<task_spec>(x);
   remove_task_links(*spec);
   spec->further.take(earlier_children);
+  spec->further.take(strict_parent);
   for (const auto& entry : parent.context)
     if (spec->context.size() < task_limits::list_entries)
       spec->context.insert(entry);

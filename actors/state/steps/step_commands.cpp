@@ -3,6 +3,7 @@
 #include "actors/state/log/command_replies.hpp"
 #include "actors/state/values/shared_limit.hpp"
 #include "actors/state/values/submission_rules.hpp"
+#include "messages/retry_obstacle.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -64,9 +65,13 @@ command_result step_commands::run(const write_steps_request& x, task_entry& task
       if (bytes > step_limits::total_bytes)
         fault = {ec::too_large, "", "the results of the steps up to here are too large for one response: send fewer"};
     }
-    if (fault)
-      return refused(x.id, {fault.code, "/steps/" + std::to_string(i) + fault.field,
-                            "step \"" + step.name + "\": " + fault.message});
+    if (!fault)
+      continue;
+    const auto awaits_force = fault.field.find(retry_needs_choice_field) != std::string::npos;
+    if (awaits_force) // also for a library that does not ask for it
+      steps_.request_task_hold(x.id, x.fence.attempt);
+    const auto subject = awaits_force && step.kind == step_kind::mark ? "" : "step \"" + step.name + "\": ";
+    return refused(x.id, {fault.code, "/steps/" + std::to_string(i) + fault.field, subject + fault.message});
   }
   return result;
 }
@@ -84,6 +89,8 @@ failure step_commands::write_step(task_entry& task, const step_write& x, applied
   if (known == nullptr && (x.operation == step_operation::update || x.operation >= step_operation::unreached))
     return {ec::invalid, "/name", "there is no such step to update: write it first"};
   if (auto fault = check_locks(task, x, known))
+    return fault;
+  if (auto fault = resumption_.check_earlier_child(*task.spec, x, known, out))
     return fault;
   if (auto* child = x.operation == step_operation::cancel ? tasks_.lookup(known->record.child) : nullptr;
       child != nullptr && !is_terminal(child->state.status) && is_own_child(*task.spec, *child->spec))
@@ -129,6 +136,8 @@ failure step_commands::store_step(task_entry& task, const step_write& x, const s
   }
   if (x.deferred)
     mark_as_owing(task);
+  else if (x.kind == step_kind::run)
+    resumption_.note_step(task);
   if (x.kind != step_kind::child)
     steps_.write(id, task.state.fence.attempt, x);
   else if (auto fault = add_child(task, x, out))
@@ -246,7 +255,8 @@ command_result step_commands::run(const submit_command& x, applied_entry& out) {
     return lifecycle_.add_task(x.task, same_id != nullptr, out);
   auto spec = std::make_shared<task_spec>(*x.task.spec);
   spec->further.take(earlier_children);
-  return resumption_.add_child({std::move(spec), x.task.payload}, *earlier, out);
+  const auto keeps = context_.format >= child_keys_format ? spec->further.take(strict_parent) : std::nullopt;
+  return resumption_.add_child({std::move(spec), x.task.payload}, {*earlier, keeps.has_value(), keeps == true}, out);
 }
 
 // The child of an earlier run may be resumed, or repaired by a retry of its own.
@@ -288,7 +298,7 @@ failure step_commands::add_child(task_entry& parent, const step_write& x, applie
   if (child.is_nil()) {
     if (!x.task.spec)
       return {ec::invalid, "/task", "there is no child with this name yet: send its task"};
-    auto stored = resumption_.add_child(x.task, resumption_.earlier_children_of(*parent.spec, x.name), out);
+    auto stored = resumption_.add_child(x.task, resumption_.history_of_child(*parent.spec, x), out);
     if (stored.error)
       return {stored.error.code, "/task" + stored.error.field, stored.error.message};
     child = stored.id;

@@ -46,6 +46,7 @@ public:
   /// Whether an owed undo, a possible retry or its unique key needs the finished task. It changes no state.
   bool outlives_retention(const task_id& id);
 
+  bool has_steps(const task_id& id) { return steps_.has_steps(id); }
   task_resumption& resumption() { return resumption_; }
 
 private:

@@ -4,6 +4,7 @@
 #include "actors/state/values/format.hpp"
 #include "messages/retry.hpp"
 #include "messages/task_history.hpp"
+#include "messages/unstarted_attempt.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -21,14 +22,14 @@ void prepend_ancestor(std::vector<task_id>& ancestors, const task_id& id) {
     ancestors.erase(ancestors.end() - 2);
 }
 
-// A task that has started over no longer has the payload that it was submitted with.
-bool is_same_child(const task_table& tasks, const task_entry& earlier, const submission& child) {
-  const auto& spec = *earlier.spec;
-  return spec.task_type == child.spec->task_type && (spec.further.get(parent_task) || spec.further.get(retry_of)) &&
-         (spec.further.get(task_generation) || *tasks.payload_of(earlier) == *child.payload);
+// Whether the attempt may have ended while a step was running.
+bool is_interruption(const attempt_record& x) {
+  if (x.next != task_status::queued && x.next != task_status::cancelled)
+    return x.error.kind != violation::none && x.error.kind != violation::exception;
+  return hand_back_of(true, x.error.message) != hand_back::suspension && x.error.message != unstarted_message;
 }
 
-// Whether an attempt may have ended while a step was running.
+// Before `child_keys_format`: whether any attempt may have.
 bool has_interrupted_attempt(const task_table& tasks, const task_entry& x) {
   if (x.state.status != task_status::failed || x.state.error.kind != violation::exception ||
       x.state.fence.attempt > task_history::max_entries)
@@ -61,16 +62,18 @@ std::string task_resumption::describe_stale_steps(const task_id& id) {
       const auto& x = steps_.at(next, number).record;
       const auto runs_again =
         x.kind == step_kind::child && (x.undone_at || (x.status != step_status::completed && x.is_final != true));
-      const auto* child = runs_again ? tasks_.lookup(x.child) : nullptr;
+      auto* child = runs_again ? tasks_.lookup(x.child) : nullptr;
       if (child != nullptr && child->spec->further.get(parent_task) == next && !child->spec->further.get(retried_by) &&
           is_settled(*child))
-        open.push_back(x.child);
+        open.push_back(source_of(*child).spec->id);
     }
   }
   return {};
 }
 
-std::string task_resumption::why_not_resumable(const task_id& id, bool force) {
+std::string task_resumption::why_not_resumable(const task_id& newest, bool force) {
+  auto* task = tasks_.lookup(newest);
+  const auto id = task != nullptr ? source_of(*task).spec->id : newest;
   if (!force && context_.format < entity_format && steps_.has_cleaned_up_kept_step(id))
     return "a cleanup of task " + to_string(id) + " has run, and may have removed what its earlier steps created: " +
            "retry that task with `fresh` to start over, or with `force` to keep those steps";
@@ -97,27 +100,93 @@ bool task_resumption::is_settled(const task_entry& x) {
          (x.state.rollback != rollback_status::running || all->rollback_task.is_nil());
 }
 
-command_result task_resumption::add_retry(task_entry& source, task_spec spec, bool keep_steps, applied_entry& out) {
+bool task_resumption::has_standing_result(const task_entry& x) {
+  const auto* all = steps_.summary(x.spec->id);
+  return x.state.status == task_status::completed && (all == nullptr || !all->settlement.undone_with_parent);
+}
+
+task_entry& task_resumption::newest_run(task_entry& x) {
+  auto* newest = &x;
+  while (newest->state.status != task_status::completed) {
+    const auto link = newest->spec->further.get(retried_by);
+    auto* next = link ? tasks_.lookup(link->id) : nullptr;
+    if (next == nullptr)
+      break;
+    newest = next;
+  }
+  return *newest;
+}
+
+// A retry that has ended without taking over the steps of its original still has its own scope, and no step. It knows
+// nothing of their keys, and neither does a retry that has taken over from it.
+task_entry& task_resumption::source_of(task_entry& newest) {
+  auto* source = &newest;
+  for (auto* x = source; x != nullptr && context_.format >= child_keys_format;) {
+    const auto id = x->spec->id;
+    const auto of = x->state.fence.attempt == 0 ? x->spec->further.get(retry_of) : std::nullopt;
+    const auto* all = of && of->keep_steps && x->state.status != task_status::completed ? steps_.summary(id) : nullptr;
+    if (all == nullptr || !is_settled(*x) || steps_.has_steps(id))
+      break;
+    x = tasks_.lookup(of->id);
+    if (x != nullptr && all->scope == id)
+      source = x;
+  }
+  return *source;
+}
+
+// The history has only the newest attempts. One that got as far as a suspension has repeated any interrupted step.
+uint32_t task_resumption::newest_interruption(const task_entry& x) {
+  const auto history = tasks_.history_of(x);
+  if (!history || history->attempts.empty())
+    return is_terminal(x.state.status) && is_interruption(newest_attempt(x.state)) ? x.state.fence.attempt : 0;
+  const auto unknown = history->attempts.front()->attempt - 1;
+  auto newest = unknown;
+  for (const auto& attempt : history->attempts)
+    if (is_interruption(*attempt))
+      newest = attempt->attempt;
+    else if (newest == unknown && attempt->next == task_status::pending && attempt->error.kind == violation::none)
+      newest = 0;
+  return newest;
+}
+
+// A first attempt can only have inherited doubt.
+void task_resumption::note_step(const task_entry& x) {
+  const auto attempt = x.state.fence.attempt;
+  const auto* all = context_.format >= child_keys_format ? steps_.summary(x.spec->id) : nullptr;
+  if (context_.format < child_keys_format || (all != nullptr && all->running_attempt == attempt))
+    return;
+  if (attempt > 1 || (all != nullptr && all->inherits_doubt))
+    steps_.begin_running(x.spec->id, attempt, newest_interruption(x));
+}
+
+// -- retries ---------------------------------------------------------------------
+
+command_result task_resumption::add_retry(task_entry& newest, task_spec spec, bool keep_steps, applied_entry& out,
+                                          std::shared_ptr<const std::string> payload) {
+  auto& source = keep_steps ? source_of(newest) : newest;
   const auto source_id = source.spec->id;
+  const auto newest_id = newest.spec->id;
   std::vector<task_id> ancestors;
-  if (source.state.status != task_status::completed)
-    ancestors = source.spec->further.get(retry_ancestors).value_or(ancestors);
-  prepend_ancestor(ancestors, source_id);
+  if (newest.state.status != task_status::completed)
+    ancestors = newest.spec->further.get(retry_ancestors).value_or(ancestors);
+  prepend_ancestor(ancestors, newest_id);
   spec.further.set(retry_of, {source_id, keep_steps});
   spec.further.set(retry_ancestors, ancestors);
   if (auto generation = source.spec->further.get(task_generation))
     spec.further.set(task_generation, *generation);
   const auto waits = keep_steps && context_.format >= replay_format && !is_settled(source);
-  auto result = lifecycle_.add_task({std::make_shared<const task_spec>(std::move(spec)), tasks_.payload_of(source)},
-                                    false, out, waits);
+  if (!payload)
+    payload = tasks_.payload_of(source);
+  auto result =
+    lifecycle_.add_task({std::make_shared<const task_spec>(std::move(spec)), std::move(payload)}, false, out, waits);
   if (result.error || result.existing)
     return result;
-  if (waits) {
-    steps_.copy_signals(source_id, result.id); // now, so that they stay in front of new ones
+  if (waits || source_id != newest_id)
+    steps_.copy_signals(newest_id, result.id); // now, so that they stay in front of new ones
+  if (waits)
     steps_.link_resumption(source_id, result.id, true);
-  } else if (keep_steps) {
-    take_over(source, *tasks_.lookup(result.id), true);
-  }
+  else if (keep_steps)
+    take_over(source, *tasks_.lookup(result.id), source_id == newest_id);
   for (const auto& id : ancestors)
     if (auto* ancestor = tasks_.lookup(id); ancestor != nullptr && (waits || is_terminal(ancestor->state.status))) {
       auto superseded = ancestor->spec->further.get(retried_by).value_or(retry_link{}).superseded;
@@ -130,8 +199,11 @@ void task_resumption::take_over(task_entry& source, task_entry& retry, bool with
   const auto source_id = source.spec->id;
   const auto has_steps = steps_.summary(source_id) != nullptr;
   const auto undone = steps_.copy_finished(source_id, retry.spec->id, with_signals);
-  if (context_.format >= step_keys_format)
-    steps_.pass_on_keys(source_id, retry.spec->id, has_interrupted_attempt(tasks_, source));
+  if (context_.format >= child_keys_format)
+    steps_.pass_on_keys(source_id, retry.spec->id, newest_interruption(source));
+  else if (context_.format >= step_keys_format)
+    steps_.pass_on_keys(source_id, retry.spec->id, has_interrupted_attempt(tasks_, source) ? 1 : 0);
+  pass_on_children(source, retry);
   if (context_.format >= entity_format && source.spec->further.get(may_owe)) // the spec of a child is not a copy
     tasks_.edit_spec(retry).further.set(may_owe, true);
   if (source.spec->further.get(unsettled))
@@ -144,102 +216,80 @@ void task_resumption::take_over(task_entry& source, task_entry& retry, bool with
   tasks_.edit_spec(retry).further.set(resumed_from, runs);
 }
 
+void task_resumption::pass_on_children(const task_entry& source, task_entry& retry) {
+  if (context_.format < child_keys_format)
+    return;
+  auto runs = source.spec->further.get(resumed_from).value_or(earlier_runs{}).ids;
+  runs.insert(runs.begin(), source.spec->id);
+  const auto keeps = retry.spec->further.get(strict_retry);
+  if (steps_.pass_on_children(runs, retry.spec->id))
+    tasks_.edit_spec(retry).further.set(strict_retry, keeps.value_or(false));
+  else if (keeps)
+    tasks_.edit_spec(retry).further.take(strict_retry);
+}
+
+void task_resumption::repeat_with_keys(const task_id& earlier, task_entry& x) {
+  if (!x.spec->further.get(resumed_from))
+    tasks_.edit_spec(x).further.set(resumed_from, {{earlier}, true});
+  steps_.repeat_with_keys(earlier, x.spec->id);
+  pass_on_children(*tasks_.lookup(earlier), x);
+}
+
 void task_resumption::release_retry_of(const task_id& id, applied_entry& out) {
-  for (auto* source = tasks_.lookup(id); source != nullptr && is_settled(*source);) {
-    const auto source_id = source->spec->id;
-    const auto* all = steps_.summary(source_id);
+  const auto* own = context_.format >= child_keys_format ? steps_.summary(id) : nullptr;
+  const auto has_waited = own != nullptr && !own->waits_to_resume.is_nil(); // perhaps for its parent to be forced
+  for (auto* ended = tasks_.lookup(has_waited ? own->waits_to_resume : id); ended != nullptr && is_settled(*ended);) {
+    const auto ended_id = ended->spec->id;
+    const auto* all = steps_.summary(ended_id);
     auto* retry = all != nullptr && !all->resumed_by.is_nil() ? tasks_.lookup(all->resumed_by) : nullptr;
     if (retry == nullptr)
       return;
-    steps_.link_resumption(source_id, retry->spec->id, false);
-    auto obstacle = why_not_resumable(source_id, source->state.status == task_status::completed ||
-                                                   retry->spec->further.get(forced_retry).has_value());
+    auto& source = source_of(*ended);
+    const auto source_id = source.spec->id;
+    auto obstacle = check_new_arguments(*retry, source).message;
+    if (!obstacle.empty() && wake_parent_of(*retry, out)) // its next wait holds the parent
+      return;
+    steps_.link_resumption(ended_id, retry->spec->id, false);
+    const auto is_done =
+      obstacle.empty() && (context_.format >= child_keys_format ? has_standing_result(source)
+                                                                : source.state.status == task_status::completed);
+    if (obstacle.empty())
+      obstacle = why_not_resumable(source_id, is_done || retry->spec->further.get(forced_retry).has_value());
     const auto can_resume = obstacle.empty();
     if (can_resume)
-      take_over(*source, *retry, false);
+      take_over(source, *retry, false);
     if (is_terminal(retry->state.status)) { // it was cancelled meanwhile, and its own retry may wait for it
-      source = retry;
+      ended = retry;
       continue;
     }
-    if (source->state.status == task_status::completed)
-      lifecycle_.complete_with(*retry, source_id, tasks_.result_of(*source), out);
+    if (is_done)
+      lifecycle_.complete_with(*retry, source_id, tasks_.result_of(source), out);
     else if (can_resume)
-      lifecycle_.settle_parent_of(*retry, source_id, task_status::completed, out);
+      lifecycle_.settle_parent_of(*retry, ended_id, task_status::completed, out);
     else
       lifecycle_.fail(*retry, violation::dependency, std::move(obstacle), out);
     return;
   }
 }
 
-// -- children --------------------------------------------------------------------
-
-earlier_runs task_resumption::earlier_children_of(const task_spec& parent, const std::string& step) {
-  auto runs = parent.further.get(resumed_from).value_or(earlier_runs{});
-  for (const auto& id : std::exchange(runs.ids, {}))
-    if (const auto* found = steps_.find(id, step_kind::child, step))
-      runs.ids.push_back(found->record.child);
-  return runs;
-}
-
-command_result task_resumption::add_child(const submission& child, const earlier_runs& earlier, applied_entry& out) {
-  const auto newest = std::find_if(earlier.ids.begin(), earlier.ids.end(),
-                                   [this](const task_id& id) { return tasks_.lookup(id) != nullptr; });
-  auto* const first = newest != earlier.ids.end() ? tasks_.lookup(*newest) : nullptr;
-  if (first == nullptr || !is_same_child(tasks_, *first, child))
-    return lifecycle_.add_task(child, false, out);
-  auto* source = first;
-  while (source->state.status != task_status::completed) {
-    const auto link = source->spec->further.get(retried_by);
-    auto* next = link ? tasks_.lookup(link->id) : nullptr;
-    if (next == nullptr)
-      break;
-    source = next;
-  }
-  const auto id = source->spec->id;
-  const auto status = source->state.status;
-  const auto* all = context_.format >= settlement_format ? steps_.summary(id) : nullptr;
-  if (all != nullptr && all->settlement.undone_with_parent) { // it runs again, and reuses its own standing children
-    auto spec = *child.spec;
-    spec.further.set(resumed_from, {{id}, true});
-    if (context_.format >= entity_format)
-      return resume_child(*source, std::move(spec), out);
-    lifecycle_.release_unique_key(*source->spec);
-    return lifecycle_.add_task({std::make_shared<const task_spec>(std::move(spec)), child.payload}, false, out);
-  }
-  if (first->state.status == task_status::completed && earlier.rolled_back &&
-      (all == nullptr || !steps_.leaves_undos(id)))
-    return repeat_child(id, child, out);
-  // A parent in another partition cancels its children with a delay.
-  const auto parent = source->spec->further.get(parent_task);
-  const auto goes_on =
-    !is_terminal(status) && !source->state.cancel_requested && !(parent && context_.is_remote(*parent));
-  if (status == task_status::completed || goes_on)
-    return accepted(id, status, true);
-  return resume_child(*source, *child.spec, out);
-}
-
-// What the child did may depend on an undone step of its parent, but was not undone itself.
-command_result task_resumption::repeat_child(const task_id& earlier, const submission& child, applied_entry& out) {
-  if (context_.format < step_keys_format || steps_.summary(earlier) == nullptr)
-    return lifecycle_.add_task(child, false, out);
-  auto spec = std::make_shared<task_spec>(*child.spec);
-  spec->further.set(resumed_from, {{earlier}, true});
-  auto added = lifecycle_.add_task({std::move(spec), child.payload}, false, out);
-  if (!added.error && !added.existing)
-    steps_.repeat_with_keys(earlier, added.id);
-  return added;
-}
-
-command_result task_resumption::resume_child(task_entry& source, task_spec spec, applied_entry& out) {
-  const auto id = source.spec->id;
-  const auto* parent = tasks_.lookup(spec.further.get(parent_task).value_or(task_id{}));
-  const auto force = parent != nullptr && parent->spec->further.get(forced_retry);
-  if (auto obstacle = is_settled(source) ? why_not_resumable(id, force) : std::string{}; !obstacle.empty())
-    return refused(id, {ec::invalid, "", std::move(obstacle)});
+// `force` lets changed children keep what stands only if the task was held for a refused call, so that an operator who
+// forces a whole group after an outage does not decide that unasked.
+command_result task_resumption::resume_held(task_entry& x, const retry_command& how, applied_entry& out) {
+  const auto id = x.spec->id;
+  if (context_.format < child_keys_format || how.options.fresh || !steps_.has_steps(id))
+    return lifecycle_.resume(x, how, out);
+  const auto attempt = x.state.fence.attempt;
+  const auto force = how.options.mode == retry_mode::force;
+  steps_.renew_refused_keys(id, how.retry, newest_interruption(x));
+  const auto reopens_child = steps_.reopen_failed_calls(id, attempt);
+  auto& fields = tasks_.edit_spec(x).further;
+  if (fields.get(strict_retry) || (reopens_child && steps_.is_strict(id)))
+    fields.set(strict_retry, force && steps_.summary(id)->hold_attempt == attempt);
   if (force)
-    spec.further.set(forced_retry, true);
-  lifecycle_.release_unique_key(*source.spec);
-  return add_retry(source, std::move(spec), true, out);
+    fields.set(forced_retry, true);
+  else if (reopens_child)
+    fields.take(forced_retry);
+  return lifecycle_.resume(x, how, out);
 }
 
 // -- retention -------------------------------------------------------------------
@@ -266,7 +316,8 @@ bool task_resumption::may_be_resumed(const task_entry& x) {
   const auto parent = parent_id ? tasks_.peek(*parent_id) : std::nullopt;
   if (!parent || parent->state.status == task_status::completed)
     return false;
-  return is_terminal(parent->state.status) || !parent->spec->further.get(task_generation); // a loop may never end
+  return is_terminal(parent->state.status) || is_held(*parent->spec) ||
+         !parent->spec->further.get(task_generation); // a loop may never end
 }
 
 } // namespace overwatch

@@ -92,6 +92,11 @@ const stored_step* step_table::find(const task_id& id, step_kind kind, const std
   return found != nullptr ? &at(id, found->values.front()) : nullptr;
 }
 
+bool step_table::has_steps(const task_id& id) {
+  const auto* all = summary(id);
+  return all != nullptr && all->count > all->signals;
+}
+
 std::optional<step_record> step_table::peek_run(const task_id& id, const std::string& name) const {
   const auto number = indexes_.peek(step_name_key(id, step_kind::run, name));
   const auto step = number ? steps_.peek(step_key(id, number->values.front())) : std::nullopt;
@@ -195,6 +200,8 @@ void step_table::write(const task_id& id, uint32_t attempt, const step_write& x,
   const auto* earlier = find(id, x.kind, x.name);
   if (x.kind == step_kind::run)
     set_run_outcome(step, x, earlier, context_.now());
+  if (record.refused && context_.format >= child_keys_format)
+    check_refusal(id, step);
   if (earlier == nullptr)
     append(id, std::move(step));
   else
@@ -383,6 +390,18 @@ std::vector<task_id> step_table::open_children(const task_id& id) {
     if (const auto& x = at(id, number).record; x.kind == step_kind::child && x.status == step_status::waiting)
       result.push_back(x.child);
   return result;
+}
+
+bool step_table::wake_for_child(const task_id& id, const task_id& child) {
+  const auto* waiting = indexes_.find(step_child_key(id, child));
+  const auto is_awaited = [&](uint32_t number) {
+    const auto attempt = std::max(at(id, number).awaited_in, at(id, number).grouped_in);
+    return attempt != 0 && attempt == summary(id)->attempt;
+  };
+  if (waiting == nullptr || std::none_of(waiting->values.begin(), waiting->values.end(), is_awaited))
+    return false;
+  edit_summary(id).woken = true;
+  return true;
 }
 
 // -- undo ------------------------------------------------------------------------

@@ -22,15 +22,19 @@ struct stored_step {
     0; ///< the newest attempt that waited for a child in group 0, or did not get the signal of a wait
   uint32_t grouped_in = 0; ///< of a child: the newest attempt that waited for it in `groups`
   std::vector<uint32_t> groups;
-  bool earlier_doubt = false; ///< of a `run` step: an earlier try may have had its effect
-  bool keeps_locks = false;   ///< of a sleep
-  bool stands = false;        ///< of a child: it has undos that only its parent can have run
-  uint64_t dropped_write = 0; ///< of a value that was dropped in its own generation: the hash of its last write
+  bool earlier_doubt = false;   ///< of a `run` step or its `key`: an earlier try may have had its effect
+  bool keeps_locks = false;     ///< of a sleep
+  bool stands = false;          ///< of a child: it has undos that only its parent can have run
+  uint64_t dropped_write = 0;   ///< of a value that was dropped in its own generation: the hash of its last write
+  bool refusal_checked = false; ///< `record.refused` also accounts for the earlier tries that have left no record
 };
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, stored_step& x) {
   // A row without the members of a later format has the bytes that older replicas store, so digests agree.
-  if (Inspector::writes_state || x.dropped_write != 0)
+  if (Inspector::writes_state || x.refusal_checked)
+    return f(x.record, x.due, x.awaited_in, x.grouped_in, x.groups, x.earlier_doubt, x.keeps_locks, x.stands,
+             x.dropped_write, x.refusal_checked);
+  if (x.dropped_write != 0)
     return f(x.record, x.due, x.awaited_in, x.grouped_in, x.groups, x.earlier_doubt, x.keeps_locks, x.stands,
              x.dropped_write);
   if (x.keeps_locks || x.stands)
@@ -106,11 +110,24 @@ struct step_summary {
   uint32_t failed_signal = 0;            ///< of a failed task of an entity: the last signal that it took
 
   bool has_keys = false;      ///< it has records of the kind `key`
-  bool keys_in_doubt = false; ///< an earlier run may have had an effect under the key of a step that has no record
+  bool keys_in_doubt = false; ///< as recorded before `child_keys_format`: any step without an undo is in doubt
+
+  // An interrupted attempt may have run a step without leaving a record. The next attempt that runs any step repeats
+  // it.
+  uint32_t running_attempt = 0; ///< the newest that ran a step; a first attempt may leave it at 0
+  uint32_t doubted_attempt = 0; ///< the newest that was the first to run a step after an interruption
+  bool inherits_doubt = false;  ///< its original was interrupted, and at most one attempt has run a step since
 };
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, step_summary& x) {
-  if (Inspector::writes_state || x.has_keys || x.keys_in_doubt)
+  if (Inspector::writes_state || x.running_attempt != 0 || x.inherits_doubt)
+    return f(x.scope, x.count, x.signals, x.bytes, x.open_children, x.open_undos, x.rollback_task, x.retried, x.attempt,
+             x.waits, x.awaited_children, x.woken, x.groups, x.marks, x.annotated, x.callback_attempt, x.callback_error,
+             x.waits_to_resume, x.resumed_by, x.hold_attempt, x.message_ids, x.settlement, x.seeded_signals,
+             x.value_bytes, x.locking_attempt, x.writing_attempt, x.taken_signals, x.continuing_attempt,
+             x.dropped_values, x.failed_signal, x.has_keys, x.keys_in_doubt, x.running_attempt, x.doubted_attempt,
+             x.inherits_doubt);
+  if (x.has_keys || x.keys_in_doubt)
     return f(x.scope, x.count, x.signals, x.bytes, x.open_children, x.open_undos, x.rollback_task, x.retried, x.attempt,
              x.waits, x.awaited_children, x.woken, x.groups, x.marks, x.annotated, x.callback_attempt, x.callback_error,
              x.waits_to_resume, x.resumed_by, x.hold_attempt, x.message_ids, x.settlement, x.seeded_signals,
@@ -181,6 +198,10 @@ public:
   step_summary peek_summary(const task_id& id) const { return summaries_.peek(row_name(id)).value_or(step_summary{}); }
   const stored_step* find(const task_id& id, step_kind kind, const std::string& name);
   const stored_step& at(const task_id& id, uint32_t number);
+
+  /// Whether the task has a record other than a signal.
+  bool has_steps(const task_id& id);
+  bool is_strict(const task_id& id) { return find(id, step_kind::mark, "strict") != nullptr; }
   std::optional<step_record> peek_run(const task_id& id, const std::string& name) const;
 
   /// Whether the limits leave room for one more step with a result of this size.
@@ -247,6 +268,9 @@ public:
   void end_child(const task_id& id, const parent_result& child, const std::string& error, const task_id& ended = {});
   std::vector<task_id> open_children(const task_id& id);
 
+  /// Ends the task's suspension if it waits for this child, although that has not ended. Returns whether it waits.
+  bool wake_for_child(const task_id& id, const task_id& child);
+
   settlement_state& edit_settlement(const task_id& id) { return edit_summary(id).settlement; }
 
   /// Whether the task or a child of it has an undo that has not run, other than a cleanup.
@@ -296,9 +320,33 @@ public:
   /// step was undone.
   bool copy_finished(const task_id& from, const task_id& to, bool with_signals = true);
 
+  // In the following, `interruption` is the task's newest attempt that may have ended during a step, or 0.
+
+  /// Notes that the attempt runs its first step.
+  void begin_running(const task_id& id, uint32_t attempt, uint32_t interruption);
+
+  /// Whether no attempt has run a step since the task or its original was interrupted.
+  bool has_open_doubt(const task_id& id, uint32_t interruption);
+
+  /// Whether all tries of the `run` step with its present idempotency key were refused.
+  bool is_refused(const task_id& id, const stored_step& x, uint32_t interruption);
+
   /// Lets `to`, which has its scope and the steps that it takes over, repeat the other steps of `from` with their
-  /// idempotency keys, unless they were undone or refused. `was_interrupted`: a try may have left no record.
-  void pass_on_keys(const task_id& from, const task_id& to, bool was_interrupted);
+  /// idempotency keys, unless they were undone or refused.
+  void pass_on_keys(const task_id& from, const task_id& to, uint32_t interruption);
+
+  /// Gives the refused steps that a held task will run again an idempotency key with this scope.
+  void renew_refused_keys(const task_id& id, const task_id& scope, uint32_t interruption);
+
+  /// Lets a held task repeat the calls whose failure has ended its attempt. Returns whether one of them is a child.
+  bool reopen_failed_calls(const task_id& id, uint32_t attempt);
+
+  /// If the first of `runs` is strict, gives its retry an `earlier_child` for each child of theirs that it has not
+  /// taken over. Returns whether it is strict and had children.
+  bool pass_on_children(const std::vector<task_id>& runs, const task_id& to);
+
+  /// The mark with the id and the note that the child of this name had before a retry or a resumption, or null.
+  const stored_step* earlier_child(const task_id& id, const std::string& name);
 
   /// Lets `to` repeat all steps of the completed task `from` with their idempotency keys.
   void repeat_with_keys(const task_id& from, const task_id& to);
@@ -321,6 +369,8 @@ private:
   stored_step& edit(const task_id& id, uint32_t number);
   void append(const task_id& id, stored_step x);
   void replace(const task_id& id, uint32_t number, stored_step x);
+  void check_refusal(const task_id& id, stored_step& x);
+  void put_mark(const task_id& id, std::string name, const step_record& about = {});
   void count_result(step_summary& all, const step_record& x);
   void await_child(const task_id& id, uint32_t attempt, uint32_t number, uint32_t group);
   const stored_step* find_signal(const task_id& id, const std::string& name, uint32_t position);

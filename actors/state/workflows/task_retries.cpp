@@ -18,6 +18,12 @@ bool prevents_retry(const retry_link& link, task_status original, retry_mode mod
   return !is_terminal(link.status);
 }
 
+// Its compensating task has undone all its steps and children.
+bool is_reverted(const task_entry& x) {
+  return x.state.status == task_status::completed && x.state.rollback == rollback_status::done &&
+         x.spec->further.get(compensated_by);
+}
+
 // True for a task of a workflow that has failed, was cancelled, or has completed and was rolled back.
 bool needs_rerun(const workflow_member& x) {
   return is_terminal(x.status) && (x.status != task_status::completed || x.rollback != rollback_status::none);
@@ -95,7 +101,10 @@ command_result task_retries::run(const retry_command& x, applied_entry& out) {
   while (auto link = source->spec->further.get(retried_by)) {
     auto* next = tasks_.lookup(link->id);
     auto is_new = mode == retry_mode::bulk && source->spec->id == x.id && link->id != x.known_retry;
-    if (mode != retry_mode::force && (is_new || prevents_retry(*link, source->state.status, mode)))
+    // A second retry would repeat the steps of the first under other idempotency keys.
+    const auto allows_one = context_.format >= child_keys_format && source->state.status != task_status::completed &&
+                            (undos_.has_steps(source->spec->id) || undos_.has_steps(link->id));
+    if ((mode != retry_mode::force || allows_one) && (is_new || prevents_retry(*link, source->state.status, mode)))
       return accepted(link->id, next != nullptr ? next->state.status : link->status, true);
     if (next == nullptr || !is_terminal(next->state.status) || next->state.status == task_status::completed)
       break;
@@ -148,12 +157,14 @@ command_result task_retries::retry_alone(task_entry& source, const retry_command
   }
   if (auto undone = source.spec->further.get(rollback_of))
     spec.further.set(rollback_of, *undone);
-  for (auto fault : {dependencies_.check_parents(spec), undos_.check_undos_allow_retry(source, x.options)})
+  auto options = x.options;
+  options.fresh = options.fresh || (context_.format >= child_keys_format && is_reverted(source));
+  for (auto fault : {dependencies_.check_parents(spec), undos_.check_undos_allow_retry(source, options)})
     if (fault)
       return refused(x.id, std::move(fault));
   if (source.state.status != task_status::completed) // with `unique_for`, the original would keep out its own retry
     keys_.release(*source.spec);
-  auto result = undos_.resumption().add_retry(source, std::move(spec), !x.options.fresh, out);
+  auto result = undos_.resumption().add_retry(source, std::move(spec), !options.fresh, out);
   if (step && !result.error && !result.existing)
     workflows_.begin_compensation(*step, result.id);
   return result;
@@ -282,7 +293,8 @@ failure task_retries::rerun(workflow_state& workflow, const task_id& only, const
   return {};
 }
 
-// A task that had completed must do its work again, so it gets neither its steps nor its cached result.
+// A task that had completed must do its work again, so it gets neither its steps nor its cached result. It keeps its
+// idempotency keys unless it was reverted.
 void task_retries::rerun_member(workflow_member& member, task_spec spec, bool fresh, applied_entry& out) {
   auto& source = *tasks_.lookup(member.id);
   auto had_completed = member.status == task_status::completed;
@@ -292,7 +304,10 @@ void task_retries::rerun_member(workflow_member& member, task_spec spec, bool fr
   member.id = spec.id;
   member.status = task_status::pending;
   member.rollback = rollback_status::none;
-  undos_.resumption().add_retry(source, std::move(spec), !fresh && !had_completed, out);
+  const auto added = undos_.resumption().add_retry(source, std::move(spec), !fresh && !had_completed, out);
+  if (context_.format >= child_keys_format && had_completed && !fresh && !is_reverted(source) && !added.error &&
+      !added.existing && undos_.has_steps(source.spec->id))
+    undos_.resumption().repeat_with_keys(source.spec->id, *tasks_.lookup(added.id));
 }
 
 } // namespace overwatch
