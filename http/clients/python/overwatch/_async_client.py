@@ -255,8 +255,8 @@ class AsyncTaskHandle(Generic[R]):
     async def retry(self, *, fresh: bool = False, force: bool = False) -> AsyncTaskHandle[R]:
         """Runs a finished task again as a new one, which keeps the finished steps unless `fresh` is true.
 
-        If a retry is under way or has succeeded, it returns that one unless `force` is true. A held task is resumed,
-        and keeps its id.
+        If a retry is under way or has succeeded, it returns that one. `force` keeps stale steps, and creates another
+        retry unless the task has steps and did not complete. A held task is resumed, and keeps its id.
         """
         body = {"fresh": fresh, "force": force}
         task = await self._client._object("POST", f"{self._path}/retry", body, idempotent=False)

@@ -136,8 +136,8 @@ class TaskHandle(Generic[R]):
     def retry(self, *, fresh: bool = False, force: bool = False) -> TaskHandle[R]:
         """Runs a finished task again as a new one, which keeps the finished steps unless `fresh` is true.
 
-        If a retry is under way or has succeeded, it returns that one unless `force` is true. A held task is resumed,
-        and keeps its id.
+        If a retry is under way or has succeeded, it returns that one. `force` keeps stale steps, and creates another
+        retry unless the task has steps and did not complete. A held task is resumed, and keeps its id.
         """
         return TaskHandle(run_inline(self._core.retry(fresh=fresh, force=force)))
 

@@ -16,6 +16,7 @@ from typing import Any
 from ._added_fields import Field, default_members, likely_additions, without_members
 from ._errors import ConversionError
 from ._spec import TaskSpec
+from ._step_earlier import child_name
 from ._step_history import History, Record, note_of
 from ._step_names import child_fingerprint
 from ._text import digest, encode
@@ -44,7 +45,7 @@ class Arguments:
 
     def learn(self, records: Iterable[Record]) -> None:
         for record in records:
-            if record["kind"] == "child" and "args" in note_of(record):
+            if child_name(record) and "args" in note_of(record):
                 self._fingerprints.add(note_of(record)["args"])
                 self._unmatched.add(note_of(record)["args"])
             elif record["kind"] == "mark" and record["name"].startswith(_MARK):
@@ -81,7 +82,7 @@ class Arguments:
             return earlier
         if varying and self._stores:
             result = {"rest": _rest(spec, varying), "values": varying}
-            self._history.defer({"kind": "mark", "name": _MARK + fingerprint, "result": result})
+            self._history.defer({"kind": "mark", "name": _MARK + fingerprint, "result": result, "final": True})
         return spec, fingerprint
 
     def _before_added_fields(self, name: str, spec: TaskSpec) -> tuple[TaskSpec, str] | None:

@@ -16,6 +16,7 @@ from ._bridge import new_future, wait_at_most, wait_for
 from ._errors import ConflictError, InvalidRequestError, NonRetryableError, NotFoundError
 from ._failures import log_loss
 from ._spec import TaskSpec
+from ._step_errors import ReplayError
 from ._stop_request import StopRequest
 from ._text import encode
 
@@ -31,6 +32,7 @@ _WRITE_BYTES = 400_000  # a write is closed after this, to fit the default limit
 _MARK_ENTRIES = 500
 _AFTER_ALL = 2**31  # as `since`: the call waits for no other delivery
 _ORDER_MARK = "order "
+_RESUMED_MARK = "resumed "  # the node has reopened a child of the held task
 _RECORD_BYTES = 1000  # in memory, apart from its result
 _FIELDS_OF_PROTOCOL_2 = {"note", "in_doubt", "position", "group"}
 _ONE_TRY = threading.Event()  # as `stopping`
@@ -97,6 +99,7 @@ class History:
         self.values: dict[str, Record] = {}  # as they were read or last deferred, by name
         self.hook: Record | None = None  # the registration of the rollback hook
         self.entries: dict[str, Entry] = {}  # of earlier attempts, by the label of the call
+        self.taken_over: set[str] = set()  # the labels whose entries are from the task that this one retries
         self.left_open: dict[str, int] = {}  # the `since` of calls that earlier attempts made and did not deliver
         self._scopes: dict[str | None, str] = {}  # of a retry's steps that have no record yet
         self._attempt = attempt
@@ -146,6 +149,8 @@ class History:
         entries = self._journal_in(added)
         if self.scope != scope or any(x.since == _AFTER_ALL or x.detail == ABANDONED for x in entries.values()):
             return None
+        if any(x["kind"] == "mark" and x["name"].startswith(_RESUMED_MARK) for x in added):
+            return None
         self._add_entries(entries)
         return added, {label: entry for label, entry in entries.items() if entry.order}
 
@@ -171,6 +176,8 @@ class History:
             if record["kind"] == "mark" and record["name"].startswith(_ORDER_MARK):
                 self._order_marks = max(self._order_marks, int(record["name"].removeprefix(_ORDER_MARK)))
                 entries |= {label: Entry(*fields) for label, *fields in record["result"]}
+                update = self.taken_over.update if record.get("attempt") == 0 else self.taken_over.difference_update
+                update(label for label, *_ in record["result"])
         return entries
 
     def _add_entries(self, entries: Mapping[str, Entry]) -> None:
@@ -410,6 +417,8 @@ class History:
                 stop("stale")
             self.raise_if_stopped()
             if isinstance(error, InvalidRequestError) and error.code != "unknown_type":
+                if choice := next((x for x in error.errors if x.get("field", "").endswith("/force")), None):
+                    raise ReplayError(choice["message"]) from error
                 subject = f"step {name!r}" if name else "a step"
                 raise NonRetryableError(f"the node refused {subject}: {error}") from error
             raise

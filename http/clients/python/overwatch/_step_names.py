@@ -69,15 +69,19 @@ class Names:
             for child in (x for x in later if x[len(prefix) : -1].isdecimal() and int(x[len(prefix) : -1]) > count):
                 stored[note_of(self._records["child", child]).get("args", "")].append(child)
         names = [stored[x].popleft() if stored[x] else "" for x in fingerprints]
-        removed = [child for children in stored.values() for child in children]
-        if (removed and "" in names) or (delivered and removed):
-            raise ReplayError(
-                f"map {name!r} no longer has the arguments of its child {removed[0]!r}; compute its list in a step"
-            )
-        if delivered and "" in names:
-            raise ReplayError(f"map {name!r} has more children than when it returned; compute its list in a step")
+        check_list(name, "" in names, [child for children in stored.values() for child in children], delivered)
         free = (x for i in range(len(names) + 1) if ("child", x := f"{name}[{i}]") not in self._records)
         return [x or next(free) for x in names]
+
+
+def check_list(name: str, adds: bool, removed: Sequence[str], delivered: bool) -> None:
+    """Raises `ReplayError` if the list of a `map` has changed too much between two attempts."""
+    if removed and (adds or delivered):
+        raise ReplayError(
+            f"map {name!r} no longer has the arguments of its child {removed[0]!r}; compute its list in a step"
+        )
+    if delivered and adds:
+        raise ReplayError(f"map {name!r} has more children than when it returned; compute its list in a step")
 
 
 def check_name(name: object, error: type[Exception] = NonRetryableError) -> None:

@@ -28,6 +28,7 @@ from ._bridge import call_any, on_event_loop, pause, run_inline
 from ._errors import (
     ChildFailedError,
     ConversionError,
+    InvalidRequestError,
     NonRetryableError,
     OverwatchError,
     SignalTimeoutError,
@@ -41,6 +42,7 @@ from ._step_arguments import Arguments
 from ._step_backoffs import Backoffs
 from ._step_defaults import Defaults
 from ._step_defers import Defers
+from ._step_earlier import SUPPORT_MARK, EarlierChildren
 from ._step_errors import ReplayError, causes, leaves
 from ._step_function import Execution, Policy
 from ._step_history import ABANDONED, History, Key, Record, StepStore, is_refusal, key_of, note_of
@@ -155,6 +157,7 @@ class Steps:
         self._loose_submit = ""  # the type of a task that the handler has submitted before its first call
         self._has_abandoned = False
         self._arguments: Arguments | None = None
+        self._earlier = EarlierChildren(records) if SUPPORT_MARK in records else None
         self._dry_run = dry_run
         self._main_branch: object = None
         self._main_thread = 0
@@ -257,7 +260,7 @@ class Steps:
         return True
 
     def _has_steps(self) -> bool:
-        return any(kind != "mark" for kind, _ in list(self.history.records))
+        return bool(self._earlier) or any(kind != "mark" for kind, _ in list(self.history.records))
 
     def _hook_writes(self) -> list[Record]:
         """A task that ends while it waits or is held has no attempt that could call the hook."""
@@ -624,11 +627,12 @@ class Steps:
         return self._wait(call, writes, outcome)
 
     def submit(self, name: str, spec: TaskSpec, item: Item, undo_with_parent: bool) -> Any:
-        write, spec = self._new_child(name, spec, item, undo_with_parent)
+        write, spec, changes = self._new_child(name, spec, item, undo_with_parent)
         call = self._new_call("submit", write["name"], [key := ("child", write["name"])])
 
         async def prepare() -> None:
             call.keys = []  # it does not wait for the child
+            await self._report_changes(call, changes)
             if key not in self.history.records:
                 self.order.forget_entry(call)
                 self._before_effect()
@@ -640,10 +644,11 @@ class Steps:
         return self._perform(call, prepare, outcome)
 
     def call(self, name: str, spec: TaskSpec, item: Item, undo_with_parent: bool) -> Any:
-        write, spec = self._new_child(name, spec, item, undo_with_parent)
+        write, spec, changes = self._new_child(name, spec, item, undo_with_parent)
         child = Child("", write["name"], spec._result_type)
         write |= self._child_wait(child.name, next(self._groups))
-        return self._wait(self._new_call("child", child.name, []), [write], lambda: self._result(child), specs=[spec])
+        call = self._new_call("child", child.name, [])
+        return self._wait(call, [write], lambda: self._result(child), [spec], changes)
 
     def map(
         self, name: str, given: Iterable[TaskSpec], return_exceptions: bool, item: Item, undo_with_parent: bool
@@ -652,14 +657,19 @@ class Steps:
         (name, note), group = self._name("child", name, item), next(self._groups)
         settled = [self._settle(f"{name}[{i}]", spec) for i, spec in enumerate(given)]
         specs, fingerprints = [spec for spec, _ in settled], [fingerprint for _, fingerprint in settled]
-        entry = self.history.entries.get(f"map:{name}")
+        entry = self.history.entries.get(label := f"map:{name}")
+        may_repeat = label in self.history.taken_over and (self._earlier or undo)
+        delivered = bool(entry and entry.detail != ABANDONED and not may_repeat)
         with self._checked():
-            names = self.rules.name_children(name, fingerprints, bool(entry and entry.detail != ABANDONED))
+            if self._earlier:
+                names, changes = self._earlier.pair(name, fingerprints, delivered)
+            else:
+                names, changes = self.rules.name_children(name, fingerprints, delivered), []
         notes = ({**note, "args": fingerprint} for fingerprint in fingerprints)
         writes = [{**self._child_wait(x, group), **undo, "note": y} for x, y in zip(names, notes, strict=True)]
         children = [Child("", x, spec._result_type) for x, spec in zip(names, specs, strict=True)]
         call = self._new_call("map", name, [])
-        return self._wait(call, writes, lambda: self._results(children, return_exceptions), specs=specs)
+        return self._wait(call, writes, lambda: self._results(children, return_exceptions), specs, changes)
 
     def wait_for_child(self, child: Child) -> Any:
         return self._wait_for_children([child], child.name, lambda: self._result(child))
@@ -875,6 +885,10 @@ class Steps:
                 if self._last_failure:
                     self._last_failure.abandoned.append(call)
             raise
+        except ReplayError as error:
+            if isinstance(error.__cause__, InvalidRequestError):  # the task waits to be forced
+                order.diverge(error)
+            raise
         finally:
             order.close(call)
 
@@ -922,6 +936,8 @@ class Steps:
         self.rules.learn(records)
         if self._arguments:
             self._arguments.learn(records)
+        if self._earlier:
+            self._earlier.learn(records)
 
     def _had_company(self, call: Call) -> bool:
         """Whether other branches may have to make their calls before this one returns."""
@@ -948,7 +964,12 @@ class Steps:
     # Sleeps, signals and children
 
     def _wait(
-        self, call: Call, writes: Sequence[Record], outcome: Callable[[], _Outcome], specs: Sequence[TaskSpec] = ()
+        self,
+        call: Call,
+        writes: Sequence[Record],
+        outcome: Callable[[], _Outcome],
+        specs: Sequence[TaskSpec] = (),
+        changes: Sequence[Record] = (),
     ) -> Any:
         entry = self.history.entries.get(call.label)
         for write in writes:
@@ -962,6 +983,7 @@ class Steps:
         self._claim(call, [key_of(write) for write in writes])
 
         async def prepare() -> None:
+            await self._report_changes(call, changes)
             for write in () if self.rules.shares_signals else writes:
                 if "signal" in write:
                     await self._signals.listen_alone(call, write["signal"])
@@ -974,6 +996,11 @@ class Steps:
                 await self._await_records(call, dict(zip(call.keys, writes, strict=True)), specs)
 
         return self._perform(call, prepare, outcome)
+
+    async def _report_changes(self, call: Call, marks: Sequence[Record]) -> None:
+        """The node refuses the marks of `EarlierChildren` if the task has to be held."""
+        if marks and not self._dry_run:
+            await self.history.write(call.name, marks)
 
     async def _await_records(self, call: Call, writes: Mapping[Key, Record], specs: Sequence[TaskSpec]) -> None:
         """Every attempt writes what it waits for, because that is what wakes the task."""
@@ -1046,21 +1073,26 @@ class Steps:
         self._check_strict(name, "undo_with_parent")
         return {"undo": "child"}
 
-    def _new_child(self, given: str, spec: TaskSpec, item: Item, undo_with_parent: bool) -> tuple[Record, TaskSpec]:
+    def _new_child(
+        self, given: str, spec: TaskSpec, item: Item, undo_with_parent: bool
+    ) -> tuple[Record, TaskSpec, Sequence[Record]]:
+        """Returns the child's write, the spec to submit, and the marks that report other arguments in a retry."""
         undo = self._child_undo(given, undo_with_parent)
         self._check_place(given)
         spec, fingerprint = self._settle(given, spec)
         with self._checked():
             name, note = self.rules.name("child", given, item, fingerprint)
         stored = note_of(self.history.records.get(("child", name))).get("args", fingerprint)
-        if stored != fingerprint and self.rules.checks_arguments:
+        changes = self._earlier.report_change(name, fingerprint) if self._earlier else None
+        if stored != fingerprint and self.rules.checks_arguments and changes is None:
             raise self.order.diverge(
                 ReplayError(
                     f"child {name!r} has another task type or other arguments than in an earlier attempt; "
                     "compute values that change, such as times and random ids, in a step"
                 )
             )
-        return {"kind": "child", "name": name, "wait": False, **undo, "note": {**note, "args": fingerprint}}, spec
+        write = {"kind": "child", "name": name, "wait": False, **undo, "note": {**note, "args": fingerprint}}
+        return write, spec, changes or ()
 
     def _with_task(self, write: Record, spec: TaskSpec) -> Record:
         return {**write, "task": {"subsystem": self._attempt["subsystem"], **self.history.store.task_fields(spec)}}

@@ -36,6 +36,12 @@ export function findDefaults(given: unknown, parsed: unknown, path: string[] = [
   return found;
 }
 
+/** Returns the stored members that `given` lacks. The retry of a child may have other arguments than its original. */
+export function stillMissing(given: unknown, defaults: readonly Default[]): Default[] {
+  const memberOf = (value: unknown, key: string) => (isContainer(value) && Object.hasOwn(value, key) ? value[key] : undefined);
+  return defaults.filter(({ path }) => path.reduce(memberOf, given) === undefined);
+}
+
 /** Returns `parsed` with the stored members. It copies the containers on their paths, which may be frozen or shared. */
 export function withDefaults(parsed: unknown, defaults: readonly Default[]): unknown {
   const copies = new Set<unknown>();

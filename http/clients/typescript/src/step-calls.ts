@@ -167,6 +167,8 @@ export class StepCalls {
   submit(name: string, spec: TaskSpec, options?: ChildOptions): Promise<unknown> {
     return this.#call('child', name, options, true, async (call) => {
       const ref = this.#children.single(call, spec, this.#undoesChild(options));
+      const report = this.#children.report(call.name, this.scheduler.dry);
+      if (report) await report;
       if (!this.scheduler.claim(call, 'child', ref.name) && !this.dryRun) await this.#children.write([ref]);
       const record = this.records.get('child', ref.name);
       if (!record) return undefined;
@@ -189,14 +191,19 @@ export class StepCalls {
   }
 
   call(name: string, spec: TaskSpec, options?: ChildOptions): Promise<unknown> {
-    return this.#call('child', name, options, false, async (call) =>
-      this.#result(call, this.#children.single(call, spec, this.#undoesChild(options))),
-    );
+    return this.#call('child', name, options, false, async (call) => {
+      const ref = this.#children.single(call, spec, this.#undoesChild(options));
+      const report = this.#children.report(call.name, this.scheduler.dry);
+      if (report) await report;
+      return this.#result(call, ref);
+    });
   }
 
   map(name: string, specs: Iterable<TaskSpec>, options?: ChildOptions): Promise<unknown> {
     return this.#call('child', name, options, false, async (call) => {
       const children = this.#children.many(call, specs, this.#undoesChild(options));
+      const report = this.#children.report(call.name, this.scheduler.dry);
+      if (report) await report;
       const detail = digest(String(children.map(({ args }) => args).sort()));
       if ((call.entry.detail ?? detail) !== detail) {
         const fix = 'compute its list from the payload or inside a step';

@@ -8,6 +8,7 @@ import { encode } from './json';
 import { outputOf, readValue } from './schemas';
 import { type Arguments, areSame, argumentsOf } from './step-arguments';
 import { batches } from './step-batches';
+import { asEarlierChild, earlierChild, findsChildren, isEarlier, reportsOf } from './step-earlier';
 import { ReplayError, refusedCall } from './step-errors';
 import type { StepRecords, StoredStep } from './step-records';
 import type { Call, Condition } from './step-scheduler';
@@ -30,7 +31,10 @@ function childRef(name: string, spec: TaskSpec, base: string | undefined, undoWi
 }
 
 /** Makes the child stand for a stored one. */
-const pairedWith = (child: ChildRef, { name, note }: StoredStep): ChildRef => ({ ...child, name, args: note?.args ?? child.args });
+const pairedWith = (child: ChildRef, { name, note }: StoredStep): ChildRef =>
+  note?.args ? { ...child, name, args: note.args, varying: note.varying } : { ...child, name };
+
+const indexInMap = ({ name }: StoredStep): number => Number(name.slice(name.lastIndexOf('[') + 1, -1));
 
 /** Returns a child's result, or throws its failure. */
 export function childResult({ name, status, child = '', error = '', result = null }: StoredStep, spec: TaskSpec): unknown {
@@ -39,10 +43,12 @@ export function childResult({ name, status, child = '', error = '', result = nul
 }
 
 export class Children {
-  /** The stored children of each map, by the map's name. */
+  /** The stored and the earlier children of each map, by the map's name. */
   readonly #maps = new Map<string, StoredStep[]>();
   /** The node wakes the task when the awaited children of one group have all ended. */
   readonly #groups = new Map<string, number>();
+  /** The writes that tell the node how the newest call differs from the one before a retry. */
+  #reports: string[] = [];
 
   /** `passedDefaults` returns what the input schema has added to the parent's payload. */
   constructor(
@@ -52,8 +58,9 @@ export class Children {
 
   /** Notes a record that another attempt has stored. */
   learn(record: StoredStep): void {
-    const map = record.kind === 'child' ? /^(.*)\[\d+\]$/s.exec(record.name)?.[1] : undefined;
-    if (map !== undefined) append(this.#maps, map, record);
+    const child = record.kind === 'child' ? record : findsChildren(this.records) && asEarlierChild(record);
+    const map = child ? /^(.*)\[\d+\]$/s.exec(child.name)?.[1] : undefined;
+    if (child && map !== undefined) append(this.#maps, map, child);
   }
 
   /** The numbers of groups belong to one attempt. */
@@ -61,19 +68,25 @@ export class Children {
     this.#groups.clear();
   }
 
-  /** Throws `ReplayError` if the stored child has other arguments. */
+  /** Throws `ReplayError` if an attempt of this task has given the child other arguments. `report` must follow. */
   single({ name, base }: Call, spec: TaskSpec, undoWithParent: boolean): ChildRef {
     const child = childRef(name, spec, base, undoWithParent);
-    const note = this.records.get('child', name)?.note;
-    if (areSame(note, child)) return child;
-    for (const earlier of earlierForms(spec, this.passedDefaults())) if (areSame(note, argumentsOf(earlier))) return child;
+    const known = this.#find(name);
+    if (!known) return child;
+    if (areSame(known.note, child)) return pairedWith(child, known);
+    for (const earlier of earlierForms(spec, this.passedDefaults())) if (areSame(known.note, argumentsOf(earlier))) return pairedWith(child, known);
+    if (isEarlier(this.records, known)) {
+      this.#reports = reportsOf(this.records, 'changed', [known]);
+      return child;
+    }
     throw new ReplayError(`child '${name}' now has another task type or payload than when it was submitted; ${FIX}`);
   }
 
-  /** Gives each spec the stored child with the same arguments, or a free name. */
+  /** Gives each spec the stored child with the same arguments, or a free name. `report` must follow. */
   many({ name, base }: Call, specs: Iterable<TaskSpec>, undoWithParent: boolean): ChildRef[] {
     const wanted = Array.from(specs, (spec, index) => childRef(`${name}[${index}]`, spec, base, undoWithParent));
-    const unpaired = new Map(this.#maps.get(name)?.map((record) => [record.name, record]));
+    const { candidates: members, surplus } = this.#membersOf(name, wanted);
+    const unpaired = new Map(members.map((record) => [record.name, record]));
     const paired = wanted.map((child) => {
       const record = unpaired.get(child.name);
       return record && areSame(record.note, child) && unpaired.delete(child.name) ? pairedWith(child, record) : undefined;
@@ -93,16 +106,44 @@ export class Children {
       for (const earlier of earlierForms(spec, this.passedDefaults())) if (pair(index, argumentsOf(earlier))) break;
     }
     const added = paired.indexOf(undefined);
-    if (added >= 0 && unpaired.size) {
-      const [dropped] = unpaired.keys();
-      throw new ReplayError(`item ${added} of map '${name}' is new, and the arguments of '${dropped}' are gone; ${FIX}`);
-    }
+    const dropped = added < 0 ? [] : [...unpaired.values(), ...surplus];
+    const own = dropped.find((record) => !isEarlier(this.records, record));
+    if (own) throw new ReplayError(`item ${added} of map '${name}' is new, and the arguments of '${own.name}' are gone; ${FIX}`);
+    this.#reports = reportsOf(this.records, 'dropped', dropped);
     let spare = wanted.length;
     return wanted.map((child, index) => {
       let free = child.name;
-      while (!paired[index] && this.records.get('child', free)) free = `${name}[${spare++}]`;
+      while (!paired[index] && this.#find(free)) free = `${name}[${spare++}]`;
       return paired[index] ?? { ...child, name: free };
     });
+  }
+
+  /** Returns the write to await before the children of the newest call are used, if there is one. It may hold the task. */
+  report(name: string, isDry: boolean): Promise<void> | undefined {
+    const writes = this.#reports.splice(0);
+    return writes.length && !isDry ? this.records.write(name, writes) : undefined;
+  }
+
+  #find(name: string): StoredStep | undefined {
+    return this.records.get('child', name) ?? earlierChild(this.records, name);
+  }
+
+  /** Of several children with the same arguments, those that need not run again are used first. The others are `surplus`. */
+  #membersOf(map: string, wanted: readonly ChildRef[]): { candidates: StoredStep[]; surplus: StoredStep[] } {
+    const all = this.#maps.get(map) ?? [];
+    const candidates = all.filter(({ kind }) => kind === 'child');
+    const surplus: StoredStep[] = [];
+    if (!findsChildren(this.records)) return { candidates, surplus };
+    const missing = new Map<string | undefined, number>();
+    const count = (args: string | undefined, step: number) => missing.set(args, (missing.get(args) ?? 0) + step);
+    for (const { args } of wanted) count(args, 1);
+    for (const { note } of candidates) if (missing.has(note?.args)) count(note?.args, -1);
+    for (const mark of all.filter(({ kind, name }) => kind === 'mark' && !this.records.get('child', name))) {
+      const left = missing.get(mark.note?.args);
+      (left === undefined || left > 0 ? candidates : surplus).push(mark);
+      if (left !== undefined) count(mark.note?.args, -1);
+    }
+    return { candidates: candidates.sort((a, b) => indexInMap(a) - indexInMap(b)), surplus };
   }
 
   /** The condition that all of `children` have ended. */

@@ -4,6 +4,7 @@
 import { encode } from './json';
 import { countLeading } from './sorted';
 import { batches } from './step-batches';
+import { findsChildren } from './step-earlier';
 import type { StoredStep } from './stored-step';
 
 /** The share of a gap between two orders that a call takes if a deploy has added it there. */
@@ -74,8 +75,11 @@ export class Journal {
   readMarks(): Entry[] {
     const entries = new Map<string, Entry>();
     for (; this.records.get('mark', `order ${this.#marks + 1}`); this.#marks++) {
-      const stored = this.records.get('mark', `order ${this.#marks + 1}`)?.result as Entry[];
-      for (const entry of stored) entries.set(entry.label, { ...entry });
+      const { result, attempt } = this.records.get('mark', `order ${this.#marks + 1}`) as StoredStep;
+      const mayChangeLists = attempt === 0 && findsChildren(this.records); // a retry has taken the mark over
+      for (const entry of result as Entry[]) {
+        entries.set(entry.label, mayChangeLists && entry.label.startsWith('child:') ? { ...entry, detail: undefined } : { ...entry });
+      }
     }
     return [...entries.values()];
   }

@@ -7,7 +7,7 @@ import type { Default } from './input-defaults';
 import { encode } from './json';
 import { batches, WRITE_BYTES, WRITE_STEPS } from './step-batches';
 import type { Drain } from './step-drain';
-import { refusedCall } from './step-errors';
+import { ReplayError, refusedCall } from './step-errors';
 import type { Rules } from './step-rules';
 import type { Note, RecordKind, StoredStep } from './stored-step';
 import type { LogLevel, TaskSpec } from './types';
@@ -295,6 +295,8 @@ export class StepRecords {
       if (cause instanceof ConflictError || cause instanceof NotFoundError) this.host.stop('stale');
       this.host.throwIfStopped();
       if (!(cause instanceof InvalidRequestError) || cause.code === 'unknown_type') throw cause;
+      const choice = cause.errors.find(({ field }) => field.endsWith('/force'));
+      if (choice) throw new ReplayError(choice.message, { cause });
       const subject = name ? `step '${name}'` : "the task's steps";
       throw refusedCall(`the node refused ${subject}: ${cause.message}`, { cause });
     }

@@ -3,10 +3,11 @@
 import type { Assignment } from './attempt';
 import { describe, describeFully, SuspendedError } from './context';
 import { InvalidRequestError, NonRetryableError, OverwatchError, TaskCancelledError, TaskFailedError } from './errors';
-import { type Default, findDefaults, withDefaults } from './input-defaults';
+import { type Default, findDefaults, stillMissing, withDefaults } from './input-defaults';
 import { encode } from './json';
 import { type CallListener, StepCalls } from './step-calls';
 import { findDifferences, rollBack, type StoredRun, type Undone } from './step-dry-runs';
+import { findsChildren } from './step-earlier';
 import { originalError, ReplayError, stemsFromRefusedCall } from './step-errors';
 import { StepMode } from './step-mode';
 import { isCall, labelOf, type StepHost, StepRecords, type StepStore, type StoredStep } from './step-records';
@@ -159,14 +160,14 @@ export class Steps implements CallListener {
       all ??= findDefaults(given, parsed);
       return all;
     };
-    if (stored) return withDefaults(parsed, stored);
+    if (stored) return withDefaults(parsed, stillMissing(given, stored));
     if (this.records.extended) this.#defaults = findDefaults(given, parsed);
     return parsed;
   }
 
   /** Whether a refusal holds the task instead of failing it: its steps must not be undone for a mistake in the code. */
   get isWorthHolding(): boolean {
-    return this.records.rules.holdsOnRefusal && this.records.all().some(isCall);
+    return this.records.rules.holdsOnRefusal && (findsChildren(this.records) || this.records.all().some(isCall));
   }
 
   /**

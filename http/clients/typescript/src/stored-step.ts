@@ -36,6 +36,8 @@ export interface StoredStep {
   kind: RecordKind;
   name: string;
   status: StepStatus;
+  /** The attempt that wrote it, or 0 if a retry has taken it over. */
+  attempt?: number;
   started_at?: string;
   finished_at?: string | null;
   result?: unknown;

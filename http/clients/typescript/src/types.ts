@@ -265,7 +265,7 @@ export interface Step {
 export interface RetryOptions {
   /** Discards the finished durable steps, so that they run again. */
   fresh?: boolean;
-  /** Retries even if a retry is under way or has succeeded. */
+  /** Keeps stale steps. Retries even if a retry is under way or has succeeded, unless the task has steps and did not complete. */
   force?: boolean;
 }
 
