@@ -15,7 +15,7 @@ from pathlib import Path
 HERE = Path(__file__).resolve().parent
 LIBRARY = HERE.parents[2] / "http/clients/python/overwatch"
 AT_ONCE = 4 * len(os.sched_getaffinity(0))  # with more, a module gets too little processor time for its deadlines
-LONG = ("test_endings_property", "test_entity_examples", "test_manual_steps", "test_offline")
+LONG = ("test_endings_property", "test_entity_examples", "test_manual_steps", "test_offline", "test_retries_property")
 
 
 def run(module):
