@@ -38,7 +38,7 @@ response retry_task(service& s, const request& x, const task_id& id) {
   if (!task && describe(task.error()).code == ec::not_found)
     return error_response(409, "conflict",
                           "task " + to_string(receipt->id) + ", which has been deleted, already ran in place of task " +
-                            to_string(id) + "; use force to run it again");
+                            to_string(id) + "; use force to run it again, or submit it anew if it has steps");
   return task_response(task).header("Overwatch-Existing", "true");
 }
 

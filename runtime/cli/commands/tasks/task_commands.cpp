@@ -58,7 +58,8 @@ exit_code retry_task(const command_context& context, const std::string& text, co
     context.print_raw(reply.body);
   else if (reply.headers.count("overwatch-existing") > 0)
     context.console.out << "task " << printable(text_of(content_of(reply), "id")) << "  exists already and is "
-                        << printable(text_of(content_of(reply), "status")) << "; --force retries regardless\n";
+                        << printable(text_of(content_of(reply), "status"))
+                        << "; --force retries regardless, except after a failure with steps\n";
   else if (text_of(content_of(reply), "id") == id)
     context.console.out << "task " << printable(id) << "  resumed\n";
   else
@@ -143,7 +144,7 @@ void add_retry_command(CLI::App& app, command_context& context) {
   auto flags = std::make_shared<retry_flags>();
   auto* command = app.add_subcommand("retry", "Resubmit a finished task as a new task, or resume a held one");
   command->add_option("ID", *id, "Task id")->required();
-  flags->add_to(command, "Retry even if a retry is in progress or has completed, and keep stale steps");
+  flags->add_to(command, "Keep stale steps. Without steps, retry even if a retry is in progress or has completed");
   command->footer("A failed task of a workflow runs again in its workflow, followed by the tasks after it.\n"
                   "Example:\n  overwatch retry 019ab3d2-8f41-7c05-a3e1-5d0c9f2b7a64");
   runs(command, context, [&context, id, flags] { return retry_task(context, *id, *flags); });
