@@ -35,7 +35,7 @@ void step_table::check_refusal(const task_id& id, stored_step& x) {
   const auto may_lack_record =
     all.keys_in_doubt || all.doubted_attempt == record.attempt || (all.inherits_doubt && !is_new_key);
   const auto* key = find(id, step_kind::key, record.name);
-  record.refused = !(key != nullptr && key->earlier_doubt) && !(may_lack_record && record.undo.empty());
+  record.refused = (key == nullptr || !key->earlier_doubt) && (!may_lack_record || !record.undo.empty());
   x.refusal_checked = true;
 }
 
