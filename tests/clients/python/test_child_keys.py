@@ -162,9 +162,9 @@ class ChildKeysTest(NodeTestCase):
         self.start_worker(self.app)
         for task in tasks:
             self.keys.clear()
-            self.errors |= {"ann": [TimeoutError()], "bob": [TimeoutError()], "fee": [overwatch.Refused("no")]}
+            self.errors |= {"ann": [TimeoutError()], "bob": [TimeoutError()], "fee": [overwatch.Refused("declined")]}
             entity = task.options(unique_key="box").with_signal("start").submit()
-            for error in ("SignalTimeoutError", "ChildFailedError", "ChildFailedError", "Refused"):
+            for error in ("signal 'reply'", "child 'pay' ", "child 'pay all", "declined"):
                 self.assertRaisesRegex(overwatch.TaskHeldError, error, entity.result, WAIT)
                 entity.signal("reply", "yes", message_id="reply")
                 entity.retry()
