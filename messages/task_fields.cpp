@@ -302,8 +302,8 @@ std::vector<task_row> make_task_rows() {
     internal("reached_gate_at", 137),
     internal("has_counted_turn", 138),
     internal("was_interrupted", 139),
-    internal("strict_retry", 170),
-    internal("strict_parent", 171, carried),
+    internal("strict_retry", 160),
+    internal("strict_parent", 161, carried),
   };
 }
 

@@ -32,6 +32,7 @@ overwatch_library(actors_state LOOPS
     tasks/ready_index.cpp
     tasks/replacement_table.cpp
     tasks/step_table.cpp
+    tasks/step_table_children.cpp
     tasks/step_table_keys.cpp
     tasks/step_table_retries.cpp
     tasks/step_table_settlement.cpp
@@ -62,6 +63,7 @@ overwatch_library(actors_state LOOPS
     steps/step_commands_settlement.cpp
     steps/step_commands_undo.cpp
     steps/task_resumption.cpp
+    steps/task_resumption_children.cpp
     workflows/kept_snapshots.cpp
     workflows/open_undos.cpp
     workflows/owed_undos.cpp

@@ -158,6 +158,7 @@ overwatch_test(actors
     state/settlement_test.cpp
     state/entities_test.cpp
     state/step_keys_test.cpp
+    state/child_keys_test.cpp
     state/step_replay_test.cpp
     state/steps_test.cpp
     front/retry_answers_test.cpp

@@ -126,7 +126,8 @@ command_result partition_state::run(const violate_command& x, task_entry& task, 
 
 command_result partition_state::run(const retry_command& x, applied_entry& out) {
   auto* task = tasks_.lookup(x.id);
-  return task != nullptr && is_held(*task->spec) ? lifecycle_.resume(*task, x, out) : retries_.run(x, out);
+  return task != nullptr && is_held(*task->spec) ? step_commands_.resumption().resume_held(*task, x, out)
+                                                 : retries_.run(x, out);
 }
 
 command_result partition_state::run(const park_command& x, task_entry& task, applied_entry& out) {

@@ -10,9 +10,9 @@ inline constexpr further_field<bool> forced_retry{59};
 
 /// Of a strict task that may call children of its earlier runs, which it finds by name. True: it was held because of
 /// one whose work stands, and was then forced; or it is such a child.
-inline constexpr further_field<bool> strict_retry{170};
+inline constexpr further_field<bool> strict_retry{160};
 
 /// Only beside `earlier_children`, for a child that is found by name: the `strict_retry` of its parent.
-inline constexpr further_field<bool> strict_parent{171};
+inline constexpr further_field<bool> strict_parent{161};
 
 } // namespace overwatch
