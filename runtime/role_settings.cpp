@@ -54,6 +54,7 @@ void configure_singletons(node_setup& x, const settings& config) {
     };
 }
 
+// The API front relies on the order of the result.
 std::vector<caf::actor> start_notifying(supervisor& role, const gateway_actor& front, const settings& config,
                                         const std::string& node, std::shared_ptr<const receiver_view> managed) {
   auto receivers = make_notifier_options(config, node, random_seed());

@@ -140,11 +140,13 @@ class api_front_role final : public supervisor {
 
   void leave() override {
     self_->send(setup_->first_gateway, caf::leave_atom::value);
+    if (!notifying_.empty() && notifying_.at(1))
+      caf::anon_send(notifying_.at(1), caf::leave_atom::value);
     step_done();
   }
 
   front_entry own_;
-  std::vector<caf::actor> notifying_;
+  std::vector<caf::actor> notifying_; // none, or the notifier, the node watch and the alert reminder
   access_follower_actor follower_;
   receiver_follower_actor receiver_follower_;
   caf::actor edge_host_;

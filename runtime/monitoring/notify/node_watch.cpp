@@ -1,10 +1,12 @@
 #include "runtime/monitoring/notify/node_watch.hpp"
 
 #include "config/log/log.hpp"
+#include "config/log/long_work.hpp"
 #include "messages/delivery.hpp"
 #include "runtime/monitoring/notify/secrets.hpp"
 
 #include <algorithm>
+#include <memory>
 #include <utility>
 
 namespace overwatch {
@@ -46,23 +48,38 @@ void node_watch_state::set_up(pointer self, node_watch_options options, gateway_
   alarms_ = node_alarms{options_.node};
 }
 
-// A node that does not answer says nothing: that nobody hears its heartbeat is the alarm then.
+// The requests are independent, because only the status waits for the disk. The other one may then show the cause.
 void node_watch_state::look() {
   self_->delayed_send(self_, options_.look_interval, caf::tick_atom::value);
+  const auto found = std::make_shared<node_check>();
+  const auto count_down = [this, found, missing = std::make_shared<int>(2)] {
+    if (--*missing > 0)
+      return;
+    found->is_migrating = !list_long_work(long_work::effect::blocks_requests).empty();
+    judge(*found);
+  };
+  const auto without_response = [count_down](const caf::error&) { count_down(); };
   self_->request(front_, answer_limit, status_request{})
     .then(
-      [this](const node_status& status) {
-        self_->request(front_, answer_limit, cluster_request{})
-          .then([this, status](const cluster_status& cluster) { judge(status, cluster); }, [](const caf::error&) {});
+      [found, count_down](node_status& x) {
+        found->status = std::move(x);
+        count_down();
       },
-      [](const caf::error&) {});
+      without_response);
+  self_->request(front_, answer_limit, cluster_request{})
+    .then(
+      [found, count_down](cluster_status& x) {
+        found->cluster = std::move(x);
+        count_down();
+      },
+      without_response);
 }
 
-void node_watch_state::judge(const node_status& status, const cluster_status& cluster) {
-  if (status.stopping)
+void node_watch_state::judge(const node_check& x) {
+  if (is_stopping_ || (x.status && x.status->stopping))
     return;
   auto time = options_.clock();
-  auto found = alarms_.judge(status, cluster, time);
+  auto found = alarms_.judge(x, time);
   auto is_due = [time](const std::optional<timestamp>& last, milliseconds interval) {
     return !last || time - *last >= interval || time < *last;
   };
@@ -72,7 +89,7 @@ void node_watch_state::judge(const node_status& status, const cluster_status& cl
       self_->send(notifier_, urgent_alert{alert});
   if (says_all)
     said_at_ = time;
-  if (status.ready && found.empty() && is_due(beat_at_, options_.heartbeat_interval)) {
+  if (x.status && x.status->ready && x.cluster && found.empty() && is_due(beat_at_, options_.heartbeat_interval)) {
     beat_at_ = time;
     beat_unless_receivers_fail();
   }
@@ -119,7 +136,7 @@ node_watch_actor::behavior_type node_watch(node_watch_state::pointer self, node_
                                            gateway_actor front, notifier_actor notifier) {
   self->state.set_up(self, std::move(options), std::move(front), std::move(notifier));
   self->delayed_send(self, self->state.options().look_interval, caf::tick_atom::value);
-  return {[=](caf::tick_atom) { self->state.look(); }};
+  return {[=](caf::tick_atom) { self->state.look(); }, [=](caf::leave_atom) { self->state.leave(); }};
 }
 
 } // namespace overwatch

@@ -16,7 +16,7 @@ struct node_watch_options {
   std::string node;
   std::string heartbeat_url; ///< empty, likewise below: nobody outside watches
   std::string heartbeat_url_file;
-  milliseconds look_interval{10'000};
+  milliseconds look_interval = stall_watch::check_interval;
   milliseconds alarm_interval{60'000};     ///< what is wrong is said again; the notifier tells people less often
   milliseconds heartbeat_interval{60'000}; ///< while the node is well
   std::function<timestamp()> clock = now;
@@ -28,7 +28,9 @@ node_watch_options make_node_watch_options(const settings& config, const std::st
 /// watcher outside hears it, who calls somebody when that stops.
 using node_watch_actor = caf::typed_actor<
   // Internal: look.
-  caf::reacts_to<caf::tick_atom>>;
+  caf::reacts_to<caf::tick_atom>,
+  // The node stops. Its last flush may delay its status for long, which is no fault.
+  caf::reacts_to<caf::leave_atom>>;
 
 class node_watch_state {
 public:
@@ -37,10 +39,11 @@ public:
 
   void set_up(pointer self, node_watch_options options, gateway_actor front, notifier_actor notifier);
   void look();
+  void leave() { is_stopping_ = true; }
   const node_watch_options& options() const { return options_; }
 
 private:
-  void judge(const node_status& status, const cluster_status& cluster);
+  void judge(const node_check& x);
   void beat_unless_receivers_fail();
   void beat();
 
@@ -52,6 +55,7 @@ private:
   errand_desk errands_;
   std::optional<timestamp> said_at_;
   std::optional<timestamp> beat_at_;
+  bool is_stopping_ = false;
   bool all_receivers_fail_ = false;
   bool is_heard_ = true; ///< the watcher outside answered the last time
 };

@@ -32,7 +32,8 @@ TEST(DoctorClusterTest, SaysWhoIsDownBehindAndOld) {
     {"partition":1,"leader":null,"leaderless_since":"2026-01-01T00:00:00Z"}]})"}});
   EXPECT_THAT(found_by(check_cluster, x),
               ElementsAre(StartsWith("note: b is drained"),
-                          AllOf(StartsWith("problem: c has been down since "), HasSubstr("(refused): start it")),
+                          AllOf(StartsWith("problem: c has been down since "), HasSubstr("(refused): start it"),
+                                HasSubstr("if it is gone for good")),
                           StartsWith("warning: the nodes run different versions (1, 2)"),
                           StartsWith("warning: b is 49,992 Raft log entries behind in partition 0"),
                           StartsWith("problem: no leader for partition 1 since ")));

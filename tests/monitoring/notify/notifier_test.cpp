@@ -204,20 +204,20 @@ TEST(NodeAlarmsTest, FullDiskIsSaidWhileItIsFullAndOnceItIsNot) {
   node_alarms alarms{"db1"};
   node_status status;
   cluster_status cluster;
-  EXPECT_TRUE(alarms.judge(status, cluster, time_of(0)).empty());
+  EXPECT_TRUE(alarms.judge({status, cluster}, time_of(0)).empty());
   status.disk = disk_state::full;
   for (int second : {10, 20}) {
-    auto found = alarms.judge(status, cluster, time_of(second));
+    auto found = alarms.judge({status, cluster}, time_of(second));
     ASSERT_EQ(found.size(), 1u);
     EXPECT_EQ(found[0].metric, "disk_full");
     EXPECT_EQ(found[0].started_at, time_of(10));
     EXPECT_EQ(found[0].severity, health_status::critical);
   }
   status.disk = disk_state::ok;
-  auto over = alarms.judge(status, cluster, time_of(30));
+  auto over = alarms.judge({status, cluster}, time_of(30));
   ASSERT_EQ(over.size(), 1u);
   EXPECT_EQ(over[0].resolved_at, time_of(30));
-  EXPECT_TRUE(alarms.judge(status, cluster, time_of(40)).empty());
+  EXPECT_TRUE(alarms.judge({status, cluster}, time_of(40)).empty());
 }
 
 TEST(NodeAlarmsTest, MajorityIsMissedAfterAnElectionWouldHaveBeenOver) {
@@ -228,8 +228,8 @@ TEST(NodeAlarmsTest, MajorityIsMissedAfterAnElectionWouldHaveBeenOver) {
   cluster.partitions[1].leaderless_since = time_of(100);
   cluster.nodes.resize(1);
   cluster.nodes[0].node = "db2";
-  EXPECT_TRUE(alarms.judge({}, cluster, time_of(129)).empty());
-  auto found = alarms.judge({}, cluster, time_of(130));
+  EXPECT_TRUE(alarms.judge({node_status{}, cluster}, time_of(129)).empty());
+  auto found = alarms.judge({node_status{}, cluster}, time_of(130));
   ASSERT_EQ(found.size(), 1u);
   EXPECT_EQ(found[0].started_at, time_of(100));
   EXPECT_THAT(found[0].message, testing::AllOf(HasSubstr("1 of 2 partitions"), HasSubstr("db2")));
@@ -247,16 +247,152 @@ TEST(NodeAlarmsTest, ANodeThatReceivesTheStatePagesOnlyWithoutProgress) {
   cluster.nodes.resize(1);
   cluster.nodes[0].node = "db1";
   cluster.nodes[0].up = true;
-  EXPECT_TRUE(alarms.judge({}, cluster, time_of(529)).empty());
-  auto found = alarms.judge({}, cluster, time_of(530));
+  EXPECT_TRUE(alarms.judge({node_status{}, cluster}, time_of(529)).empty());
+  auto found = alarms.judge({node_status{}, cluster}, time_of(530));
   ASSERT_EQ(found.size(), 1U);
   EXPECT_EQ(found[0].metric, "snapshot_stalled");
   EXPECT_THAT(found[0].message, HasSubstr("from node db1 (at least 5 MiB so far)"));
   cluster.nodes[0].up = false;
-  found = alarms.judge({}, cluster, time_of(540));
+  found = alarms.judge({node_status{}, cluster}, time_of(540));
   ASSERT_EQ(found.size(), 2U);
   EXPECT_EQ(found[0].state, alert_state::resolved);
   EXPECT_EQ(found[1].metric, "no_majority");
+}
+
+/// What the leader of three healthy servers finds, until a test changes it.
+class NodeStallTest : public testing::Test {
+protected:
+  NodeStallTest() {
+    status.ready = true;
+    cluster.node = "a";
+    auto& group = cluster.partitions.emplace_back();
+    group.leader = "a";
+    group.leads = group.current = true;
+    group.committed = group.last = 7;
+    for (const auto* name : {"a", "b", "c"}) {
+      cluster.nodes.emplace_back().node = name;
+      cluster.nodes.back().up = true;
+      group.members.push_back({name, 0, true, 7, {}});
+    }
+  }
+
+  group_status& group() { return cluster.partitions.front(); }
+
+  /// What the last of `count` checks reports, each after `pause` seconds: a message, `resolved` or nothing.
+  std::string check(const node_check& x, int count = 1, int pause = 10) {
+    std::vector<alert_record> found;
+    while (count-- > 0)
+      found = alarms_.judge(x, time_of(second += pause));
+    if (found.empty())
+      return {};
+    EXPECT_EQ(found.size(), 1U);
+    EXPECT_EQ(found[0].metric, "no_majority");
+    return found[0].resolved_at ? "resolved" : found[0].message;
+  }
+
+  node_status status;
+  cluster_status cluster;
+  int second = 1'000;
+
+private:
+  node_alarms alarms_{"a"};
+};
+
+TEST_F(NodeStallTest, EntriesThatWaitWithoutACommitRaiseTheAlarm) {
+  group().last = group().members[0].match_index = 9;
+  EXPECT_EQ(check({status, cluster}, 3), "");
+  EXPECT_THAT(check({status, cluster}), testing::AllOf(HasSubstr("committed nothing"), HasSubstr("stored them: b, c."),
+                                                       testing::Not(HasSubstr("quorum lost"))));
+  EXPECT_THAT(check({}), HasSubstr("committed nothing")) << "a missing response resolves nothing";
+  EXPECT_THAT(check({status, cluster}, 1, 500), HasSubstr("committed nothing")) << "nor does a late check";
+  group().committed = 8;
+  EXPECT_EQ(check({status, cluster}), "resolved");
+}
+
+TEST_F(NodeStallTest, ABusyPartitionRaisesNothing) {
+  for (int i = 0; i < 10; ++i) {
+    group().last = ++group().committed + 100;
+    EXPECT_EQ(check({status, cluster}), "");
+  }
+}
+
+TEST_F(NodeStallTest, ADiskThatHangsBeforeTheFirstCheckRaisesTheAlarm) {
+  EXPECT_EQ(check({std::nullopt, cluster}, 3), "");
+  EXPECT_THAT(check({std::nullopt, cluster}), HasSubstr("its disk hangs"));
+  EXPECT_THAT(check({}), HasSubstr("its disk hangs"));
+  EXPECT_EQ(check({status, cluster}), "resolved");
+}
+
+TEST_F(NodeStallTest, ALateCheckBeginsTheCountAnew) {
+  group().last = 9;
+  for (const auto pause : {10, 3'600, -3'600}) {
+    EXPECT_EQ(check({std::nullopt, cluster}, 1, pause), "");
+    EXPECT_EQ(check({std::nullopt, cluster}, 2), "");
+  }
+  EXPECT_THAT(check({std::nullopt, cluster}),
+              testing::AllOf(HasSubstr("not responded"), HasSubstr("committed nothing")));
+}
+
+TEST_F(NodeStallTest, StartingMigratingAndReceivingTheStateAreNoStall) {
+  EXPECT_EQ(check({node_status{}, cluster_status{}}), "");
+  EXPECT_EQ(check({}, 10), "") << "it starts";
+  EXPECT_EQ(check({status, cluster}), "");
+  group().last = 9;
+  EXPECT_EQ(check({std::nullopt, cluster, true}, 10), "") << "it migrates";
+  EXPECT_EQ(check({status, cluster}), "");
+  for (int i = 0; i < 10; ++i) {
+    group().received_at = time_of(second);
+    EXPECT_EQ(check({std::nullopt, cluster}), "") << "it receives the state";
+  }
+  EXPECT_EQ(check({}, 10), "") << "it loads that state";
+}
+
+TEST_F(NodeStallTest, ARemovedNodeWaitsForNoCommit) {
+  group().last = 9;
+  cluster.removed = {"a"};
+  EXPECT_EQ(check({status, cluster}, 10), "");
+}
+
+TEST_F(NodeStallTest, TheQuorumIsLostOnlyIfMostVotersAreUnreachable) {
+  group().leader.clear();
+  group().leaderless_since = time_of(0);
+  cluster.nodes.emplace_back().node = "never joined";
+  cluster.nodes[1].up = false;
+  EXPECT_THAT(check({status, cluster}), testing::AllOf(HasSubstr("reaches a majority"), HasSubstr("this node: b"),
+                                                       testing::Not(HasSubstr("quorum lost"))));
+  cluster.nodes[2].up = false;
+  EXPECT_THAT(check({status, cluster}), HasSubstr("quorum lost"));
+}
+
+TEST_F(NotifierTest, TheWatchReportsAFailingStatusUnlessTheNodeStops) {
+  for (const auto stops : {false, true}) {
+    const auto requests = std::make_shared<std::atomic<int>>(stops ? 0 : 50); // the 50th ends the wait for nothing
+    caf::scoped_actor listener{self_->system()};
+    auto front = self_->spawn([requests, test = caf::actor{listener}](caf::event_based_actor* self) -> caf::behavior {
+      cluster_status cluster;
+      cluster.partitions.emplace_back().leader = "db1";
+      return {[cluster](const cluster_request&) { return cluster; },
+              [self, requests, test](const status_request&) -> caf::result<node_status> {
+                if (++*requests == 50)
+                  self->send(test, caf::ok_atom::value);
+                return make_error(ec::timed_out, "the journal does not respond");
+              }};
+    });
+    node_watch_options options;
+    options.look_interval = milliseconds{5};
+    auto watch = self_->spawn<caf::lazy_init>(node_watch, options, caf::actor_cast<gateway_actor>(front),
+                                              caf::actor_cast<notifier_actor>(caf::actor{listener}));
+    if (stops)
+      caf::anon_send(watch, caf::leave_atom::value);
+    else
+      caf::anon_send(watch, caf::tick_atom::value);
+    std::string first;
+    listener->receive([&](const urgent_alert& x) { first = x.alert.metric; }, [&](caf::ok_atom) { first = "nothing"; },
+                      caf::after(std::chrono::seconds{60}) >> [] {});
+    EXPECT_EQ(first, stops ? "nothing" : "no_majority");
+    caf::anon_send_exit(watch, caf::exit_reason::kill);
+    caf::anon_send_exit(front, caf::exit_reason::kill);
+  }
 }
 
 TEST(AlertReminderTest, RepeatsWhatTheReceiverAcceptedUntilFiveMinutesAfterItsEnd) {

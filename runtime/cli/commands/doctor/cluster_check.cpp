@@ -22,7 +22,9 @@ void judge_nodes(const json::value& cluster, report& out) {
     if (text_of(node, "status") != "up") {
       out.fail(name + " has been down since " + short_time(text_of(node, "since")) +
                (problem.empty() ? "" : " (" + problem + ")") +
-               ": start it, or remove it permanently with `overwatch cluster remove " + name + "`");
+               ": start it, or check its link to this node; if it is gone for good, remove it with `overwatch cluster "
+               "remove " +
+               name + "`");
       continue;
     }
     if (!problem.empty())
@@ -87,8 +89,9 @@ void check_overdue_edges(const json::value& edges, report& out) {
   if (count > max_named)
     names += " and " + format_count(count - max_named) + " more";
   if (count > 0)
-    out.warn("edge nodes are offline for longer than allowed (" + names +
-             "): check their power and network, or remove them with `overwatch cluster remove NAME`");
+    out.warn(
+      "edge nodes are offline for longer than allowed (" + names +
+      "): check their power and network; remove one with `overwatch cluster remove NAME` if it is gone for good");
 }
 
 } // namespace
