@@ -357,8 +357,8 @@ bool health_book::monitor_changed(const std::string& name, const std::optional<m
   auto was_pushed = before && is_pushed(*before);
   monitors_.set(name, x);
   const auto* monitor = monitors_.find(name);
-  homes_.set_monitor(name,
-                     monitor && !monitor->paused && !is_pushed(*monitor) ? fixed_node_of(*monitor) : std::string{});
+  const auto is_active = monitor && !monitor->paused && !is_pushed(*monitor);
+  homes_.set_monitor(name, is_active ? fixed_node_of(*monitor) : std::string{}, is_active && monitor->node.empty());
   if (!monitor || monitor->paused)
     for (const auto& key : resources_.of_monitor(name)) {
       if (const auto& node = resources_.find(key.first, key.second)->state.node; !monitor && edges_.find(node))

@@ -127,7 +127,7 @@ void health_manager_state::load_kinds(std::vector<document_kind> kinds) {
     unreadable_.report(book_->alerts(), options_.clock());
     rule_alerts_.report(book_->alerts(), options_.clock());
     ask_for_tasks(book_->unfinished_tasks());
-    follow_renaming();
+    ask_for_members();
     begin_round();
     wake_in(at_once);
     return;
@@ -163,14 +163,11 @@ void health_manager_state::take(document_kind kind, const std::string& name, con
   } else if (kind == document_kind::schedule) {
     readable = book_->schedules().set(name, value);
   } else if (kind == document_kind::node) {
-    removed_servers_.erase(name);
     node_document node;
     readable = value == nullptr || decode(*value, node);
-    if (readable && node.removed) {
-      removed_servers_.insert(name);
+    book_->homes().set_removed(name, readable && node.removed);
+    if (readable && node.removed)
       book_->forget_node(name, options_.clock());
-    }
-    book_->homes().set_removed(name, removed_servers_.count(name) > 0);
     if (loaded_)
       look_soon();
   } else if (kind == document_kind::receiver) {
@@ -221,7 +218,7 @@ void health_manager_state::take_server_record(const std::string& name, const std
     return;
   servers_.set(name, value);
   labels_at_ = {};
-  if (loaded_ && value != nullptr && removed_servers_.count(*server) == 0)
+  if (loaded_ && value != nullptr && !book_->homes().is_removed(*server))
     book_->plan().expect(*server, options_.clock());
 }
 
@@ -634,13 +631,15 @@ void health_manager_state::tell_watcher(std::vector<pushed_metric> samples) {
 }
 
 watch_orders health_manager_state::hear(const watch_report& x) {
-  if (!loaded_ || removed_servers_.count(x.node) > 0) { // a removed server reports until it has left every partition
+  if (!loaded_ || book_->homes().is_removed(x.node)) { // a removed server reports until it has left every partition
     watch_orders reply;
     reply.version = x.orders;
     reply.report_all = !loaded_; // once more
     return reply;
   }
   auto reply = book_->hear(x, options_.clock());
+  if (members_.count(x.node) == 0) // it has just joined
+    ask_for_members();
   ask_for_labels();
   if (book_->is_busy())
     look_soon();
@@ -806,7 +805,7 @@ timestamp health_manager_state::corrected_now() {
 
 void health_manager_state::look() {
   auto now = corrected_now();
-  follow_renaming();
+  ask_for_members();
   add_missing_ping_tokens();
   store_nodes();
   remove_old_silences(now);

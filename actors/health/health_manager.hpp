@@ -10,6 +10,7 @@
 #include "actors/interfaces/actors.hpp"
 #include "actors/state/values/format.hpp"
 #include "actors/state/values/wrong_clock.hpp"
+#include "config/text/monitor_home.hpp"
 
 #include <caf/typed_response_promise.hpp>
 
@@ -84,7 +85,9 @@ private:
   caf::result<Reply> enqueue(Request x, Change change);
   caf::expected<monitor_document> document_of(put_monitor_request x);
   void choose_home(put_monitor_request& x);
-  void follow_renaming();
+  void ask_for_members();
+  void review_homes();
+  void store_home(const std::string& name, const monitor_home& home);
   void add_missing_ping_tokens();
   void store_nodes();
   void remove_old_silences(timestamp now);
@@ -127,14 +130,15 @@ private:
   std::optional<receiver_book> receivers_;
   node_records servers_;
   std::set<std::string> stored_nodes_;
-  std::set<std::string> removed_servers_;
+  std::set<std::string> members_; ///< of the control partition
   unreadable_documents unreadable_;
   rule_alerts rule_alerts_;
   uint32_t format_ = first_format;
   std::optional<uint64_t> tokens_revision_; ///< of the monitors, when all heartbeats had a ping token
   std::set<task_id> withdrawing_;           ///< repairs
   std::vector<task_id> unanswered_;         ///< tasks of an earlier leader whose state has to be requested again
-  bool follows_renaming_ = false;           ///< `follow_renaming` is in progress or has succeeded
+  bool asks_for_members_ = false;
+  bool has_reviewed_homes_ = false; ///< for `members_`; the resulting changes are stored or on their way
   bool loaded_ = false;
 
   resource_supervisor<pushed_resources::key, pushed_resource> resources_;

@@ -6,6 +6,7 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 
 namespace overwatch {
 
@@ -15,22 +16,38 @@ inline bool is_home_alert(const alert_record& x) {
   return x.resource_type == home_resource_type && x.monitor.empty() && x.metric.empty();
 }
 
-/// Keeps an alert open for each removed server that is still the home or the node of an active monitor, because nothing
-/// checks that monitor. The alerts follow from the stored monitors and nodes, so a new leader reaches the same result.
+/// Knows which servers are gone, and keeps an alert open for each that an active monitor depends on, because nothing
+/// checks that monitor. A home is gone if it was removed or is no member. A node that a monitor names is gone only if
+/// it was removed, because it may be an edge node or join later.
+///
+/// The alerts follow from the stored monitors, nodes and members, so a new leader reaches the same result.
 class home_alerts {
 public:
-  /// An empty `home`: the monitor has none, is paused, or was removed.
-  void set_monitor(const std::string& name, const std::string& home);
+  /// An empty `server`: the monitor depends on none, is paused, or was removed. `is_home`: it does not name the server.
+  void set_monitor(const std::string& name, const std::string& server, bool is_home);
   void set_removed(const std::string& server, bool is_removed);
 
-  /// Brings the alerts up to date. Call it only when all monitors and nodes are loaded. It is cheap without a change.
+  /// Replaces the homes that are no members of the cluster.
+  void set_absent(std::set<std::string> homes);
+
+  bool is_removed(const std::string& server) const { return removed_.count(server) > 0; }
+  bool is_home_gone(const std::string& home) const { return is_removed(home) || absent_.count(home) > 0; }
+
+  /// Brings the alerts up to date. Does nothing before `set_absent`, which must follow the loading of all monitors and
+  /// nodes. It is cheap without a change.
   void report(alert_book& alerts, timestamp now);
 
 private:
-  std::map<std::string, std::string> home_of_;
-  std::map<std::string, std::set<std::string>> monitors_of_; // never empty
+  using place = std::pair<std::string, bool>; // a server, and whether it is the monitors' home
+
+  std::string describe_unchecked(const std::string& server) const;
+
+  std::map<std::string, place> place_of_;
+  std::map<place, std::set<std::string>> monitors_at_; // never empty
   std::set<std::string> removed_;
-  bool has_changed_ = true; // an earlier leader may have left an alert
+  std::set<std::string> absent_;
+  bool knows_members_ = false;
+  bool has_changed_ = false;
 };
 
 } // namespace overwatch

@@ -219,6 +219,47 @@ TEST_F(HealthManagerTest, ARemovedHomeHasAnAlertUntilItsMonitorsAreSavedAgain) {
   EXPECT_EQ(open_alerts(), "");
 }
 
+TEST_F(HealthManagerTest, AHomeThatIsNoMemberCountsAsRemoved) {
+  start();
+  pass(1s);
+  run_manager();
+  const auto save = [this](const std::string& name, const monitor_home& asked, const std::string& node = {}) {
+    put_monitor_request x{name, {}, "ann"};
+    x.definition.kind = monitor_kind::service;
+    x.definition.target = "http://localhost:1/" + name;
+    x.definition.node = node;
+    x.definition.paused = name == "paused";
+    set_home(x.definition.options, asked);
+    return home_in(ask<monitor_record>(manager, x).definition.options).server;
+  };
+  const auto open_alerts = [this] {
+    pass(6s);
+    std::map<std::string, timestamp> started;
+    for (const auto& x : alerts())
+      if (!x.resolved_at && x.resource_type == "home")
+        started[x.resource_id] = x.started_at;
+    return started;
+  };
+  const auto restart = [this] {
+    crash(memory_store::survival::all);
+    run();
+  };
+  save("shop", {"b", false});
+  save("paused", {"c", false});
+  save("named", {}, "b");
+  save("renamed", {"former", true});
+  restart();
+  const auto first = open_alerts();
+  ASSERT_EQ(first.size(), 1U);
+  EXPECT_EQ(first.count("b"), 1U);
+  restart();
+  EXPECT_EQ(open_alerts(), first) << "a new leader neither resolves nor repeats it";
+  EXPECT_EQ(save("renamed", {"other", false}), "here");
+  EXPECT_EQ(save("paused", {"here", false}), "here");
+  EXPECT_EQ(save("shop", {"here", false}), "here");
+  EXPECT_TRUE(open_alerts().empty()) << "a node that a monitor names may join later";
+}
+
 TEST_F(HealthManagerTest, GatesGetNoValueFromAServerThatIsAway) {
   run();
   const auto report_there = [this] {
