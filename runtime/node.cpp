@@ -242,6 +242,7 @@ http_options make_http_options(const settings& config, const probe_registry& pro
   x.indexing = [] { return list_long_work(long_work::effect::slows_lists); };
   for (const auto& [kind, probe] : probes)
     x.monitor_limits[kind] = probe.limits;
+  x.monitor_metrics = fixed_metrics();
   x.find_key = [access, own = heady_key(config)](std::string_view hash) {
     if (own && own->hash == hash)
       return own;

@@ -48,6 +48,8 @@ struct api_options : auth_options {
   };
   /// The default thresholds of each kind. They decide whether high or low values are bad if a client omits `bad_when`.
   std::map<monitor_kind, std::vector<metric_rule>> monitor_limits;
+  /// The metrics of each kind that has a fixed set of them.
+  std::map<monitor_kind, std::vector<std::string>> monitor_metrics;
   std::map<std::string, vehicle_settings> vehicles; ///< whose adapters this node has
 };
 

@@ -82,6 +82,8 @@ std::vector<std::string> warnings_about(service& s, const json::value& definitio
   for (auto* check : {unknown_command_warning, unplaced_task_warning, eventless_firing_warning})
     if (auto warning = check(s, definition); !warning.empty())
       result.push_back(std::move(warning));
+  if (const auto warning = member_text(&definition, "threshold_warning"); !warning.empty())
+    result.emplace_back(warning);
   return result;
 }
 

@@ -10,6 +10,7 @@
 #include "http/api/monitor_privileges.hpp"
 #include "http/api/monitor_uptime.hpp"
 #include "http/api/routing.hpp"
+#include "http/api/unknown_metrics.hpp"
 #include "http/json/task_template.hpp"
 #include "messages/heartbeat.hpp"
 
@@ -229,8 +230,8 @@ void append_repair(std::string& out, const repair_plan& x) {
 }
 
 // `uptime` may be null, and `heartbeat` and `receivers` empty.
-void append_monitor(std::string& out, monitor_record x, const caller& who, uptime_reader* uptime,
-                    const std::string& heartbeat = {}, const std::string& receivers = {}) {
+void append_monitor(std::string& out, const api_options& options, monitor_record x, const caller& who,
+                    uptime_reader* uptime, const std::string& heartbeat = {}, const std::string& receivers = {}) {
   const auto ping_path = ping_path_for(x, who);
   x.definition.options.erase(ping_token_option);
   const auto node_labels = labels_in_options(x.definition.options);
@@ -242,8 +243,11 @@ void append_monitor(std::string& out, monitor_record x, const caller& who, uptim
   add_fields(json, fields::monitor_fields(), definition).map("options", shown_options(definition));
   append_thresholds(json.member("thresholds"), definition.limits);
   append_repair(json.member("repair"), definition.repair);
-  json.text("status", name_of(worst_of(x.resources)));
+  const unknown_metrics unknown{options, x.definition};
+  json.text("status", name_of(unknown.mark(x.resources)));
   append_resources(json.member("resources"), x.resources);
+  if (!unknown.warning().empty())
+    json.text("threshold_warning", unknown.warning());
   json.text_or_null("ping_path", ping_path);
   if (const auto home = home_in(definition.options); !home.server.empty())
     json.text("home", home.server);
@@ -275,15 +279,15 @@ response refused_definition(const caf::error& error) {
 response monitor_response(service& s, const caf::expected<monitor_record>& monitor, const caller& who,
                           uptime_reader* uptime = nullptr, const std::string& heartbeat = {}) {
   return definition_response(monitor, [&](std::string& out, const monitor_record& x) {
-    append_monitor(out, x, who, uptime, heartbeat, receivers_json(s, x));
+    append_monitor(out, s.options, x, who, uptime, heartbeat, receivers_json(s, x));
   });
 }
 
-response resources_response(const resources_state_reply& reply) {
+response resources_response(const std::vector<resource_state>& resources, health_status status) {
   response out;
   object_writer json{out.body};
-  json.text("status", name_of(worst_of(reply.resources)));
-  append_resources(json.member("resources"), reply.resources);
+  json.text("status", name_of(status));
+  append_resources(json.member("resources"), resources);
   json.close();
   return out;
 }
@@ -299,7 +303,7 @@ response list_monitors(service& s, const request& x) {
     return error_response(reply.error());
   uptime_reader uptime{s};
   auto result = list_response("monitors", reply->monitors, [&](std::string& out, const monitor_record& one) {
-    append_monitor(out, one, x.who, with_uptime ? &uptime : nullptr);
+    append_monitor(out, s.options, one, x.who, with_uptime ? &uptime : nullptr);
   });
   if (uptime.is_incomplete())
     result.header("Overwatch-Cut-Short", "true");
@@ -347,10 +351,13 @@ response try_monitor(service& s, const request& x) {
   if (limit > longest_trial)
     return error_response(
       make_error(ec::invalid, "a test waits for at most 5 minutes: use a shorter timeout", "/timeout"));
-  return wait_for<resources_state_reply>(
-    s, try_monitor_request{std::move(body.definition)}, limit, [](const caf::expected<resources_state_reply>& reply) {
-      return reply ? resources_response(*reply) : refused_definition(reply.error());
-    });
+  auto respond = [unknown = unknown_metrics{s.options, body.definition}](caf::expected<resources_state_reply> reply) {
+    if (!reply)
+      return refused_definition(reply.error());
+    const auto status = unknown.mark(reply->resources);
+    return resources_response(reply->resources, status);
+  };
+  return wait_for<resources_state_reply>(s, try_monitor_request{std::move(body.definition)}, limit, std::move(respond));
 }
 
 // -- values from outside ---------------------------------------------------------
@@ -401,7 +408,8 @@ response push_values(service& s, const request& x) {
   if (!errors.empty())
     return error_response(errors);
   auto reply = s.ask<resources_state_reply>(std::move(push));
-  return reply ? resources_response(*reply) : refused_values(reply.error(), list != nullptr);
+  return reply ? resources_response(reply->resources, worst_of(reply->resources))
+               : refused_values(reply.error(), list != nullptr);
 }
 
 // The audit log must not hold tokens.

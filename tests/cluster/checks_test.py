@@ -204,6 +204,32 @@ class CheckTest(unittest.TestCase):
         wait_for(lambda: "recovering" in str(self.call("GET", "/ready")))
         wait_for(lambda: not alerts_of(self.node, "ready"))
 
+    def test_a_threshold_of_an_unknown_metric_is_never_healthy(self) -> None:
+        file = self.node.home / "dump"
+        file.touch()
+        options = "--kind=file", f"--target={file}", "--every=1s", "--critical=age=9"
+        added = self.node.run("monitors", "add", "dump", *options)
+        self.assertRegex(added.stderr, 'warning: .*"age".*exists, age_s, size_mb')
+        definition = {"name": "disks", "kind": "disk", "thresholds": {"free": {"warning": 1}}}
+        self.assertIn("free_mb", self.node.apply({"monitors": [definition]}, "--dry-run").stderr)
+        monitor = wait_for(lambda: (x := self.call("GET", "/dump")[1])["resources"] and x)
+        self.assertEqual((monitor["status"], monitor["resources"][0]["status"]), ("no_data", "no_data"))
+        self.assertEqual(self.call("PUT", "/dump", monitor)[0], 200, "a response is a valid request")
+        self.assertIn("age_s", self.node.run("monitors", "test", "dump", code=1).stdout)
+        self.assertIn("monitor dump: ", self.node.run("doctor", code=None).stdout)
+        self.assertEqual(alerts_of(self.node, "dump"), [])
+
+        self.node.run("monitors", "set", "dump", "--warning=age_s=0")
+        self.assertEqual([x["metric"] for x in wait_for(lambda: alerts_of(self.node, "dump"))], ["age_s"])
+        self.assertEqual(self.call("GET", "/dump")[1]["status"], "degraded")
+
+    def test_thresholds_of_metrics_that_users_name_get_no_warning(self) -> None:
+        service = {"kind": "service", "target": "http://127.0.0.1:1/", "options": {"metric.depth": "queue.depth"}}
+        for definition in service, {"kind": "custom"}, {"kind": "heartbeat"}:
+            body = {**definition, "thresholds": {"depth": {"warning": 5}}}
+            status, monitor = self.call("PUT", "/orders?dry_run=true", body)
+            self.assertEqual((status, monitor.get("warnings")), (200, None), monitor)
+
 
 if __name__ == "__main__":
     unittest.main()

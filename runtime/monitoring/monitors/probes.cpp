@@ -84,4 +84,12 @@ probe_registry make_probes(const probe_options& options) {
   return result;
 }
 
+std::map<monitor_kind, std::vector<std::string>> fixed_metrics() {
+  std::map<monitor_kind, std::vector<std::string>> result;
+  for (const auto& x : monitors::all_metrics)
+    if (x.kind != monitor_kind::custom && x.kind != monitor_kind::heartbeat && x.kind != monitor_kind::vehicle)
+      result[x.kind].emplace_back(x.name);
+  return result;
+}
+
 } // namespace overwatch

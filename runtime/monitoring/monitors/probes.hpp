@@ -6,6 +6,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <vector>
 
 namespace overwatch {
 
@@ -36,5 +37,8 @@ struct probe_options {
 
 /// All kinds of monitors that this program can look at: vehicles only with `adapters`.
 probe_registry make_probes(const probe_options& options);
+
+/// The names of the metrics by kind, without the kinds whose commands, clients or vehicles choose the names.
+std::map<monitor_kind, std::vector<std::string>> fixed_metrics();
 
 } // namespace overwatch

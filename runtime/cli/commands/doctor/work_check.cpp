@@ -83,22 +83,31 @@ void judge_receiver_files(const json::value& comparison, report& out) {
   }
 }
 
-// What a monitor measured and found bad is an alert. Here: those that see nothing.
+// What a monitor measured and found bad is an alert. Here: those that see nothing, except those of `check_thresholds`.
 void judge_monitors(const json::value& monitors, report& out) {
   sentences found{out, "`overwatch monitors` lists them"};
   for (const auto& monitor : list_of(monitors, "monitors")) {
     const auto name = text_of(monitor, "name");
-    if (text_of(monitor, "status") != "no_data" || is_true(monitor, "paused"))
+    if (text_of(monitor, "status") != "no_data" || is_true(monitor, "paused") ||
+        !text_of(monitor, "threshold_warning").empty())
       continue;
     std::string problem;
     for (const auto& resource : list_of(monitor, "resources"))
       if (problem.empty())
         problem = text_of(resource, "problem");
     const auto home = text_of(monitor, "home");
-    found.add("monitor " + name + " has no data" + (problem.empty() ? "" : " (" + problem + ")") +
-              ": run `overwatch monitors test " + name + "` to check it once" +
-              (home.empty() ? "" : "; if its home " + home + " was removed, save it again through another server"));
+    found.add(
+      "monitor " + name + " has no data" + (problem.empty() ? "" : " (" + problem + ")") +
+      ": run `overwatch monitors test " + name + "` to check it once" +
+      (home.empty() ? "" : "; if its home " + home + " has left the cluster, save it again through another server"));
   }
+}
+
+void check_thresholds(const json::value& monitors, report& out) {
+  sentences found{out, "the monitors "};
+  for (const auto& monitor : list_of(monitors, "monitors"))
+    if (const auto warning = text_of(monitor, "threshold_warning"); !warning.empty() && !is_true(monitor, "paused"))
+      found.add("monitor " + text_of(monitor, "name") + ": " + warning, text_of(monitor, "name"));
 }
 
 void judge_rules(const json::value& rules, report& out) {
@@ -212,6 +221,7 @@ void check_work(const subject& x, report& out) {
   judge_receiver_files(x.answers.at("/receiver-differences"), out);
   if (number_of(x.answers.at("/status"), "uptime").value_or(0) > time_of_first_looks_s)
     judge_monitors(monitors, out);
+  check_thresholds(monitors, out);
   judge_rules(x.answers.at("/rules"), out);
   if (list_of(x.answers.at("/cluster"), "nodes").size() > 1) {
     check_placements(x.answers.at("/schedules"), out);
