@@ -21,6 +21,7 @@
 
 #include <sys/socket.h>
 
+#include <stdexcept>
 #include <utility>
 #include <vector>
 
@@ -143,11 +144,20 @@ caf_net::default_multiplexer& loop_of(caf::actor_system& system) {
   return static_cast<caf_net::default_multiplexer&>(system.middleman().backend());
 }
 
-/// Takes over the socket. Returns null if the handshake has failed already.
-caf::io::scribe_ptr make_tls_scribe(caf::actor_system& system, caf_net::native_socket socket, bool is_accepted) {
+/// Takes over the socket. Returns null if the files cannot be loaded, or the handshake has failed already.
+caf::io::scribe_ptr make_tls_scribe(caf::actor_system& system, caf_net::native_socket socket, bool is_accepted,
+                                    const tls_files_check& can_load) {
   caf::detail::socket_guard guard{socket};
+  if (can_load && !can_load())
+    return nullptr;
   caf_net::nonblocking(socket, true);
-  auto session = caf::openssl::make_session(system, socket, is_accepted);
+  caf::openssl::session_ptr session;
+  try {
+    session = caf::openssl::make_session(system, socket, is_accepted);
+  } catch (const std::runtime_error&) {
+    if (can_load)
+      can_load(); // the files have just changed, and CAF's errors would end the thread's next connection
+  }
   if (!session)
     return nullptr;
   return caf::make_counted<tls_scribe>(loop_of(system), guard.release(), std::move(session));
@@ -155,30 +165,35 @@ caf::io::scribe_ptr make_tls_scribe(caf::actor_system& system, caf_net::native_s
 
 class tls_doorman final : public caf_net::doorman_impl {
 public:
-  using doorman_impl::doorman_impl;
+  tls_doorman(caf_net::default_multiplexer& loop, caf_net::native_socket socket, tls_files_check can_load)
+    : doorman_impl{loop, socket}, can_load_{std::move(can_load)} {}
 
   bool new_connection() override {
     if (detached())
       return false;
-    auto accepted = make_tls_scribe(parent()->system(), acceptor_.accepted_socket(), true);
+    auto accepted = make_tls_scribe(parent()->system(), acceptor_.accepted_socket(), true, can_load_);
     if (!accepted)
       return false;
     const auto connection = accepted->hdl();
     parent()->add_scribe(std::move(accepted));
     return doorman::new_connection(&acceptor_.backend(), connection);
   }
+
+private:
+  tls_files_check can_load_;
 };
 
 class tls_middleman final : public caf::io::middleman_actor_impl {
 public:
-  using middleman_actor_impl::middleman_actor_impl;
+  tls_middleman(caf::actor_config& config, caf::actor broker, tls_files_check can_load)
+    : middleman_actor_impl{config, std::move(broker)}, can_load_{std::move(can_load)} {}
 
 protected:
   caf::expected<caf::io::scribe_ptr> connect(const std::string& host, uint16_t port) override {
     const auto socket = caf_net::new_tcp_connection(host, port);
     if (!socket)
       return socket.error();
-    if (auto connected = make_tls_scribe(system(), *socket, false))
+    if (auto connected = make_tls_scribe(system(), *socket, false, can_load_))
       return connected;
     return caf::sec::cannot_connect_to_node;
   }
@@ -187,21 +202,25 @@ protected:
     const auto socket = caf_net::new_tcp_acceptor_impl(port, address, reuse);
     if (!socket)
       return socket.error();
-    return caf::io::doorman_ptr{caf::make_counted<tls_doorman>(loop_of(system()), *socket)};
+    return caf::io::doorman_ptr{caf::make_counted<tls_doorman>(loop_of(system()), *socket, can_load_)};
   }
+
+private:
+  tls_files_check can_load_;
 };
 
 /// Takes the slot of a module that nobody loads and that starts after CAF's OpenSSL module. It replaces that module's
 /// actor before anything has used it; that module stops the replacement.
 class tls_supplement final : public caf::actor_system::module {
 public:
-  explicit tls_supplement(caf::actor_system& system) : system_{system} {}
+  tls_supplement(caf::actor_system& system, tls_files_check can_load)
+    : system_{system}, can_load_{std::move(can_load)} {}
 
   void start() override {
     auto& handle = const_cast<caf::io::middleman_actor&>(system_.openssl_manager().actor_handle());
     caf::anon_send_exit(handle, caf::exit_reason::kill);
     handle = system_.spawn<tls_middleman, caf::detached + caf::hidden>(
-      system_.middleman().named_broker<caf::io::basp_broker>(caf::atom("BASP")));
+      system_.middleman().named_broker<caf::io::basp_broker>(caf::atom("BASP")), can_load_);
   }
 
   void init(caf::actor_system_config&) override {}
@@ -211,20 +230,24 @@ public:
 
 private:
   caf::actor_system& system_;
+  tls_files_check can_load_;
 };
 
 } // namespace
 
-void load_tls_network(caf::actor_system_config& config) {
+void load_tls_network(caf::actor_system_config& config, const tls_files_check& can_load) {
   config.load<caf::openssl::manager>();
-  config.module_factories.emplace_back(
-    [](caf::actor_system& system) -> caf::actor_system::module* { return new tls_supplement{system}; });
+  config.module_factories.emplace_back([can_load](caf::actor_system& system) -> caf::actor_system::module* {
+    return new tls_supplement{system, can_load};
+  });
 }
 
 } // namespace overwatch
 
 #else
 
-void overwatch::load_tls_network(caf::actor_system_config& config) { config.load<caf::openssl::manager>(); }
+void overwatch::load_tls_network(caf::actor_system_config& config, const tls_files_check&) {
+  config.load<caf::openssl::manager>();
+}
 
 #endif

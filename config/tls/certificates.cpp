@@ -9,6 +9,7 @@
 #include <openssl/err.h>
 #include <openssl/evp.h>
 #include <openssl/pem.h>
+#include <openssl/ssl.h>
 #include <openssl/x509.h>
 #include <openssl/x509_vfy.h>
 #include <openssl/x509v3.h>
@@ -219,6 +220,25 @@ std::vector<certificate_finding> check_certificates(const certificate_files& fil
     result.push_back(
       {"certificate", "\"" + files.certificate + "\" was not issued by \"" + files.ca + "\": " + chain.problem});
   return result;
+}
+
+std::string why_not_loadable(const certificate_files& files) {
+  const std::unique_ptr<SSL_CTX, decltype(&SSL_CTX_free)> context{SSL_CTX_new(TLS_method()), SSL_CTX_free};
+  ERR_clear_error(); // OpenSSL reads the queue to recognize the end of a chain
+  if (!context)
+    return "OpenSSL cannot create a context";
+  SSL_CTX_set_default_passwd_cb(context.get(), no_passphrase);
+  std::string problem;
+  if (SSL_CTX_use_certificate_chain_file(context.get(), files.certificate.c_str()) != 1)
+    problem = "the certificate \"" + files.certificate + "\" cannot be loaded";
+  else if (SSL_CTX_use_PrivateKey_file(context.get(), files.key.c_str(), SSL_FILETYPE_PEM) != 1 ||
+           SSL_CTX_check_private_key(context.get()) != 1)
+    problem = "the private key " + quoted_secret_path(files.key) +
+              " cannot be loaded, or does not belong to the certificate \"" + files.certificate + '"';
+  else if (!files.ca.empty() && SSL_CTX_load_verify_locations(context.get(), files.ca.c_str(), nullptr) != 1)
+    problem = "the CA \"" + files.ca + "\" cannot be loaded";
+  ERR_clear_error();
+  return problem;
 }
 
 std::optional<chain_expiry> first_expiry(const certificate_files& files, std::chrono::system_clock::time_point now) {

@@ -28,6 +28,10 @@ inline constexpr std::chrono::hours certificate_notice{24 * 30};
 std::vector<certificate_finding> check_certificates(const certificate_files& files,
                                                     std::chrono::system_clock::time_point now);
 
+/// Loads the files as a TLS connection does, and returns why that fails, or an empty string. Leaves the thread's queue
+/// of OpenSSL errors empty.
+std::string why_not_loadable(const certificate_files& files);
+
 struct chain_expiry {
   std::chrono::system_clock::time_point end;
   std::string subject; ///< the common name

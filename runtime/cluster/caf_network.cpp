@@ -1,7 +1,9 @@
 #include "runtime/cluster/caf_network.hpp"
 
 #include "actors/interfaces/wire.hpp"
+#include "config/log/log.hpp"
 #include "config/settings/cluster_nodes.hpp"
+#include "config/tls/certificates.hpp"
 #include "http/transport/listener.hpp"
 #include "messages/network.hpp"
 #include "messages/tls_transport.hpp"
@@ -11,7 +13,28 @@
 #include <caf/io/publish.hpp>
 #include <caf/openssl/publish.hpp>
 
+#include <atomic>
+#include <memory>
+
 namespace overwatch {
+
+namespace {
+
+// Peers dial again and again, so only a change is logged.
+tls_files_check make_cluster_files_check(const certificate_files& files) {
+  return [files, was_loadable = std::make_shared<std::atomic<bool>>(true)] {
+    const auto problem = why_not_loadable(files);
+    const auto has_changed = was_loadable->exchange(problem.empty()) != problem.empty();
+    if (has_changed && problem.empty())
+      log_line(severity::info, "cluster", "the cluster certificate can be loaded again");
+    else if (has_changed)
+      log_line(severity::error, "cluster", "new connections to and from other nodes are refused",
+               {{"reason", problem}});
+    return problem.empty();
+  };
+}
+
+} // namespace
 
 void load_caf_network(caf::actor_system_config& system, const settings& config) {
   add_node_messages(system);
@@ -27,7 +50,8 @@ void load_caf_network(caf::actor_system_config& system, const settings& config) 
   system.openssl_certificate = config.cluster.certificate;
   system.openssl_key = config.cluster.key;
   system.openssl_cafile = config.cluster.ca;
-  load_tls_network(system);
+  load_tls_network(system,
+                   make_cluster_files_check({config.cluster.certificate, config.cluster.key, config.cluster.ca}));
 }
 
 namespace {

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""membership_test.py OVERWATCH: silent TLS peers, removed nodes, and a restored node beside the nodes it replaces."""
+"""membership_test.py OVERWATCH: silent TLS peers, unusable keys, removed nodes, and restored nodes."""
 
 import contextlib
 import os
@@ -37,6 +37,10 @@ def nodes_of(url: str) -> dict[str, Any]:
 
 def resources_of(url: str) -> dict[str, Any]:
     return {x["node"]: x for x in call(url, "GET", "/resources")["nodes"]}
+
+
+def open_alerts(url: str, resource_type: str) -> list[Any]:
+    return [x for x in call(url, "GET", "/alerts")["alerts"] if x["resource_type"] == resource_type]
 
 
 def doctor(url: str) -> str:
@@ -121,6 +125,59 @@ class MembershipTest(TestCase):
         problem = eventually(lambda: nodes_of(url)["b"]["problem"])
         self.assertIn("handshake timed out", problem)
         self.assertNotIn("certificate", problem)
+
+    def test_a_key_that_cannot_be_loaded_only_refuses_connections(self) -> None:
+        ca = self.data / "ca"
+        self.succeed("cluster", "init-ca", ca)
+        del self.peers["c"]
+        nodes = []
+        for name in self.peers:
+            self.succeed("cluster", "issue", ca, name)
+            files = {"ca": "ca.crt", "certificate": f"{name}.crt", "key": f"{name}.key"}
+            nodes.append(LocalNode(*self.options(name), *(f"--cluster-{x}={ca / file}" for x, file in files.items())))
+            self.addCleanup(nodes[-1].stop)
+        with ThreadPoolExecutor() as pool:
+            list(pool.map(LocalNode.start, nodes))
+        a, b = nodes
+        eventually(lambda: voters(a.url) == ["a", "b"])
+        call(a.url, "PUT", "/monitors/node", {"interval": "1s"})
+        key = (ca / "a.key").read_text()
+        (ca / "a.key").write_text((ca / "b.key").read_text())
+
+        refused = self.connect("a")
+        eventually(lambda: is_closed(refused))
+        alert = eventually(lambda: open_alerts(b.url, "node"))[0]
+        self.assertEqual((alert["metric"], alert["severity"]), ("cluster_key_unusable", "degraded"))
+        self.assertEqual(nodes_of(a.url)["b"]["status"], "up", "the established connection is unaffected")
+
+        (ca / "a.key").write_text(key)
+        eventually(lambda: not open_alerts(b.url, "node"))
+        b.stop()
+        b.start()
+        eventually(lambda: nodes_of(a.url)["b"]["status"] == "up")
+
+    def test_a_home_that_is_no_member_has_an_alert_until_it_joins(self) -> None:
+        monitor = {"kind": "file", "target": str(self.data / "flag"), "interval": "1s"}
+        (self.data / "flag").touch()
+        b = LocalNode("--name=b", f"--data-dir={self.data / 'b'}")
+        with b:
+            call(b.url, "PUT", "/monitors/flag", monitor)
+        nodes = self.start_cluster()  # b is no longer a single server, so no other name may inherit its monitor
+        eventually(lambda: len(call(nodes[1].url, "GET", "/monitors/system")["resources"]) == len(nodes))
+        backup = self.data / "backup"
+        self.succeed("--url", nodes[0].url, "backup", "create", "--node", "--on", "a", "--destination", backup)
+        for node, name in zip(nodes, self.peers, strict=True):
+            node.stop()
+            shutil.rmtree(self.data / name)
+        self.succeed("restore", "--from", backup, "--data-dir", self.data / "a", "--new-cluster")
+        url = self.start_unready("a")
+        eventually(lambda: run("--url", url, "status", "--ready").returncode == 0)
+        self.assertEqual([x["resource_id"] for x in eventually(lambda: open_alerts(url, "home"))], ["b"])
+
+        self.start_unready("b")
+        eventually(lambda: not open_alerts(url, "home"))
+        eventually(lambda: call(url, "GET", "/monitors/flag")["status"] == "healthy")
+        self.assertEqual(call(url, "GET", "/monitors/flag")["home"], "b")
 
     def test_a_removed_node_is_forgotten_and_returns_without_its_drain(self) -> None:
         a, b, c = self.start_cluster()

@@ -95,6 +95,9 @@ inline constexpr metric all_metrics[]{
    21, 7},
   {monitor_kind::node, "cluster_certificate_days", "days",
    "time until the cluster certificate or one of its CAs expires", below, 30, 7},
+  // It must last for less than the shortest interval, which means two checks in a row.
+  {monitor_kind::node, "cluster_key_unusable", "bool", "1 if the cluster key, certificate or CA cannot be loaded",
+   above, 1, std::nullopt, milliseconds{500}},
 
   {monitor_kind::task_queue, "queue_depth", "", "tasks waiting for a slot"},
   {monitor_kind::task_queue, "running_tasks", "", "running tasks"},

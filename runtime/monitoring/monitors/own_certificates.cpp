@@ -35,8 +35,15 @@ std::vector<probe_finding::value> own_certificates::measure(std::chrono::system_
     if (served_ && !current)
       result.back().note += ", which has since become unusable; `overwatch doctor` reports why";
   }
-  if (!cluster_.certificate.empty())
-    result.push_back(days_until("cluster_certificate_days", first_expiry(cluster_, now), cluster_, now));
+  if (!cluster_.certificate.empty()) {
+    const auto problem = why_not_loadable(cluster_);
+    if (problem.empty())
+      loaded_ = first_expiry(cluster_, now);
+    result.push_back(days_until("cluster_certificate_days", loaded_, cluster_, now));
+    result.push_back(
+      measured(monitor_kind::node, "cluster_key_unusable", problem.empty() ? 0 : 1,
+               problem.empty() ? "" : problem + ", so the node refuses new connections to and from other nodes"));
+  }
   return result;
 }
 

@@ -24,6 +24,7 @@ private:
   const certificate_files cluster_;
   std::mutex mutex_;
   std::optional<chain_expiry> served_; // HTTPS keeps its last usable pair
+  std::optional<chain_expiry> loaded_; // of the last usable cluster files, so that unusable ones raise only one alert
 };
 
 } // namespace overwatch::monitors

@@ -35,6 +35,26 @@ TEST_F(OwnCertificatesTest, HttpsRenewalCountsOnlyOnceTheKeyMatches) {
   EXPECT_NEAR(own.measure(today).at(0).number.value_or(0), 90, 0.1);
 }
 
+TEST_F(OwnCertificatesTest, UnusableClusterFilesAreReportedByOneMetric) {
+  monitors::own_certificates own{{}, files("soon.crt", "soon.key", "ca.crt")};
+  const auto unusable = [&] {
+    const auto values = own.measure(today);
+    EXPECT_TRUE(values.at(0).number) << "a missing expiry would be a second alert";
+    EXPECT_EQ(values.at(1).metric, "cluster_key_unusable");
+    EXPECT_EQ(values.at(1).number, values.at(1).note.empty() ? 0 : 1);
+    return values.at(1).note;
+  };
+  EXPECT_EQ(unusable(), "");
+  install("a.crt", "soon.crt");
+  EXPECT_THAT(unusable(), HasSubstr("does not belong"));
+  install("a.key", "soon.key");
+  EXPECT_EQ(unusable(), "");
+  std::filesystem::remove(made.path("ca.crt"));
+  EXPECT_THAT(unusable(), HasSubstr("the CA"));
+  std::filesystem::remove(made.path("soon.crt"));
+  EXPECT_THAT(unusable(), HasSubstr("the certificate"));
+}
+
 TEST_F(OwnCertificatesTest, IntermediateCaIsAcceptedInEitherFileAndItsEndCounts) {
   const auto run = support::run_program({"sh", "-ec", R"(cd "$0"
     new() { n=$1 d=$2; shift 2; openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=$n \
