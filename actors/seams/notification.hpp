@@ -27,6 +27,8 @@ struct receiver_rule {
   size_t most_alerts = SIZE_MAX; ///< of one notification; the others follow in the next
   task_id destination{};         ///< of a managed receiver: differs once its notifications go elsewhere; else nil
   bool is_paused = false;        ///< it is sent nothing, and what it has accepted is kept
+  /// A notification lists so many alerts and only counts the others, but the receiver needs the end of each listed one.
+  size_t most_listed = SIZE_MAX;
 };
 
 inline bool is_severe_enough(health_status severity, const receiver_rule& to) {

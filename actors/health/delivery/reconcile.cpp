@@ -235,6 +235,15 @@ struct notice_entry {
   const kept_alert* alert = nullptr;
   const receiver_memory* memory = nullptr;
   notice_wish wish;
+
+  bool is_news(timestamp now) const { return wish.why != notice_reason::still_open || wish.due <= now; }
+
+  /// True if it ends something that the receiver may show as firing: the alert, or its earlier severity.
+  bool is_ending() const {
+    const auto* word = memory->expected();
+    return alert->is_open() ? is_firing_word(word) && word->severity != alert->record.severity
+                            : memory->may_be_firing();
+  }
 };
 using notice_groups = std::map<std::string, std::vector<notice_entry>>;
 
@@ -272,7 +281,7 @@ notice_groups group_entries(const receiver_rule& to, const std::vector<notice_en
     const auto was_merged = is_fixed(x) && std::find(merged.begin(), merged.end(), to.name) != merged.end();
     return was_merged ? group_of_many : x.alert->memory.group;
   };
-  auto is_news = [&](const notice_entry& x) { return x.wish.why != notice_reason::still_open || x.wish.due <= now; };
+  auto is_news = [now](const notice_entry& x) { return x.is_news(now); };
   std::set<std::string_view> mergeable;
   for (const auto& x : entries)
     if (is_news(x) && !is_fixed(x))
@@ -285,6 +294,23 @@ notice_groups group_entries(const receiver_rule& to, const std::vector<notice_en
   for (auto i = result.begin(); i != result.end();)
     i = std::any_of(i->second.begin(), i->second.end(), is_news) ? std::next(i) : result.erase(i);
   return result;
+}
+
+// A notification that only counts some of its alerts must not have an ending. So other news goes first, in one
+// notification, and the endings follow in complete lists. Each list has an open alert, if there is one, because the
+// group would otherwise appear to be resolved.
+void keep_endings_listed(std::vector<notice_entry>& members, size_t most_listed, timestamp now) {
+  if (members.size() <= most_listed)
+    return;
+  const auto others =
+    std::stable_partition(members.begin(), members.end(), [](const auto& x) { return x.is_ending(); });
+  if (std::any_of(others, members.end(), [now](const auto& x) { return x.is_news(now); })) {
+    members.erase(members.begin(), others);
+    return;
+  }
+  if (others != members.end())
+    std::rotate(members.begin(), others, std::next(others));
+  members.resize(most_listed);
 }
 
 void plan_notifications(const receiver_rule& to, const std::vector<const delivery_verdict*>& verdicts, timestamp now,
@@ -300,6 +326,7 @@ void plan_notifications(const receiver_rule& to, const std::vector<const deliver
   for (auto& [group, members] : group_entries(to, ripe_entries(verdicts, now), now)) {
     auto rank = [&](const notice_entry& x) { return std::tuple{x.wish.due > now, x.wish.why, x.alert->record.id}; };
     std::sort(members.begin(), members.end(), [&](const auto& x, const auto& y) { return rank(x) < rank(y); });
+    keep_endings_listed(members, to.most_listed, now);
     members.resize(std::min(members.size(), to.most_alerts));  // the others follow in the next pass
     if (members.size() > budget && !out.notifications.empty()) // each part would open an incident of its own
       return;

@@ -79,6 +79,8 @@ receiver_rule rule_of(const std::string& name, const receiver_settings& x) {
   receiver_rule rule{name,     severity_of(x.from), x.after,     x.group_wait, x.group_interval,
                      x.repeat, x.monitors,          x.schedules, x.tags};
   rule.tracks_groups = x.kind == "webhook";
+  if (x.kind == "webhook" && x.body.empty())
+    rule.most_listed = max_told_alerts;
   if (x.kind == "alertmanager" || x.kind == "syslog") // they have no way to show that alerts were left out
     rule.most_alerts = max_told_alerts;
   if (x.kind == "alertmanager") { // it groups and repeats by itself

@@ -191,6 +191,13 @@ TEST(CourierTest, NtfyGetsItsTopicInTheMessage) {
   EXPECT_EQ(json::parse(text_at(told, "body")).at("topic"), "mine");
 }
 
+TEST(CourierTest, OnlyAWebhookWithoutABodyNeedsEveryResolutionListed) {
+  auto hook = receiver("webhook", "http://127.0.0.1:1/");
+  EXPECT_EQ(rule_of("ops", hook).most_listed, max_told_alerts);
+  hook.body = R"({"text": "{{text}}"})";
+  EXPECT_EQ(rule_of("ops", hook).most_listed, SIZE_MAX);
+}
+
 TEST(CourierTest, AlertmanagerIsToldAtItsApi) {
   outside server{{"web"}};
   EXPECT_TRUE(deliver(receiver("alertmanager", server.url() + "/")).taken);

@@ -141,6 +141,40 @@ TEST_F(MessagePlanTest, AlertsBeyondAReceiversLimitFollowInTheNextNotification) 
   EXPECT_EQ(contents(), (texts{"mail cluster: a b", "mail service c: c"}));
 }
 
+TEST_F(MessagePlanTest, ResolutionsAreNeverAmongTheAlertsThatAreOnlyCounted) {
+  receivers[0].tracks_groups = true;
+  receivers[0].most_listed = 3;
+  lead();
+  set_in_turn({"a", "b", "c", "d", "e", "f", "g"}, health_status::unhealthy);
+  advance(10min);
+  EXPECT_EQ(contents(), texts{"mail cluster: a b c d e f g"});
+  set_in_turn({"a", "b", "c"}, health_status::healthy);
+  set_in_turn({"h", "i"}, health_status::unhealthy);
+  advance(10min);
+  EXPECT_EQ(contents(), (texts{"mail cluster: h i d e f g", "mail cluster: -a -b d", "mail cluster: -c d e"}));
+  set_in_turn({"d", "e", "f", "g", "h", "i"}, health_status::healthy);
+  advance(10min);
+  EXPECT_EQ(contents(), (texts{"mail cluster: -d -e -f", "mail cluster: -g -h -i"}));
+}
+
+TEST_F(MessagePlanTest, NorIsTheEndOfAnEarlierSeverity) {
+  receivers[0].tracks_groups = true;
+  receivers[0].most_listed = 2;
+  lead();
+  for (const auto status : {health_status::degraded, health_status::critical}) {
+    told.clear();
+    for (const auto* path : {"/a", "/b", "/c"})
+      set_metric(path, "used", 90, status);
+    advance(10min);
+  }
+  size_t ended = 0;
+  for (const auto& x : told) {
+    EXPECT_LE(x.alerts.size(), 2U);
+    ended += x.earlier_severity.size();
+  }
+  EXPECT_EQ(ended, 3U);
+}
+
 TEST_F(MessagePlanTest, TheEndOfASilenceDoesNotRepeatWhatWasDelivered) {
   lead();
   set_metric("/a", "used", 97, health_status::critical);
