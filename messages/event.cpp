@@ -30,6 +30,13 @@ std::optional<event_cursor> parse_event_cursor(std::string_view text) {
   return std::nullopt;
 }
 
+// The encoding of events cannot grow. One that was sent or stored, by any release, has the id only in its message.
+std::optional<task_id> alert_id_of(const event& x) {
+  const auto is_about_alert =
+    x.kind == event_kind::alert_raised || x.kind == event_kind::alert_changed || x.kind == event_kind::alert_resolved;
+  return x.alert || !is_about_alert ? x.alert : parse_task_id(x.message.substr(0, x.message.find(' ')));
+}
+
 namespace {
 
 // Usually every partition is named, so that its number is its place.

@@ -121,7 +121,12 @@ struct event {
   log_level level = log_level::info;
   std::optional<double> execution_time; ///< seconds, of ended tasks
   rollback_status rollback = rollback_status::none;
+  /// The id of the alert. Known only inside the node, and never sent or stored; read it with `alert_id_of`.
+  std::optional<task_id> alert{};
 };
+
+/// The alert that the event is about; none for the other kinds.
+std::optional<task_id> alert_id_of(const event& x);
 
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, event& x) {

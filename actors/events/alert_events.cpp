@@ -41,6 +41,7 @@ std::vector<event> events_of_alert(const document_change& x) {
   for (const auto& line : news.lines) {
     auto& one = result.emplace_back();
     one.kind = kind_of(line.step);
+    one.alert = news.alert.id;
     one.message = to_string(news.alert.id) + ' ' + std::string{name_of(news.alert.severity)} + ' ';
     if (one.kind == event_kind::alert_changed)
       one.message += std::string{name_of(line.step)} + ": ";

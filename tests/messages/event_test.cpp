@@ -6,6 +6,19 @@
 
 namespace overwatch {
 
+TEST(AlertEventTest, TheIdIsAFieldOrElseBeginsTheMessage) {
+  const task_id id{7, 9};
+  event x;
+  x.kind = event_kind::gate_closed;
+  x.message = to_string(id) + " critical the disk is full";
+  EXPECT_FALSE(alert_id_of(x));
+  x.kind = event_kind::alert_raised;
+  EXPECT_TRUE(alert_id_of(x) == id) << "as it is sent and stored";
+  x.message = "any wording";
+  x.alert = id;
+  EXPECT_TRUE(alert_id_of(x) == id);
+}
+
 TEST(EventCursorTest, TextComesBack) {
   for (event_cursor x : {event_cursor{0, 0, 0}, event_cursor{3, 17, 2}, event_cursor{0xFFFF, ~0ULL, ~0ULL}}) {
     auto read = parse_event_cursor(to_string(x));
