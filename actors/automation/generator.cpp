@@ -193,8 +193,9 @@ rule_links generator_state::make_rule_links() {
       .then([done](rule_events_reply& reply) { done(std::move(reply)); },
             [done](caf::error& error) { done(std::move(error)); });
   };
-  x.read_task = [this](const task_id& id, const std::function<void(caf::expected<task_record>)>& done) {
-    self_->request(replicas_[id.partition() % replicas_.size()], load_timeout, get_request{id})
+  x.read_task = [this](partition_id partition, const task_id& id,
+                       const std::function<void(caf::expected<task_record>)>& done) {
+    self_->request(replicas_[partition % replicas_.size()], load_timeout, get_request{id})
       .then([done](task_record& task) { done(std::move(task)); },
             [done](caf::error& error) { done(std::move(error)); });
   };

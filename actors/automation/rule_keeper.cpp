@@ -25,6 +25,11 @@ milliseconds firing_cost_of(const event& x) {
   return x.spec && x.spec->origin.kind == origin_kind::rule ? chained_firing_cost : event_firing_cost;
 }
 
+// Without the error, which may quote a payload or a result.
+void log_rule_failure(const std::string& rule) {
+  log_line(severity::warning, "generator", "rule failed; `overwatch rules show` has the error", {{"rule", rule}});
+}
+
 rule_event event_of(const event& x) {
   rule_event result;
   result.kind = x.kind;
@@ -183,11 +188,10 @@ void rule_keeper::evaluate_event() {
   const auto& source = turn_.events.front();
   const auto* rule = book_.find(turn_.what.rule);
   const auto wanted = rule == nullptr ? event_fields{} : named_event_fields(rule->definition);
-  const auto is_of_alert = source.kind == event_kind::alert_raised || source.kind == event_kind::alert_changed ||
-                           source.kind == event_kind::alert_resolved;
   auto x = event_of(source);
   if (source.spec && wanted.any()) {
-    links_.read_task(source.spec->id, [this, x, wanted](caf::expected<task_record> task) mutable {
+    const auto partition = source.cursor.partition; // an id that a client has chosen may encode another one
+    links_.read_task(partition, source.spec->id, [this, x, wanted](caf::expected<task_record> task) mutable {
       if (!task) {
         evaluate_unread(std::move(x), describe(task.error()));
         return;
@@ -200,8 +204,8 @@ void rule_keeper::evaluate_event() {
         x.result = std::move(task->result);
       evaluate(std::move(x));
     });
-  } else if (is_of_alert && wanted.place) {
-    links_.read_alert(x.message.substr(0, x.message.find(' ')), [this, x](caf::expected<alert_record> alert) mutable {
+  } else if (const auto id = alert_id_of(source); id && wanted.place) {
+    links_.read_alert(to_string(*id), [this, x](caf::expected<alert_record> alert) mutable {
       if (!alert) {
         evaluate_unread(std::move(x), describe(alert.error()));
         return;
@@ -317,7 +321,7 @@ void rule_keeper::judged(timestamp time, judge_reply& reply) {
   if (book_.judged(rule->name, reply.holds, reply.error, time)) {
     turn_.has_changes = true;
     if (!reply.error.empty())
-      log_line(severity::warning, "generator", "rule failed", {{"rule", rule->name}, {"error", reply.error}});
+      log_rule_failure(rule->name);
   }
   if (reply.decision.fires && rule->built_in && native_.count(rule->name) == 0) {
     fire_on_each_server(std::move(reply.tasks), time);
@@ -457,7 +461,7 @@ void rule_keeper::note_error(const std::string& rule, const std::string& error, 
   if (record == nullptr)
     return;
   if (book_.judged(rule, record->holds_since.has_value(), error, time) && error != turn_.error_before)
-    log_line(severity::warning, "generator", "rule failed", {{"rule", rule}, {"error", error}});
+    log_rule_failure(rule);
 }
 
 std::optional<rule_cursor> rule_keeper::cursor_of(const std::string& rule) const {

@@ -23,7 +23,7 @@ struct rule_links : keeper_links {
   /// Calls `end_delay` for this rule in a moment.
   std::function<void(const std::string&)> delay;
   /// From this node's replicas. An alert is named by its id.
-  std::function<void(const task_id&, std::function<void(caf::expected<task_record>)>)> read_task{};
+  std::function<void(partition_id, const task_id&, std::function<void(caf::expected<task_record>)>)> read_task{};
   std::function<void(const std::string&, std::function<void(caf::expected<alert_record>)>)> read_alert{};
 };
 

@@ -1,9 +1,15 @@
+#include "config/log/log.hpp"
+#include "config/settings/settings.hpp"
 #include "messages/codec.hpp"
 #include "tests/actors/automation/played_generator.hpp"
 #include "tests/actors/events/played_events.hpp"
+#include "tests/support/written_file.hpp"
 
 #include <caf/event_based_actor.hpp>
 #include <gmock/gmock.h>
+
+#include <fstream>
+#include <iterator>
 
 using namespace std::chrono_literals;
 
@@ -31,7 +37,12 @@ protected:
     caf::anon_send(links.events, applied_position{1, 0});
     auto play = [this](caf::event_based_actor*) -> caf::behavior {
       return {[this](caf::subscribe_atom, const caf::strong_actor_ptr&) { ++subscribed; },
-              [this](const stats_request&) { return there; }};
+              [this](const stats_request&) { return there; },
+              [](const get_request&) {
+                task_record task;
+                task.payload = R"({"in": 1})";
+                return task;
+              }};
     };
     auto other = keep(system_.spawn(play));
     return {links.replica, caf::actor_cast<replica_actor>(other)};
@@ -78,6 +89,38 @@ TEST_F(GeneratorPartitionsTest, HearsEveryPartition) {
   EXPECT_EQ(judge->seen[0].event->kind, event_kind::task_failed);
   EXPECT_EQ(rule("a").created, 1u);
   EXPECT_EQ(to_string(rule("a").heard), "1.7.0");
+}
+
+TEST_F(GeneratorPartitionsTest, ThePayloadIsReadFromThePartitionOfTheEvent) {
+  start_generator();
+  rule_definition x;
+  x.condition = "event.payload";
+  x.make = "help";
+  x.on = {event_kind::task_failed};
+  ask_generator<rule_record>(put_rule_request{"a", x});
+  auto change = change_of(1, change_kind::ended, task_status::failed);
+  auto spec = std::make_shared<task_spec>(*change.spec);
+  spec->id = task_id_generator{1}.next(time(), control_partition);
+  change.spec = std::move(spec);
+  apply(entry_of(1, 7, {change}));
+  ASSERT_THAT(judge->seen, SizeIs(1));
+  EXPECT_EQ(judge->seen[0].event->payload, R"({"in": 1})");
+}
+
+TEST_F(GeneratorPartitionsTest, TheErrorOfARuleStaysOutOfTheNodeLog) {
+  const support::written_file file{""};
+  settings values;
+  values.log.file = file.path();
+  start_logging(values);
+  start_generator();
+  judge->templates["quotes"] = {false, {}, "make:1: card 4111 is invalid", {}};
+  put("a", "quotes", {event_kind::task_failed});
+  fail_there(7);
+  stop_logging();
+  EXPECT_THAT(rule("a").error, HasSubstr("card 4111"));
+  std::ifstream log{file.path()};
+  const std::string lines{std::istreambuf_iterator<char>{log}, {}};
+  EXPECT_THAT(lines, testing::AllOf(HasSubstr("rule failed"), testing::Not(HasSubstr("card 4111"))));
 }
 
 TEST_F(GeneratorPartitionsTest, EventThatMadeARuleFireDoesNotDoSoAgainElsewhere) {
