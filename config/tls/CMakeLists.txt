@@ -1,4 +1,4 @@
 overwatch_library(tls OWN_HEADERS
   SOURCES
     certificate_authority.cpp certificates.cpp
-  LINK overwatch::text OpenSSL::Crypto)
+  LINK overwatch::text OpenSSL::SSL)

@@ -20,17 +20,7 @@ const std::vector<event_kind> followed_kinds{
   event_kind::task_cancelled, event_kind::task_deleted,  event_kind::task_changed,   event_kind::gap,
   event_kind::alert_raised,   event_kind::alert_changed, event_kind::alert_resolved};
 
-bool is_about_alert(const event& x) {
-  return x.kind == event_kind::alert_raised || x.kind == event_kind::alert_changed ||
-         x.kind == event_kind::alert_resolved;
-}
-
-// The first word of the message.
-std::optional<task_id> alert_of(const event& x) {
-  return is_about_alert(x) ? parse_task_id(x.message.substr(0, x.message.find(' '))) : std::nullopt;
-}
-
-// The third one says what changed.
+// The third word of the message says what changed.
 bool is_worse(const event& x) {
   auto second = x.message.find(' ');
   auto third = second == std::string::npos ? second : x.message.find(' ', second + 1);
@@ -211,7 +201,7 @@ void live_feed::take(const event_batch& batch) {
   }
   std::vector<task_id> alerts;
   for (const auto& x : batch.events)
-    if (auto id = alert_of(x); id && std::find(alerts.begin(), alerts.end(), *id) == alerts.end())
+    if (auto id = alert_id_of(x); id && std::find(alerts.begin(), alerts.end(), *id) == alerts.end())
       alerts.push_back(*id);
   // This node has applied what its events tell of.
   look_up(tasks_.ask_about(batch.events), consistency::local, alerts,
@@ -223,7 +213,7 @@ void live_feed::tell(const event_batch& batch, const findings& found) {
   for (const auto& x : tasks_.tell(batch.events, found.tasks))
     to_.tell(live_topic::tasks, x);
   for (const auto& x : batch.events)
-    if (auto id = alert_of(x))
+    if (auto id = alert_id_of(x))
       if (auto alert = found.alerts.find(*id); alert != found.alerts.end())
         tell_of_alert(x, alert->second);
   auto time = clock::now();

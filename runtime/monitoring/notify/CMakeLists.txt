@@ -18,6 +18,7 @@ overwatch_library(notify
     replies.cpp
     secrets.cpp
     sentences.cpp
+    stall_watch.cpp
     transfer.cpp
     transfer_guard.cpp
   LINK overwatch::system overwatch::handlers overwatch::user_task overwatch::actors_interfaces overwatch::actors_seams
