@@ -291,7 +291,8 @@ void add_rewrite_units(const liveness& entries, std::vector<rewrite_unit>& out) 
 // False if a compaction has replaced the files.
 bool rewrite_files(const rewrite_unit& unit) {
   rocksdb::CompactionOptions options;
-  options.compression = rocksdb::kDisableCompressionOption; // that of the family
+  // Not that of the level: it may be none while the file is compressed, and the output would then outgrow its input.
+  options.compression = rocksdb::kLZ4Compression;
   rewrite_of_this_thread() = &unit.entries;
   auto& db = *unit.entries.database->db;
   const auto rewrite = [&] { return db.CompactFiles(options, unit.entries.family, unit.paths, unit.level); };
