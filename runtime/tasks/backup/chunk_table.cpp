@@ -63,6 +63,10 @@ int chunk_table::file_of(uint32_t pack) {
   return open_.front().second.get();
 }
 
+void chunk_table::close(uint32_t pack) {
+  open_.remove_if([pack](const auto& x) { return x.first == pack; });
+}
+
 std::optional<std::string> chunk_table::content_at(const place& where) {
   auto file = file_of(where.pack);
   std::string stored(where.chunk.stored, '\0');

@@ -60,6 +60,9 @@ public:
   /// An open file of a pack, or none when it is gone.
   int file_of(uint32_t pack);
 
+  /// Closes that file. A removed pack keeps its disk space while it is open.
+  void close(uint32_t pack);
+
   std::string path_of(uint32_t pack) const { return path_ + "/" + packs_[pack].name; }
 
 private:

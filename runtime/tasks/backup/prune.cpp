@@ -18,6 +18,9 @@ constexpr double least_used_share = 0.7;
 /// So many packs are written again before the old ones go: bounds the space that is needed meanwhile.
 constexpr size_t packs_at_once = 8;
 
+/// Stays free while a pack is written again. It also covers the table of the new pack.
+constexpr uint64_t repacking_margin_bytes = 2 << 20;
+
 std::function<void()> space_check(const repository& which) {
   return [&which] {
     if (which.free_bytes() < pack_target_bytes + max_chunk_bytes + spare_bytes)
@@ -140,17 +143,40 @@ private:
         result_.garbage_bytes += all_bytes[i] - used_bytes[i];
       }
     }
-    for (size_t i = 0; i < again.size(); i += packs_at_once) {
+    // Those that need the least space go first, and make room for the others.
+    std::stable_sort(again.begin(), again.end(), [&](auto x, auto y) { return used_bytes[x] < used_bytes[y]; });
+    for (size_t i = 0; i < again.size();) {
       report(i, again.size(), "repacking");
-      std::vector<uint32_t> some{again.begin() + static_cast<ptrdiff_t>(i),
-                                 again.begin() + static_cast<ptrdiff_t>(std::min(again.size(), i + packs_at_once))};
+      const auto some = next_batch(again, i, used_bytes);
       rewrite(some, used_places, used_bytes);
+      i += some.size();
     }
+  }
+
+  /// The packs from `first` on that are written again together. Only a single pack may use the space at which backups
+  /// stop.
+  std::vector<uint32_t> next_batch(const std::vector<uint32_t>& packs, size_t first,
+                                   const std::vector<uint64_t>& used_bytes) const {
+    const auto free_bytes = which_.free_bytes();
+    auto needed = used_bytes[packs[first]] + repacking_margin_bytes;
+    if (needed > free_bytes && !options_.dry_run)
+      throw backup_failed{"'" + which_.path() + "' has no space for repacking, which needs " +
+                            std::to_string((needed >> 20) + 1) + " MB; free some space, then prune again",
+                          true};
+    std::vector<uint32_t> result{packs[first]};
+    for (auto i = first + 1; i < packs.size() && result.size() < packs_at_once; ++i) {
+      needed += used_bytes[packs[i]];
+      if (needed + spare_bytes > free_bytes)
+        break;
+      result.push_back(packs[i]);
+    }
+    return result;
   }
 
   void remove(uint32_t pack) {
     ++result_.removed_packs;
     result_.freed_bytes += known_->packs()[pack].bytes;
+    known_->close(pack);
     if (!options_.dry_run)
       which_.remove_pack(known_->packs()[pack].name);
   }
@@ -164,8 +190,7 @@ private:
       }
       return;
     }
-    chunk_writer writer{
-      *known_, which_.packs(), which_.aside(), which_.secret(), {options_.level, space_check(which_)}};
+    chunk_writer writer{*known_, which_.packs(), which_.aside(), which_.secret(), {options_.level, {}}};
     std::vector<uint32_t> moved;
     for (auto pack : packs)
       if (move(pack, used_places[pack], writer))

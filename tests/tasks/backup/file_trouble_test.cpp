@@ -146,4 +146,27 @@ TEST_F(FileTroubleTest, AFullDestinationFailsWithASentenceAndStaysWhole) {
   ::umount2(destination().c_str(), MNT_DETACH);
 }
 
+TEST_F(FileTroubleTest, APruneRepacksInTheSpaceAtWhichBackupsStop) {
+  make_directory(destination());
+  if (::geteuid() != 0 || ::mount("none", destination().c_str(), "tmpfs", 0, "size=160m,mode=0700") != 0)
+    GTEST_SKIP() << "no file system can be mounted here";
+  for (uint64_t night = 0; night < 4; ++night) { // each pack keeps some data that the last backup needs
+    write_file(tree("/upload" + std::to_string(night)), random_text(2'000'000, night));
+    write_file(tree("/dump"), random_text(6'000'000, 10 + night));
+    create();
+  }
+  const auto leave_free = [&](uint64_t bytes) {
+    fs::remove(destination() + "/other");
+    write_file(destination() + "/other", std::string(fs::space(destination()).available - bytes, 'x'));
+  };
+  leave_free(1 << 20);
+  EXPECT_THROW(prune({1, 0, 0, 0}), backup_failed);
+  leave_free(5 << 20); // enough for one pack
+  EXPECT_EQ(prune({1, 0, 0, 0}).rewritten_packs, 3U);
+  EXPECT_GT(fs::space(destination()).available, 22'000'000U);
+  EXPECT_TRUE(verify().whole()) << problems_text();
+  EXPECT_EQ(restored_difference(), "");
+  ::umount2(destination().c_str(), MNT_DETACH);
+}
+
 } // namespace overwatch::backup
