@@ -177,6 +177,8 @@ void backup_run::keep(entry& x, const struct stat& st) {
     }
   }
   parts_.note_file(x.path);
+  if (options_.mounts != nullptr)
+    options_.mounts->note_file(x.path);
   list_.add(x);
 }
 

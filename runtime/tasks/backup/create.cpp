@@ -75,8 +75,8 @@ void add_source(const std::string& name, const source_list& sources, const creat
            });
   };
   if (options.mounts != nullptr)
-    for (const auto& point : options.mounts->check_source(name, paths, is_skipped))
-      run.fail(point, "no longer mounted", fix_for_lost_mount(point));
+    for (const auto& [point, why] : options.mounts->check_source(name, paths, is_skipped))
+      run.fail(point, why, fix_for_lost_mount(point));
   if (const auto closed = sources.closed.find(name); closed != sources.closed.end())
     for (const auto& [path, error] : closed->second) {
       const auto reason = std::generic_category().message(error);

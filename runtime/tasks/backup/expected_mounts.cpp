@@ -32,6 +32,7 @@ struct stored_expectation {
   std::string destination;
   std::string source; // empty: the destination itself
   std::vector<std::string> points;
+  std::vector<std::string> roots; // one for each point; stored in `stored_expectations`
 };
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, stored_expectation& x) {
@@ -43,7 +44,18 @@ struct stored_expectations {
 };
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, stored_expectations& x) {
-  return f(x.all);
+  std::vector<std::vector<std::string>> roots; // a last field, which 0.7.0 neither writes nor reads
+  for (const auto& one : x.all)
+    roots.push_back(one.roots);
+  auto result = f(x.all, roots);
+  if constexpr (Inspector::writes_state) {
+    roots.resize(x.all.size());
+    for (size_t i = 0; i < roots.size(); ++i) {
+      x.all[i].roots = std::move(roots[i]);
+      x.all[i].roots.resize(x.all[i].points.size());
+    }
+  }
+  return result;
 }
 
 stored_expectations read_expectations(const std::string& file) {
@@ -74,6 +86,13 @@ std::string location_in(const procfs::mount& x, const std::string& path) {
   return x.device + (x.root == "/" ? "" : x.root) + path.substr(x.point == "/" ? 0 : x.point.size());
 }
 
+// If its disk is not mounted, a bind mount shows the same path within the file system below: `/mnt/nas/photos` instead
+// of `/photos`. Devices and other roots change with every boot or container, so they prove nothing.
+bool has_gained_prefix(const std::string& before, const std::string& root) {
+  return !before.empty() && root.size() > before.size() &&
+         (before == "/" || root.compare(root.size() - before.size(), before.size(), before) == 0);
+}
+
 } // namespace
 
 expected_mounts::expected_mounts(std::string file, std::string destination, const std::vector<std::string>& accepted,
@@ -86,10 +105,12 @@ expected_mounts::expected_mounts(std::string file, std::string destination, cons
   for (const auto& x : read_expectations(file_).all)
     if (x.destination == destination_ || is_on_same_mount(x)) {
       auto& expected = expected_[x.source];
-      expected.insert(x.points.begin(), x.points.end());
+      for (size_t i = 0; i < x.points.size(); ++i)
+        expected[x.points[i]] = x.roots[i];
       for (const auto& point : accepted)
         expected.erase(normal_path(point));
-      std::for_each(expected.begin(), expected.end(), can_enter);
+      for (const auto& [point, root] : expected)
+        can_enter(point);
     }
   mounts_ = read_mounts();
   seen_[{}] = mount_of(destination_);
@@ -108,11 +129,21 @@ bool expected_mounts::is_mounted(const std::string& point) const {
   return parent == nullptr || location_in(*parent, point) != location_in(*top, point);
 }
 
+std::string expected_mounts::why_lost(const std::string& point, const std::string& root) const {
+  if (!is_mounted(point))
+    return "no longer mounted";
+  const auto& shown = mount_containing(mounts_, point)->root;
+  if (!has_gained_prefix(root, shown))
+    return {};
+  return "no longer mounted: it is bound to '" + path_to_text(shown) + "' instead of '" + path_to_text(root) +
+         "', as in a container that started before the host had mounted the disk";
+}
+
 expected_mounts::points expected_mounts::mount_of(const std::string& path) const {
   for (const auto* x = mount_containing(mounts_, path); x != nullptr && x->point != "/";
        x = mount_containing(mounts_, snapshots::directory_of(x->point)))
     if (is_mounted(x->point))
-      return {x->point};
+      return {{x->point, x->root}};
   return {};
 }
 
@@ -121,36 +152,69 @@ bool expected_mounts::is_known(const std::string& source) const { return expecte
 void expected_mounts::expect(const std::string& source, const std::string& point,
                              const std::vector<std::string>& accepted) {
   if (std::none_of(accepted.begin(), accepted.end(), [&](const auto& x) { return normal_path(x) == point; }))
-    expected_[source].insert(point);
+    expected_[source].try_emplace(point);
 }
+
+std::set<std::string> expected_mounts::unconfirmed_losses(const std::string& source) const {
+  std::set<std::string> result;
+  if (const auto found = expected_.find(source); found != expected_.end())
+    for (const auto& [point, root] : found->second)
+      if (root.empty() && !is_mounted(point))
+        result.insert(point);
+  return result;
+}
+
+void expected_mounts::forget(const std::string& source, const std::string& point) { expected_[source].erase(point); }
 
 void expected_mounts::check_destination() const {
   if (const auto found = expected_.find({}); found != expected_.end())
-    for (const auto& point : found->second)
-      if (!is_mounted(point))
-        throw backup_failed{"nothing is mounted at '" + path_to_text(point) + "', which should hold the destination. " +
-                            fix_for_lost_mount(point)};
+    for (const auto& [point, root] : found->second)
+      if (const auto why = why_lost(point, root); !why.empty())
+        throw backup_failed{
+          (is_mounted(point)
+             ? "'" + path_to_text(point) + "', which should hold the destination, is " + why
+             : "nothing is mounted at '" + path_to_text(point) + "', which should hold the destination") +
+          ". " + fix_for_lost_mount(point)};
 }
 
 // A mount point that is gone proves no intent: udisks removes it whenever a disk is unmounted or unplugged.
-std::vector<std::string> expected_mounts::check_source(const std::string& name, const std::vector<std::string>& paths,
-                                                       const std::function<bool(const std::string&)>& is_skipped) {
+std::map<std::string, std::string>
+expected_mounts::check_source(const std::string& name, const std::vector<std::string>& paths,
+                              const std::function<bool(const std::string&)>& is_skipped) {
   auto& seen = seen_[name];
+  auto& below = below_[name];
   for (const auto& path : paths) {
     seen.merge(mount_of(path));
-    for (const auto& x : mounts_)
-      if (is_within(x.point, path) &&
-          std::find(passing_mount_types.begin(), passing_mount_types.end(), x.type) == passing_mount_types.end() &&
-          is_mounted(x.point) && !is_skipped(x.point))
-        seen.insert(x.point);
+    for (const auto& x : mounts_) {
+      if (!is_within(x.point, path) || !is_mounted(x.point))
+        continue;
+      has_file_.emplace(x.point, false);
+      if (std::find(passing_mount_types.begin(), passing_mount_types.end(), x.type) == passing_mount_types.end() &&
+          !is_skipped(x.point))
+        below.merge(mount_of(x.point));
+    }
   }
-  std::vector<std::string> lost;
-  for (const auto& point : expected_[name])
-    if (is_skipped(point)) // a later run without the exclusion needs it again
-      seen.insert(point);
-    else if (!is_mounted(point))
-      lost.push_back(point);
+  std::map<std::string, std::string> lost;
+  for (const auto& [point, root] : expected_[name]) {
+    const auto is_left_out = is_skipped(point); // a later run without the exclusion needs it again
+    if (auto why = why_lost(point, root); is_left_out || !why.empty()) {
+      seen[point] = root;
+      below.erase(point);
+      if (!is_left_out)
+        lost.emplace(point, std::move(why));
+    } else if (const auto found = below.find(point); found != below.end()) { // an earlier backup may have its files
+      seen.emplace(point, root.empty() ? root : found->second);
+    }
+  }
   return lost;
+}
+
+void expected_mounts::note_file(std::string_view path) {
+  for (; !path.empty() && !has_file_.empty(); path = path.substr(0, path.rfind('/')))
+    if (const auto found = has_file_.find(path); found != has_file_.end()) {
+      found->second = true;
+      return;
+    }
 }
 
 std::string expected_mounts::save(bool is_complete) const {
@@ -161,13 +225,21 @@ std::string expected_mounts::save(bool is_complete) const {
   auto has_changed = false;
   for (const auto& [source, seen] : seen_) {
     auto wanted = seen;
+    if (const auto below = below_.find(source); below != below_.end())
+      for (const auto& [point, root] : below->second)
+        if (has_file_.at(point))
+          wanted[point] = root;
     if (const auto before = expected_.find(source); !is_complete && before != expected_.end())
       wanted.insert(before->second.begin(), before->second.end());
-    stored_expectation next{destination_, source, {wanted.begin(), wanted.end()}};
+    stored_expectation next{destination_, source, {}, {}};
+    for (const auto& [point, root] : wanted) {
+      next.points.push_back(point);
+      next.roots.push_back(root);
+    }
     const auto found = std::find_if(all.begin(), all.end(), [&](const auto& x) {
       return x.destination == next.destination && x.source == next.source;
     });
-    if (found != all.end() && found->points == next.points)
+    if (found != all.end() && found->points == next.points && found->roots == next.roots)
       continue;
     has_changed = true;
     if (found != all.end())

@@ -3,6 +3,7 @@
 #include "config/fs/directories.hpp"
 #include "config/fs/paths.hpp"
 #include "runtime/snapshots/metadata.hpp"
+#include "runtime/snapshots/places.hpp"
 #include "runtime/tasks/backup/earlier_backup.hpp"
 #include "runtime/tasks/backup/selection.hpp"
 
@@ -12,10 +13,13 @@
 #include <algorithm>
 #include <array>
 #include <memory>
+#include <set>
 
 namespace overwatch::backup {
 
 namespace {
+
+using paths_by_source = decltype(source_list::found);
 
 /// The root of tmpfs, FAT, exFAT and FUSE has the number 1, that of ext2 to ext4 has 2, and that of XFS has 128.
 bool is_root_inode(uint64_t inode) { return inode == 1 || inode == 2 || inode == 128; }
@@ -53,6 +57,62 @@ std::vector<std::string> former_mount_points(const repository& to, const manifes
   return result;
 }
 
+void expect_former_mounts(const repository& to, const create_options& options, paths_by_source unknown,
+                          const std::vector<std::string>& accepted) {
+  for (auto i = unknown.begin(); i != unknown.end();)
+    i = options.mounts->is_known(i->first) ? unknown.erase(i) : std::next(i);
+  problem_list reported_by_the_run{to, "unused"};
+  const auto last =
+    unknown.empty() ? std::nullopt : choose_earlier(to, options.host, options.sources, reported_by_the_run);
+  if (!last)
+    return;
+  for (const auto& point : former_mount_points(to, *last, options.stop))
+    for (const auto& [name, paths] : unknown) {
+      const auto overlaps = [&](const auto& path) { return is_within(point, path) || is_within(path, point); };
+      // A match of a pattern disappears with its mount.
+      const auto fixed_part = name.substr(0, name.find_first_of("*?["));
+      if (std::any_of(paths.begin(), paths.end(), overlaps) ||
+          (fixed_part != name && last->sources == options.sources && point.rfind(fixed_part, 0) == 0))
+        options.mounts->expect(name, point, accepted);
+    }
+}
+
+/// Those of the directories in which no backup has a file. None if that is unknown.
+std::set<std::string> without_stored_files(const repository& to, std::set<std::string> directories,
+                                           const stop_check& stop) {
+  const auto ids = directories.empty() ? std::vector<std::string>{} : to.backups();
+  if (ids.empty()) // the files may be on another disk that takes turns with this one
+    return {};
+  chunk_table chunks{to.packs(), to.packs_path(), to.secret(), stop};
+  try {
+    for (auto id = ids.begin(); id != ids.end() && !directories.empty(); ++id) {
+      const auto backup = to.read_backup(*id);
+      tree_reader list{backup.tree, [&](const chunk_id& block) { return chunks.get(block); }};
+      for (entry x; !directories.empty() && list.next(x);) {
+        check_stopped(stop);
+        if (x.kind != captured_kind::directory)
+          for (auto path = x.path; path.size() > 1; path = snapshots::directory_of(path))
+            directories.erase(path);
+      }
+    }
+  } catch (const repository_damaged&) {
+    return {};
+  }
+  return directories;
+}
+
+void forget_mounts_without_files(const repository& to, const create_options& options, const paths_by_source& sources) {
+  for (const auto& [name, paths] : sources) {
+    std::set<std::string> below;
+    for (const auto& point : options.mounts->unconfirmed_losses(name))
+      if (!paths.empty() &&
+          std::none_of(paths.begin(), paths.end(), [&](const auto& path) { return is_within(path, point); }))
+        below.insert(point);
+    for (const auto& point : without_stored_files(to, std::move(below), options.stop))
+      options.mounts->forget(name, point);
+  }
+}
+
 } // namespace
 
 void infer_destination_mount(expected_mounts& mounts, const std::string& destination,
@@ -70,23 +130,9 @@ void infer_destination_mount(expected_mounts& mounts, const std::string& destina
 
 void infer_source_mounts(const repository& to, const create_options& options,
                          const std::vector<std::string>& accepted) {
-  auto unknown = resolve_sources(options.sources).found;
-  for (auto i = unknown.begin(); i != unknown.end();)
-    i = options.mounts->is_known(i->first) ? unknown.erase(i) : std::next(i);
-  problem_list reported_by_the_run{to, "unused"};
-  const auto last =
-    unknown.empty() ? std::nullopt : choose_earlier(to, options.host, options.sources, reported_by_the_run);
-  if (!last)
-    return;
-  for (const auto& point : former_mount_points(to, *last, options.stop))
-    for (const auto& [name, paths] : unknown) {
-      const auto overlaps = [&](const auto& path) { return is_within(point, path) || is_within(path, point); };
-      // A match of a pattern disappears with its mount.
-      const auto fixed_part = name.substr(0, name.find_first_of("*?["));
-      if (std::any_of(paths.begin(), paths.end(), overlaps) ||
-          (fixed_part != name && last->sources == options.sources && point.rfind(fixed_part, 0) == 0))
-        options.mounts->expect(name, point, accepted);
-    }
+  const auto sources = resolve_sources(options.sources).found;
+  expect_former_mounts(to, options, sources, accepted);
+  forget_mounts_without_files(to, options, sources);
 }
 
 } // namespace overwatch::backup

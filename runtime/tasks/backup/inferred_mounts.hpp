@@ -14,7 +14,8 @@ void infer_destination_mount(expected_mounts& mounts, const std::string& destina
                              const std::vector<std::string>& accepted, const std::string& fstab = "/etc/fstab");
 
 /// Expects a mount at each directory of the last backup that was a mount point by its inode number or its ctime, and
-/// is another directory now. Requires `options.mounts`. Throws `stopped`.
+/// is another directory now. A lost mount below a source that is known only in this way, or from a record of 0.7.0, is
+/// not expected if no backup has a file of it. Requires `options.mounts`. Throws `stopped`.
 void infer_source_mounts(const repository& to, const create_options& options, const std::vector<std::string>& accepted);
 
 } // namespace overwatch::backup

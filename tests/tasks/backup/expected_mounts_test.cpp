@@ -1,5 +1,6 @@
 #include "runtime/tasks/backup/expected_mounts.hpp"
 
+#include "messages/codec.hpp"
 #include "runtime/tasks/backup/inferred_mounts.hpp"
 #include "tests/tasks/backup/backup_fixture.hpp"
 
@@ -28,6 +29,21 @@ protected:
 
   void mount(const std::string& point, const std::string& type = "ext4") {
     table.push_back({"8:" + std::to_string(table.size()), "/", point, type, {}, {}, false});
+  }
+
+  /// Replaces the newest mount with one that shows this directory of another device.
+  void bind(const std::string& root) {
+    table.back().root = root;
+    table.back().device += "1";
+  }
+
+  /// Writes the file as 0.7.0 does, which knows no roots.
+  void record_as_before(const std::vector<std::string>& points) const {
+    std::string bytes;
+    encoder out{bytes};
+    out.put_size(1);
+    out(destination(), tree(), points);
+    write_file(at.path() + "/mounts", bytes);
   }
 
   /// The refusal, or the problems of the backup.
@@ -66,6 +82,7 @@ TEST_F(ExpectedMountsTest, ALostDestinationIsRefusedUntilItIsBackOrAccepted) {
 }
 
 TEST_F(ExpectedMountsTest, AMountAtOrBelowASourceIsMissedInEveryRunUntilItIsBack) {
+  write_file(tree("/nas/data"), "data");
   for (const auto& point : {tree(), tree("/nas")}) {
     mount(point);
     EXPECT_EQ(back_up(), "");
@@ -78,6 +95,7 @@ TEST_F(ExpectedMountsTest, AMountAtOrBelowASourceIsMissedInEveryRunUntilItIsBack
 }
 
 TEST_F(ExpectedMountsTest, AMountIsMissedAlsoWithoutItsDirectoryUnlessItIsExcluded) {
+  write_file(tree("/nas/data"), "data");
   mount(tree("/nas"));
   EXPECT_EQ(back_up(), "");
   table.pop_back();
@@ -152,6 +170,74 @@ TEST_F(ExpectedMountsTest, APatternMissesTheMountOfAMatchThatIsGone) {
   test::remove_all(tree("/nas/data"));
   back_up();
   EXPECT_THAT(problems, ElementsAre(testing::Field(&problem::path, tree("/nas"))));
+}
+
+TEST_F(ExpectedMountsTest, AMountWhoseRootHasGainedAPrefixIsLostUntilItIsBackOrAccepted) {
+  write_file(tree("/nas/data"), "data");
+  for (const auto& point : {at.path(), tree(), tree("/nas")})
+    for (const auto& [real, bare] : {std::pair{"/photos", "/mnt/nas/photos"}, std::pair{"/", "/mnt/usb"}}) {
+      SCOPED_TRACE(point + " from " + real);
+      test::remove_all(at.path() + "/mounts");
+      table.resize(1);
+      mount(point);
+      bind(real);
+      EXPECT_EQ(back_up(), "");
+      bind(bare);
+      for (int run = 0; run < 2; ++run)
+        EXPECT_THAT(back_up(), HasSubstr("it is bound to '" + std::string{bare} + "' instead of '" + real + "'"));
+      bind(real);
+      EXPECT_EQ(back_up(), "");
+      bind(bare);
+      EXPECT_EQ(back_up({point}), "");
+      EXPECT_EQ(back_up(), "");
+    }
+}
+
+TEST_F(ExpectedMountsTest, OtherDevicesAndRootsAreNoLoss) {
+  mount(tree());
+  for (const auto* root : {"/volumes/a1/_data", "/volumes/b2/_data", "/mnt/nas/photos", "/photos", "/my-photos", "/"}) {
+    bind(root);
+    EXPECT_EQ(back_up(), "") << root;
+  }
+}
+
+TEST_F(ExpectedMountsTest, ARecordWithoutRootsAcceptsAnyAndLearnsIt) {
+  record_as_before({tree()});
+  EXPECT_THAT(back_up(), HasSubstr("no longer mounted"));
+  mount(tree());
+  bind("/photos");
+  EXPECT_EQ(back_up(), "");
+  bind("/mnt/nas/photos");
+  EXPECT_THAT(back_up(), HasSubstr("no longer mounted"));
+}
+
+TEST_F(ExpectedMountsTest, BelowASourceOnlyAMountWithAStoredFileIsExpected) {
+  make_directory(tree("/nas/inner"));
+  make_directory(tree("/shm"));
+  write_file(tree("/nas/inner/data"), "data");
+  for (const auto* point : {"/nas", "/nas/inner", "/shm"})
+    mount(tree(point));
+  options.sources.push_back(tree("/missing"));
+  EXPECT_THAT(back_up(), HasSubstr("no such file")) << "an incomplete backup counts too";
+  options.sources.pop_back();
+  test::remove_all(tree("/nas/inner/data"));
+  EXPECT_EQ(back_up(), "");
+  table.resize(1);
+  EXPECT_EQ(back_up(), "unreadable " + tree("/nas/inner") + ": no longer mounted\n") << "the first backup has its file";
+}
+
+TEST_F(ExpectedMountsTest, ARecordWithoutRootsLosesOnlyTheMountsOfWhichNoBackupHasAFile) {
+  make_directory(tree("/remote"));
+  make_directory(tree("/shm"));
+  write_file(tree("/nas/data"), "data");
+  create();
+  test::remove_all(tree("/nas/data"));
+  create();
+  record_as_before({tree("/nas"), tree("/remote"), tree("/shm")});
+  mount(tree("/shm"));
+  EXPECT_EQ(back_up(), "unreadable " + tree("/nas") + ": no longer mounted\n");
+  table.pop_back();
+  EXPECT_EQ(back_up(), "unreadable " + tree("/nas") + ": no longer mounted\n");
 }
 
 TEST_F(ExpectedMountsTest, ADamagedListStopsTheBackup) {
