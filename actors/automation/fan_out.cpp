@@ -58,7 +58,7 @@ std::string skipped_nodes_note(const std::vector<std::string>& nodes) {
 }
 
 fan_out::fan_out(schedule_change change, const std::vector<schedule_target>& targets, const failure& fault,
-                 timestamp now)
+                 const unfinished_retries& retries, timestamp now)
   : change_{std::move(change)}, slot_{change_.node_slots.back()}, now_{now} {
   auto& record = *change_.record;
   for (const auto& x : targets)
@@ -77,7 +77,25 @@ fan_out::fan_out(schedule_change change, const std::vector<schedule_target>& tar
   else
     for (const auto& x : targets)
       if (is_for_cluster(x))
-        waiting_.push_back({x, node_task_id(record.name, slot_, x.node)});
+        add(x, retries);
+}
+
+void fan_out::add(const schedule_target& target, const unfinished_retries& retries) {
+  const auto& record = *change_.record;
+  const auto policy = slot_.by_hand ? overlap_policy::allow : record.definition.overlap;
+  const auto retry =
+    policy == overlap_policy::allow ? std::nullopt : retries.first_begun({record.name, target.node}, now_);
+  if (retry)
+    awaited_retries_.emplace(target.node, *retry);
+  if (retry && policy == overlap_policy::skip)
+    skip(target.node);
+  else
+    waiting_.push_back({target, node_task_id(record.name, slot_, target.node)});
+}
+
+void fan_out::skip(const std::string& node) {
+  skipped_.push_back(node);
+  slots_of_nodes_[node] = {slot_.time, slot_outcome::skipped, slot_.by_hand, {}, 1, {}};
 }
 
 bool fan_out::queues(const node_task& x) const {
@@ -103,6 +121,8 @@ submission fan_out::task_for(const node_task& x) const {
   spec->unique_for.reset(); // the key must be free once the task has ended
   if (!slot_.by_hand && record.definition.overlap == overlap_policy::queue)
     spec->resources.exclusive.push_back(node_key(record.name, "queue", node));
+  if (awaited_retries_.count(node) > 0)
+    spec->resources.exclusive.push_back(retry_lock_of({record.name, node}));
   return {std::move(spec), std::move(task.payload)};
 }
 
@@ -131,8 +151,7 @@ void fan_out::submitted(const std::vector<command_result>& results) {
     } else if (queues(x) && ++x.probes < max_queue_probes) {
       waiting_.push_back(std::move(x));
     } else {
-      skipped_.push_back(x.target.node);
-      slots_of_nodes_[x.target.node] = {slot_.time, slot_outcome::skipped, slot_.by_hand, {}, 1, {}};
+      skip(x.target.node);
     }
   }
 }

@@ -2,6 +2,7 @@
 
 #include "actors/automation/schedule_book.hpp"
 #include "actors/automation/schedule_targets.hpp"
+#include "actors/automation/unfinished_retries.hpp"
 
 #include <deque>
 #include <map>
@@ -21,6 +22,9 @@ std::string skipped_nodes_note(const std::vector<std::string>& nodes);
 /// submits only the missing tasks. Unique keys let the state machine decide about overlap:
 /// - `skip`, and every policy while the node is unavailable: the node's tasks share one key.
 /// - `queue`: they share `max_queued_slots` keys, and an exclusive name starts them in order.
+///
+/// A retry of a run has none of these keys. While a node has one, `skip` leaves that node out, and with `queue` its
+/// task also takes the exclusive name of the retries.
 class fan_out {
 public:
   static constexpr size_t max_batch_tasks = 1'000;
@@ -28,7 +32,8 @@ public:
   static constexpr size_t listed_tasks = 10; ///< enter the history when they are submitted; the others when they end
 
   /// `targets`: sorted by name. `fault`: why the schedule's task is not acceptable now, if so.
-  fan_out(schedule_change change, const std::vector<schedule_target>& targets, const failure& fault, timestamp now);
+  fan_out(schedule_change change, const std::vector<schedule_target>& targets, const failure& fault,
+          const unfinished_retries& retries, timestamp now);
 
   /// The next tasks to submit; empty when all nodes are done. Call `submitted` before the next call.
   std::vector<command> next_batch();
@@ -42,6 +47,9 @@ public:
   /// What became of the slot on the nodes whose task was submitted or skipped.
   const std::map<std::string, schedule_slot>& slots_of_nodes() const { return slots_of_nodes_; }
 
+  /// By node: the retry that the slot is skipped for, or waits for.
+  const std::map<std::string, schedule_slot>& awaited_retries() const { return awaited_retries_; }
+
   /// Writes what became of the slots into the history of `change`. Call it once, after the last batch.
   void finish();
 
@@ -52,6 +60,8 @@ private:
     uint32_t probes = 0; // keys of the node's queue that were taken
   };
 
+  void add(const schedule_target& target, const unfinished_retries& retries);
+  void skip(const std::string& node);
   bool queues(const node_task& x) const;
   submission task_for(const node_task& x) const;
 
@@ -61,6 +71,7 @@ private:
   bool is_left_to_edges_ = false; // every target starts the slots itself, or none is the `only_node`
   std::set<std::string> targets_;
   std::map<std::string, schedule_slot> slots_of_nodes_;
+  std::map<std::string, schedule_slot> awaited_retries_;
   std::deque<node_task> waiting_;
   std::vector<node_task> batch_;
   std::vector<task_id> listed_;

@@ -81,6 +81,10 @@ schedule_links generator_state::make_schedule_links() {
   };
   x.read_run = [this](const task_id& id, const auto& done) { read_run(id, done); };
   x.read_retry = [this](const task_id& id, const auto& done) { read_retry(id, done); };
+  x.list_tasks = [this](const list_request& request, const std::function<void(caf::expected<task_page>)>& done) {
+    self_->request(replicas_[control_partition], load_timeout, request)
+      .then([done](task_page& page) { done(std::move(page)); }, [done](caf::error& error) { done(std::move(error)); });
+  };
   x.wake = [this](std::optional<std::chrono::microseconds> delay) {
     slot_timer_ = ++last_timer_;
     if (delay)
@@ -294,21 +298,8 @@ void generator_state::go() {
 
 void generator_state::applied(const applied_entry& entry) {
   auto schedules_are_due = false;
-  for (const auto& change : entry.changes) {
-    const auto& spec = *change.spec;
-    if (change.kind == change_kind::ended || change.kind == change_kind::removed)
-      schedules_are_due |= schedules_->task_ended(spec.id);
-    if (change.kind == change_kind::ended && spec.origin.kind == origin_kind::schedule) {
-      schedules_->run_ended(spec.origin.id, spec.id);
-      schedules_are_due = true;
-    }
-    if (change.kind == change_kind::ended && change.state.status == task_status::completed &&
-        entry.partition == control_partition)
-      if (const auto earlier = spec.further.get(retry_ancestors); earlier && !earlier->empty()) {
-        schedules_->task_retried(earlier->back());
-        schedules_are_due = true;
-      }
-  }
+  for (const auto& change : entry.changes)
+    schedules_are_due |= schedules_->task_changed(change, entry.partition);
   if (entry.partition == control_partition) { // the others have copies of its settings
     for (const auto& [key, value] : entry.settings) {
       if (key == interval_setting && value.empty())

@@ -62,8 +62,8 @@ void refuse_task(schedule_change& change, task_id id, const std::string& why) {
     note_refusal(*change.record, id, why);
 }
 
-schedule_book::schedule_book(id_source ids, slot_filter is_elsewhere)
-  : ids_{std::move(ids)}, is_elsewhere_{std::move(is_elsewhere)} {}
+schedule_book::schedule_book(id_source ids, slot_filter is_elsewhere, retry_finder begun_retry)
+  : ids_{std::move(ids)}, is_elsewhere_{std::move(is_elsewhere)}, begun_retry_{std::move(begun_retry)} {}
 schedule_book::~schedule_book() = default;
 schedule_book::schedule_book(schedule_book&&) noexcept = default;
 schedule_book& schedule_book::operator=(schedule_book&&) noexcept = default;
@@ -273,6 +273,21 @@ void schedule_book::follow_clock(timestamp now, bool jumped) {
   }
 }
 
+bool schedule_book::await_retry(entry& x, schedule_record& record, timestamp now) {
+  const auto& definition = record.definition;
+  if (!begun_retry_ || definition.overlap == overlap_policy::allow || runs_on_each_node(definition))
+    return false;
+  const auto retry = begun_retry_(x.name, now);
+  if (!retry)
+    return false;
+  if (slot_of(record, retry->task) == nullptr)
+    note_slot(record, *retry);
+  record.last_task = retry->task;
+  x.proposed.insert(retry->task);
+  watch(x, retry->task);
+  return true;
+}
+
 schedule_change schedule_book::take(entry& x, timestamp now) {
   schedule_change change{x.name, {}, x.record};
   auto& record = *change.record;
@@ -293,6 +308,8 @@ schedule_change schedule_book::take(entry& x, timestamp now) {
     note_submitted(record, slot, id);
     unfinished = true;
   };
+  if (!record.queued.empty())
+    unfinished = unfinished || await_retry(x, record, now);
   if (!record.queued.empty() && !unfinished) {
     auto slot = record.queued.front();
     record.queued.erase(record.queued.begin());
@@ -320,6 +337,7 @@ schedule_change schedule_book::take(entry& x, timestamp now) {
     record.handled = slot;
     if (!is_here(slot))
       continue;
+    unfinished = unfinished || await_retry(x, record, now);
     auto waits = definition.overlap == overlap_policy::queue && (unfinished || !record.queued.empty());
     if (definition.missed == missed_policy::skip && now - slot > slot_tolerance) {
       miss(slot, 1);

@@ -43,7 +43,11 @@ public:
   /// True for a slot that is handled elsewhere: it passes without a task and without an entry in the history.
   using slot_filter = std::function<bool(const schedule_record&, timestamp slot)>;
 
-  explicit schedule_book(id_source ids, slot_filter is_elsewhere = {});
+  /// An unfinished retry of one of the schedule's runs whose start time has come. A due run that meets one makes it the
+  /// schedule's last task, and from then on it counts like any earlier run.
+  using retry_finder = std::function<std::optional<schedule_slot>(const std::string& name, timestamp now)>;
+
+  explicit schedule_book(id_source ids, slot_filter is_elsewhere = {}, retry_finder begun_retry = {});
   ~schedule_book();
   schedule_book(schedule_book&&) noexcept;
   schedule_book& operator=(schedule_book&&) noexcept;
@@ -122,9 +126,11 @@ private:
   void forget_tasks(entry& x);
 
   schedule_change take(entry& x, timestamp now);
+  bool await_retry(entry& x, schedule_record& record, timestamp now);
 
   id_source ids_;
   slot_filter is_elsewhere_;
+  retry_finder begun_retry_;
   std::map<std::string, std::unique_ptr<entry>> entries_;
   std::set<std::pair<timestamp, std::string>> due_;
   std::unordered_map<task_id, entry*> tasks_; ///< whose end matters to a schedule

@@ -4,8 +4,10 @@
 #include "config/log/log.hpp"
 #include "messages/codec.hpp"
 #include "messages/guarded_name.hpp"
+#include "messages/retry.hpp"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 namespace overwatch {
@@ -15,11 +17,30 @@ namespace {
 constexpr uint32_t most_slots = 100; // of one answer
 constexpr auto read_again = milliseconds{250};
 
+// The unfinished tasks that may be retries of runs that must not overlap. The types keep it away from other backlogs.
+list_request search_for_retries(const std::vector<schedule_record>& schedules) {
+  std::set<std::string> types;
+  for (const auto& x : schedules)
+    if (x.definition.overlap != overlap_policy::allow && x.definition.task.spec)
+      types.insert(x.definition.task.spec->task_type);
+  list_request result;
+  result.filter.task_types.assign(types.begin(), types.end());
+  result.filter.statuses = {task_status::pending, task_status::queued, task_status::running, task_status::retrying};
+  result.filter.origin = origin_kind::task;
+  result.limit = 1'000;
+  return result;
+}
+
 } // namespace
 
 schedule_keeper::schedule_keeper(schedule_links links)
-  : links_{std::move(links)}, book_{links_.ids, [this](const schedule_record& x,
-                                                       timestamp) { return targets_.is_fired_on_edge(x.definition); }},
+  : links_{std::move(links)}, book_{links_.ids,
+                                    [this](const schedule_record& x, timestamp) {
+                                      return targets_.is_fired_on_edge(x.definition);
+                                    },
+                                    [this](const std::string& name, timestamp now) {
+                                      return retries_.first_begun({name, {}}, now);
+                                    }},
     changes_{
       document_kind::schedule,
       {max_waiting_schedule_changes, max_waiting_schedule_changes},
@@ -74,8 +95,28 @@ void schedule_keeper::read_on() {
   if (all_loaded_ && !std::exchange(loaded_, true)) {
     book_.follow_clock(links_.clock(), false);
     adopt_node_histories();
+    retry_search_ = search_for_retries(book_.list());
+    if (retry_search_->filter.task_types.empty())
+      retries_.end_loading();
   }
   look();
+}
+
+void schedule_keeper::list_unfinished_retries() {
+  is_listing_ = true;
+  links_.list_tasks(*retry_search_, [this](const caf::expected<task_page>& page) {
+    is_listing_ = false;
+    if (!page) {
+      sleep();
+      return;
+    }
+    for (const auto& task : page->tasks)
+      retries_.load(task);
+    retry_search_->before = page->next;
+    if (!page->next)
+      retries_.end_loading();
+    look();
+  });
 }
 
 void schedule_keeper::load(schedule_record x, bool last_task_unfinished) {
@@ -109,6 +150,26 @@ void schedule_keeper::applied(const document_change& x) {
   changes_.applied(x);
 }
 
+bool schedule_keeper::task_changed(const task_change& x, partition_id partition) {
+  const auto& spec = *x.spec;
+  retries_.follow(x);
+  if (x.kind != change_kind::ended)
+    return x.kind == change_kind::removed && book_.task_ended(spec.id);
+  auto has_work = book_.task_ended(spec.id);
+  const auto schedule = schedule_of(spec);
+  if (!schedule.empty()) {
+    run_ended(schedule, spec.id);
+    has_work = true;
+  }
+  const auto earlier = spec.further.get(retry_ancestors).value_or(std::vector<task_id>{});
+  if (x.state.status != task_status::completed || partition != control_partition || earlier.empty())
+    return has_work;
+  // The history may also have the failed retries of a run.
+  std::for_each(schedule.empty() ? std::prev(earlier.end()) : earlier.begin(), earlier.end(),
+                [this](const task_id& id) { task_retried(id); });
+  return true;
+}
+
 failure schedule_keeper::not_loaded() const {
   if (loaded_)
     return {};
@@ -126,7 +187,9 @@ void schedule_keeper::look() {
   read_runs();
   read_retries();
   store_node_histories();
-  if (changes_.under_way() < max_changes_under_way)
+  if (!retries_.is_loaded() && !is_listing_)
+    list_unfinished_retries();
+  if (retries_.is_loaded() && changes_.under_way() < max_changes_under_way)
     for (auto& change : book_.take_due(links_.clock(), max_changes_under_way - changes_.under_way())) {
       auto tasks = change.tasks;
       for (const auto& task : tasks)
@@ -202,9 +265,9 @@ void schedule_keeper::look_at_clock() {
 void schedule_keeper::sleep() {
   auto due = book_.next_due();
   if ((!unread_.empty() && !reading_) || (!(unread_runs_.empty() && retried_.empty()) && runs_being_read_ == 0) ||
-      nodes_.has_batch()) {
+      nodes_.has_batch() || (loaded_ && !retries_.is_loaded() && !is_listing_)) {
     links_.wake(read_again);
-  } else if (!due || changes_.under_way() >= max_changes_under_way) {
+  } else if (!due || is_listing_ || changes_.under_way() >= max_changes_under_way) {
     links_.wake(std::nullopt);
   } else {
     auto delay = std::chrono::duration_cast<std::chrono::microseconds>(*due - links_.clock());
@@ -225,7 +288,7 @@ void schedule_keeper::propose(schedule_change change, std::function<void(const f
     }
     const auto& definition = change.record->definition;
     submit_on_nodes(std::make_shared<fan_out>(change, targets_.of(definition, *nodes),
-                                              links_.check_task(definition.task), links_.clock()),
+                                              links_.check_task(definition.task), retries_, links_.clock()),
                     done);
   });
 }

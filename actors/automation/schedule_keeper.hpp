@@ -24,6 +24,9 @@ struct schedule_links : keeper_links {
   /// Reads the retry that has completed in place of this task; nothing if there is none, or the task is no run.
   std::function<void(const task_id&, std::function<void(caf::expected<std::optional<schedule_retry>>)>)> read_retry =
     [](const task_id&, const auto& done) { done(std::optional<schedule_retry>{}); };
+  /// Lists tasks of the control partition.
+  std::function<void(const list_request&, std::function<void(caf::expected<task_page>)>)> list_tasks =
+    [](const list_request&, const auto& done) { done(task_page{}); };
 };
 
 /// Keeps the schedules: their slots make tasks, clients change them. The tasks of slots go into the log in one entry
@@ -48,12 +51,10 @@ public:
   void applied(const document_change& x);
   /// A stored document of the kind `edge`. Call it for all of them before `begin`.
   void load_edge(const std::string& name, const std::string& value);
-  /// A task ended, or was removed. True: a slot waited for that.
-  bool task_ended(const task_id& id) { return book_.task_ended(id); }
+  /// A change of a task in any partition. True: call `look` after the changes of its log entry.
+  bool task_changed(const task_change& x, partition_id partition);
   /// A task of this schedule ended. The next `look` reads its outcome, which then goes into the schedule's history.
   void run_ended(const std::string& name, const task_id& id) { unread_runs_.emplace_back(name, id); }
-  /// A retry of this task may have completed. If the task is a run, the next `look` records that retry.
-  void task_retried(const task_id& id) { retried_.push_back(id); }
 
   caf::expected<schedules_reply> list() const;
   caf::expected<schedule_record> find(const std::string& name) const;
@@ -78,6 +79,9 @@ private:
   void load(schedule_record x, bool last_task_unfinished);
   void read_runs();
   void read_retries();
+  void list_unfinished_retries();
+  /// A retry of this task may have completed. If the task is a run, the next `look` records that retry.
+  void task_retried(const task_id& id) { retried_.push_back(id); }
   void record(const std::string& name, ended_run run);
   void catch_up_with(const std::string& name, const schedule_record& history);
   void look_at_clock();
@@ -102,6 +106,9 @@ private:
 
   schedule_links links_;
   schedule_targets targets_;
+  unfinished_retries retries_;
+  std::optional<list_request> retry_search_; // for the next page
+  bool is_listing_ = false;
   schedule_book book_;
   document_changes changes_;
   node_histories nodes_;

@@ -1,10 +1,20 @@
 #include "actors/automation/schedule_keeper.hpp"
 #include "actors/state/documents/edge_documents.hpp"
 
+#include <algorithm>
 #include <utility>
 
 /// The part of the schedule keeper that keeps the history of each node.
 namespace overwatch {
+
+namespace {
+
+bool has_unfinished_run(const node_history& x) {
+  return std::any_of(x.history.begin(), x.history.end(),
+                     [](const auto& slot) { return !slot.task.is_nil() && !slot.by_hand && slot.note.empty(); });
+}
+
+} // namespace
 
 bool schedule_keeper::has_node_history(const node_history_key& key) const {
   const auto* record = book_.find(key.schedule);
@@ -46,6 +56,13 @@ void schedule_keeper::follow_edge(const document_change& x) {
 void schedule_keeper::note_fan_out(const fan_out& run) {
   const auto& name = run.change().name;
   nodes_.keep_only(name, [&](const std::string& node) { return run.is_target(node); });
+  for (const auto& [node, retry] : run.awaited_retries()) {
+    const auto known = nodes_.list(name, node);
+    if (!known.empty() && has_unfinished_run(known.front())) // the retry's outcome would hide that this run hangs
+      continue;
+    nodes_.note({name, node}, retry);
+    run_ended(name, retry.task); // it may have ended while the slot was stored
+  }
   for (const auto& [node, slot] : run.slots_of_nodes())
     nodes_.note({name, node}, slot);
 }

@@ -4,6 +4,7 @@
 #include "actors/automation/schedule_targets.hpp"
 #include "actors/state/documents/edge_documents.hpp"
 #include "actors/state/documents/edge_run.hpp"
+#include "actors/state/documents/run_retry.hpp"
 #include "config/text/run_note.hpp"
 #include "messages/front_bytes.hpp"
 #include "messages/retry.hpp"
@@ -122,17 +123,19 @@ ended_run ended_run_of(const task_record& task, const std::vector<log_entry>& ou
           spec.created_at,
           spec.placement.node,
           is_edge_run(spec, state),
-          !completed_retry_of(task).is_nil()};
+          !completed_retry_of(task).is_nil(),
+          {},
+          spec.further.get(retried_run).has_value()};
 }
 
 task_id completed_retry_of(const task_record& run) {
   const auto link = run.spec.further.get(retried_by).value_or(retry_link{});
-  const auto counts = run.spec.origin.kind == origin_kind::schedule && run.state.status != task_status::completed;
+  const auto counts = !schedule_of(run.spec).empty() && run.state.status != task_status::completed;
   return counts && link.status == task_status::completed ? link.id : task_id{};
 }
 
 schedule_retry schedule_retry_of(const task_record& run, const task_record& retry) {
-  schedule_retry result{run.spec.origin.id, ended_run_of(retry, {})};
+  schedule_retry result{schedule_of(run.spec), ended_run_of(retry, {})};
   result.run.node = run.spec.placement.node;
   result.run.retry_of = run.spec.id;
   return result;
@@ -172,7 +175,7 @@ void record_run(schedule_record& record, const ended_run& run) {
   auto& history = record.history;
   auto slot = std::find_if(history.begin(), history.end(), [&](const auto& x) { return x.task == run.id; });
   if (slot == history.end()) {
-    if (run.created_at < record.created_at)
+    if (run.is_retry || run.created_at < record.created_at)
       return;
     note_slot(record, {run.slot, slot_outcome::submitted, run.by_hand, run.id, 1, {}});
     slot = history.begin();

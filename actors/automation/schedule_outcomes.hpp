@@ -19,6 +19,7 @@ struct ended_run {
   bool reported = false;   ///< that edge node started it itself
   bool is_retried = false; ///< it did not complete, but a retry of it has
   task_id retry_of{};      ///< of such a retry: the run; nil for a run itself
+  bool is_retry = false;   ///< its outcome is recorded only if a due run has entered it into the history
 };
 
 /// A completed retry of a run of this schedule.

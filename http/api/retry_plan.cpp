@@ -50,6 +50,8 @@ void retry_plan::add(const task_spec& spec, bool selected) {
   if (cursor_ && spec.created_at >= cursor_->created_to)
     return;
   bulk_task task{spec};
+  if (spec.origin.kind == origin_kind::schedule && !spec.placement.node.empty())
+    task.unique_key.clear(); // the runs on one node share it, and none of them supersedes another
   const auto position = task.position;
   ++seen_;
   newest_creation_ = std::max(newest_creation_, spec.created_at);

@@ -142,6 +142,27 @@ TEST_F(GeneratorSchedulesTest, EndOfTheTaskIsSeenAfterARestart) {
   EXPECT_EQ(schedule("a").history.front().how, slot_outcome::skipped);
 }
 
+TEST_F(GeneratorSchedulesTest, AnUnfinishedRetryIsSeenAfterARestart) {
+  start_generator();
+  ask<propose_reply>(links.scheduler, propose_request{{setting_command{std::string{format_setting},
+                                                                       std::to_string(run_retries_format)}}});
+  auto pool = offer("noop", 1);
+  auto x = every(10s);
+  x.overlap = overlap_policy::skip;
+  put("a", x);
+  pass(10s);
+  const auto run = take_assigned(pool).at(0);
+  finish(run, violation::exception);
+  const auto retry = ask<submit_receipt>(gateway_handle, delayed_retry_request{run.task.spec->id, {}, {}, 5s}).id;
+  restart();
+  pass(10s);
+  EXPECT_EQ(submitted(), 2u);
+  EXPECT_EQ(schedule("a").history.front().how, slot_outcome::skipped);
+  ask<task_record>(gateway_handle, cancel_request{retry, {}});
+  pass(10s);
+  EXPECT_EQ(submitted(), 3u);
+}
+
 TEST_F(GeneratorSchedulesTest, PauseResumeAndRunNow) {
   start_generator();
   put("a", every(10s));

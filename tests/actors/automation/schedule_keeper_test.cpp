@@ -209,7 +209,12 @@ TEST_F(ScheduleKeeperTest, LoadedScheduleWaitsForTheEndOfItsLastTask) {
   EXPECT_EQ(keeper.list()->schedules.size(), 2u);
   EXPECT_EQ(pass(10s), 2u);
   EXPECT_EQ(tasks_in(log.proposed[0]) + tasks_in(log.proposed[1]), 1u) << "a skips its slot";
-  EXPECT_FALSE(keeper.task_ended({1, 1})) << "no slot waits for it";
+  auto last = std::make_shared<task_spec>();
+  last->id = {1, 1};
+  task_change end;
+  end.kind = change_kind::ended;
+  end.spec = last;
+  EXPECT_FALSE(keeper.task_changed(end, control_partition)) << "no slot waits for it";
 }
 
 TEST_F(ScheduleKeeperTest, OutcomeThatCannotBeReadIsReadAgain) {

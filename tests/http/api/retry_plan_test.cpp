@@ -54,6 +54,16 @@ TEST_F(RetryPlanTest, OrderAndSpreadHoldAcrossRequests) {
   EXPECT_THAT(delays, ElementsAre(0s, 10s, 20s, 30s, 40s));
 }
 
+TEST_F(RetryPlanTest, TheRunsOfAScheduleOnOneNodeDoNotSupersedeEachOther) {
+  for (int i = 0; i < 3; ++i) {
+    auto& run = add_task("schedule:job:node@web-1");
+    run.origin = {origin_kind::schedule, "job"};
+    run.placement.node = "web-1";
+  }
+  EXPECT_THAT(retry_all(2), ElementsAre(0, 1, 2));
+  EXPECT_EQ(superseded, 0U);
+}
+
 TEST_F(RetryPlanTest, FiveTimesTheTasksTakeNoMoreRequests) {
   for (int i = 0; i < 200; ++i)
     add_task();
