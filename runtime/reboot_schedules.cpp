@@ -5,6 +5,7 @@
 #include "config/settings/cluster_nodes.hpp"
 #include "config/log/log.hpp"
 #include "config/text/text_file.hpp"
+#include "messages/old_leader.hpp"
 
 #include <caf/actor_system.hpp>
 #include <caf/event_based_actor.hpp>
@@ -56,7 +57,7 @@ caf::behavior reboot_runner(caf::event_based_actor* self, const gateway_actor& f
     self->request(front, reboot_request_timeout, run_schedule_on_node_request{name, node})
       .then([](const schedule_record&) {},
             [=](const caf::error& error) {
-              if (describe(error).message.find(leader_too_old) != std::string::npos)
+              if (is_from_old_leader(describe(error)))
                 run(name);
               else
                 log_failed_boot_run(name, error);

@@ -1,6 +1,7 @@
 #include "actors/front/router.hpp"
 
 #include "config/text/strings.hpp"
+#include "messages/old_leader.hpp"
 #include "messages/snapshot_progress.hpp"
 
 #include <caf/event_based_actor.hpp>
@@ -149,7 +150,7 @@ void router_state::go(const operation_ptr& x) {
     auto others = nodes_older_than(x->protocol);
     others.erase(std::find(others.begin(), others.end(), node));
     const auto rest = others.empty() ? std::string{} : ", and also " + strings::join(others, ", ");
-    fail(x, make_error(ec::unavailable, "node " + node + leader_too_old + rest));
+    fail(x, make_error(ec::unavailable, "node " + node + leader_too_old + rest, std::string{old_leader_field}));
     return;
   }
   x->node = node;

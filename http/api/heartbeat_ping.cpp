@@ -4,6 +4,7 @@
 #include "config/text/monitor_options.hpp"
 #include "http/json/json_text.hpp"
 #include "messages/heartbeat.hpp"
+#include "messages/old_leader.hpp"
 
 #include <sodium.h>
 
@@ -124,12 +125,6 @@ caf::error push_ping(service& s, const ping_request& x) {
   return pushed ? caf::error{} : pushed.error();
 }
 
-// The router's refusal, which has no code of its own.
-bool is_from_older_leader(const caf::error& error) {
-  const auto x = describe(error);
-  return x.code == ec::unavailable && x.message.find(leader_too_old) != std::string::npos;
-}
-
 // The clients of each service expect its response, and those of earlier releases expect 204.
 response ping_response(const request& x, const ping_request& ping) {
   if (x.parameters.find("status") || x.parameters.find("msg") || x.parameters.find("ping"))
@@ -185,7 +180,7 @@ response ping_heartbeat(service& s, const request& x) {
   }
   const auto taken = s.ask<resources_state_reply>(ping);
   auto error = taken ? caf::error{} : taken.error();
-  if (error && is_from_older_leader(error))
+  if (error && is_from_old_leader(describe(error)))
     error = push_ping(s, ping);
   return error ? error_response(error) : ping_response(x, ping);
 }

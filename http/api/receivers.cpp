@@ -5,6 +5,7 @@
 #include "http/json/receiver_json.hpp"
 #include "messages/delivery.hpp"
 #include "messages/guarded_name.hpp"
+#include "messages/old_leader.hpp"
 #include "messages/receiver.hpp"
 
 #include <algorithm>
@@ -28,7 +29,7 @@ std::optional<std::vector<receiver_record>> receivers_of_leader(service& s) {
   auto reply = s.gateway.ask<receivers_reply>(receivers_request{}, receiver_status_timeout);
   if (reply)
     return std::move(reply->receivers);
-  if (describe(reply.error()).message.find(leader_too_old) == std::string::npos)
+  if (!is_from_old_leader(describe(reply.error())))
     return std::nullopt;
   const auto earlier = s.gateway.ask<deliveries_reply>(deliveries_request{}, receiver_status_timeout);
   if (!earlier)
