@@ -213,21 +213,64 @@ caf::result<node_status> router_state::status(status_request& x) {
   return promise;
 }
 
+namespace {
+
+constexpr milliseconds longest_dispatch_lag{2'000};
+constexpr milliseconds dispatch_poll_interval{10};
+
+// A follower applies a change later than the leader, and reports its status from its own state. This actor responds
+// once that status has `run`, so that a client reads its own change. It gives up after `longest_dispatch_lag`, because
+// the node may be far behind, or another client may have reverted the change.
+caf::behavior dispatch_watch(caf::event_based_actor* self, const partition_gateway_actor& own, bool run) {
+  const auto promise = std::make_shared<caf::typed_response_promise<bool>>();
+  const auto end = [self, promise](bool is_shown) {
+    promise->deliver(is_shown);
+    self->quit();
+  };
+  return {
+    [=](caf::get_atom) -> caf::result<bool> {
+      *promise = self->make_response_promise<bool>();
+      self->send(self, caf::tick_atom::value);
+      return *promise;
+    },
+    [=, until = self->clock().now() + longest_dispatch_lag](caf::tick_atom) {
+      self->request(own, longest_dispatch_lag, status_request{})
+        .then(
+          [=](const node_status& status) {
+            if (status.dispatching == run || self->clock().now() >= until)
+              end(status.dispatching == run);
+            else
+              self->delayed_send(self, dispatch_poll_interval, caf::tick_atom::value);
+          },
+          [=](const caf::error&) { end(false); });
+    },
+  };
+}
+
+} // namespace
+
 // Whether tasks start is said to the control partition and known to all; what runs is cancelled in each.
 caf::result<dispatch_reply> router_state::dispatch(dispatch_request& x) {
-  if (partitions_ <= 1 || !x.cancel_running)
-    return to_leader<dispatch_reply>(control_partition, x, effect::once);
   auto promise = self_->make_response_promise<dispatch_reply>();
   auto fail = [promise](caf::error why) mutable { promise.deliver(std::move(why)); };
   auto request = std::make_shared<dispatch_request>(x);
-  auto missing = std::make_shared<size_t>(partitions_ - 1);
-  auto with_control = [this, promise, fail, request, missing](const dispatch_reply& control) {
+  auto respond = [this, promise, run = x.run](const dispatch_reply& reply) {
+    self_->request(self_->spawn(dispatch_watch, own_.front(), run), longest_dispatch_lag, caf::get_atom::value)
+      .then([promise = promise, reply](bool) mutable { promise.deliver(reply); },
+            [promise = promise, reply](const caf::error&) mutable { promise.deliver(reply); });
+  };
+  auto with_control = [this, respond, fail, request](const dispatch_reply& control) {
+    if (partitions_ <= 1 || !request->cancel_running) {
+      respond(control);
+      return;
+    }
+    auto missing = std::make_shared<size_t>(partitions_ - 1);
     for (partition_id partition = 1; partition < partitions_; ++partition)
       ask_leader<dispatch_reply>(
         operation_of(partition, effect::once), request,
-        [promise, missing, control](const dispatch_reply&) mutable {
+        [respond, missing, control](const dispatch_reply&) {
           if (--*missing == 0)
-            promise.deliver(control);
+            respond(control);
         },
         fail);
   };

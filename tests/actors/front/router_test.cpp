@@ -1,6 +1,7 @@
 #include "actors/front/router.hpp"
 
 #include "messages/compensation.hpp"
+#include "messages/old_leader.hpp"
 #include "messages/settlement.hpp"
 #include "messages/worker.hpp"
 #include "tests/support/deterministic_node.hpp"
@@ -410,7 +411,39 @@ TEST_F(RouterTest, LeaderThatIsTooOldForARequestIsNamed) {
   const auto answer = send<paused_tenants_reply>(pause_tenant_request{"acme"});
   ASSERT_TRUE(*answer && !**answer);
   EXPECT_EQ(describe((**answer).error()).message, std::string{"node older"} + leader_too_old);
+  EXPECT_TRUE(is_from_old_leader({ec::unavailable, describe((**answer).error()).field, "any other wording"}));
   EXPECT_FALSE(*send<task_record>(cancel_request{{1, 1}, {}})) << "this one it knows";
+}
+
+TEST(OldLeaderTest, TheRefusalOfAnEarlierReleaseIsRecognizedByItsMessage) {
+  const auto message = std::string{"node older"} + leader_too_old;
+  EXPECT_TRUE(is_from_old_leader({ec::unavailable, {}, message}));
+  EXPECT_FALSE(is_from_old_leader({ec::timed_out, {}, "the outcome is unknown. Last error: " + message}));
+  EXPECT_FALSE(is_from_old_leader({ec::unavailable, {}, "no leader"}));
+}
+
+TEST_F(RouterTest, AStopIsAcknowledgedOnceThisNodeShowsItOrAfterTwoSeconds) {
+  const auto own_status = std::make_shared<node_status>();
+  own_status->dispatching = true;
+  const auto follower = keep(system_.spawn([own_status](caf::event_based_actor* self) -> caf::behavior {
+    self->set_default_handler(caf::skip);
+    return {[own_status](const status_request&) { return *own_status; }};
+  }));
+  caf::anon_send(router_, caf::join_atom::value, control_partition, caf::actor_cast<caf::strong_actor_ptr>(follower));
+  peer("there", true, caf::actor_cast<gateway_actor>(gateway_handle));
+  leader("there");
+  const auto stopped = send<dispatch_reply>(dispatch_request{false, false});
+  advance(100ms);
+  EXPECT_FALSE(*stopped);
+  own_status->dispatching = false;
+  advance(100ms);
+  ASSERT_TRUE(*stopped && **stopped);
+  EXPECT_TRUE((**stopped)->changed);
+
+  const auto started = send<dispatch_reply>(dispatch_request{true, false});
+  for (int i = 0; i < 21; ++i)
+    advance(100ms);
+  EXPECT_TRUE(*started && **started) << "the change has taken effect, although this node lags behind";
 }
 
 TEST_F(RouterTest, EveryRequestThatCarriesANewerTaskIsRefusedWithTheOlderNodes) {
