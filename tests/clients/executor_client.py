@@ -476,6 +476,9 @@ commands { solver { argv = ["python3", "SOLVER"] } }
         self.assertIn("looking at test-problem-001",
                       [x["message"] for x in self.call("GET", f"/api/v1/tasks/{task['id']}/logs")["logs"]])
         self.call("GET", "/api/v1/workers/" + done["worker_id"])
+        self.assertIn(done["worker_id"], [x["id"] for x in self.call("GET", "/api/v1/workers")["workers"]])
+        for worker in done["worker_id"], "worker-000-kind":
+            self.assertIn(task["id"], [x["id"] for x in self.call("GET", "/api/v1/tasks?worker_id=" + worker)["tasks"]])
         self.assertGreater(self.call("GET", "/api/v1/workers/worker-001-kind/stats")["average_task_duration"], 0)
 
     def test_a_command_that_fails(self):
@@ -489,6 +492,19 @@ commands { solver { argv = ["python3", "SOLVER"] } }
         cancelled = self.call("PUT", f"/api/v1/tasks/{task['id']}/cancel")
         self.assertEqual(cancelled["status"], "cancelled")
         self.assertIsNotNone(cancelled["completed_at"])
+
+    def test_a_stopped_worker_is_listed_until_its_task_ends(self) -> None:
+        task = self.create("slow")
+        self.until(lambda: any(x["status"] == "busy" for x in self.call("GET", "/api/v1/workers")["workers"]),
+                   "it does not start")
+        self.call("POST", "/api/v1/workers/internal/stop")
+        self.assertFalse(self.status()["running"])
+        worker = self.task(task)["worker_id"]
+        self.assertEqual([(x["id"], x["current_task_id"]) for x in self.call("GET", "/api/v1/workers")["workers"]],
+                         [(worker, task["id"])])
+        self.call("PUT", f"/api/v1/tasks/{task['id']}/cancel")
+        self.until(lambda: self.call("GET", "/api/v1/workers")["total"] == 0, "it stays listed")
+        self.assertEqual(self.call("GET", "/api/v1/workers/" + worker)["status"], "offline")
 
     def test_workers_scale_stop_and_start(self):
         status = self.status()

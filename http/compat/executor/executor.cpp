@@ -77,7 +77,10 @@ bool never_reached_worker(const task_state& x) {
 }
 
 bool fits(const task_record& task, const task_search& x) {
-  return (!x.state || state_of(task.state) == *x.state) && (x.worker.empty() || worker_of(task) == x.worker);
+  const auto worker = worker_of(task);
+  const auto is_internal = !worker.empty() && task.state.worker == task_type;
+  return (!x.state || state_of(task.state) == *x.state) && x.is_internal.value_or(is_internal) == is_internal &&
+         (x.worker.empty() || worker == x.worker || (is_internal && x.worker == internal_worker(0)));
 }
 
 } // namespace
@@ -132,7 +135,7 @@ std::string internal_worker(size_t number) {
 std::string worker_of(const task_record& x) {
   if (never_reached_worker(x.state))
     return {};
-  return x.state.worker == task_type ? internal_worker(0) : x.state.worker;
+  return x.state.worker == task_type ? internal_worker(1) : x.state.worker;
 }
 
 std::optional<timestamp> started_at_of(const task_state& x) {

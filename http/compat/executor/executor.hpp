@@ -53,10 +53,11 @@ std::optional<timestamp> started_at_of(const task_state& x);
 /// A parameter that is a number, or a text with one: nobody checked them there.
 std::optional<double> parameter_number(const json::value& x);
 
-/// The id of the worker that has the task, or had it last; empty: none.
+/// The id of the worker that has the task, or had it last; empty: none. A task does not record its slot, so those of
+/// all internal workers name the first one.
 std::string worker_of(const task_record& x);
 
-/// The end of an id that internal workers have: `worker-002-kind`; 0: nobody knows which of them.
+/// The id of an internal worker: `worker-002-kind`. The number 0 stands for all of them, and is not listed.
 std::string internal_worker(size_t number);
 
 /// JSON that is no object becomes the member `name` of one; nothing stays nothing.
@@ -96,7 +97,8 @@ struct task_search {
   std::optional<task_state_name> state;
   std::string problem;
   std::string worker;
-  uint32_t at_once = 1'000; ///< tasks that each question to the node asks for: 1 to 1,000
+  std::optional<bool> is_internal; ///< whether an internal worker has the task, or had it last
+  uint32_t at_once = 1'000;        ///< tasks that each question to the node asks for: 1 to 1,000
 };
 
 /// Calls `visit` with those that fit, newest first and without payloads, until it returns false. The result is false

@@ -155,7 +155,8 @@ caf::expected<internal_pools> find_internal_pools(service& s) {
 }
 
 // The runtime makes workers as it needs them, and tells of the busy ones first. The one with the number 0 stands for
-// all: which of them ended a task is not kept.
+// all: which of them ended a task is not kept. A worker stays until its task has ended, also without a slot. Tasks name
+// the first one, so it always exists, and is offline while there is none.
 caf::expected<std::vector<shown_worker>> list_internal_workers(service& s) {
   auto pools = find_internal_pools(s);
   if (!pools)
@@ -176,7 +177,10 @@ caf::expected<std::vector<shown_worker>> list_internal_workers(service& s) {
   idle.record.metadata = R"({"type":"internal"})";
   idle.record.registered_at = status->started_at;
   idle.record.last_heartbeat = now();
-  out.assign(pools->slots + size_t{1}, idle);
+  const auto busy = std::count_if(reply->workers.begin(), reply->workers.end(),
+                                  [](const auto& x) { return x.busy && is_internal(x.task_type, x.name); });
+  const auto present = std::max<size_t>(pools->slots, static_cast<size_t>(busy));
+  out.assign(std::max<size_t>(present, 1) + 1, idle);
   auto& all = out.front();
   size_t number = 0;
   for (const auto& worker : reply->workers) {
@@ -194,6 +198,8 @@ caf::expected<std::vector<shown_worker>> list_internal_workers(service& s) {
   }
   for (size_t i = 0; i < out.size(); ++i)
     out[i].record.name = internal_worker(i);
+  if (present == 0)
+    out.back().state = worker_state::offline;
   return out;
 }
 

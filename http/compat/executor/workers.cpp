@@ -215,6 +215,7 @@ response worker_statistics(service& s, const request& x) {
   task_search ended;
   ended.state = task_state_name::completed;
   ended.worker = worker->internal ? internal_worker(0) : record.name; // which of them solved a problem is not kept
+  ended.is_internal = worker->internal; // a registered worker may have the name of the first internal one
   auto seen = visit_tasks(s, ended, most_looked_at, [&](const auto& task) {
     took.add(duration_of(task.state));
     return true;
@@ -496,8 +497,9 @@ response finish(service& s, const request& x, bool completed) {
     return refusal.status >= 500 || refusal.status == 429 ? refusal : refuse(400, "Task " + id + " not found");
   if (state_of(task->state) != task_state_name::running)
     return refuse(400, transition_refusal(id, completed, task->state));
-  if (worker_of(*task) != worker->name)
-    return refuse(400, "Task " + id + " is run by " + worker_of(*task) + ", not by " + worker->name);
+  if (const auto& runner = task->state.worker; runner != worker->name)
+    return refuse(400, "Task " + id + " is run by " + (runner == task_type ? "an internal worker" : runner) +
+                         ", not by " + worker->name);
   drive_request how;
   how.id = task->spec.id;
   how.step = completed ? drive_step::complete : drive_step::fail;
@@ -554,7 +556,8 @@ caf::expected<std::vector<shown_worker>> list_workers(service& s) {
   if (!others)
     return std::move(others.error());
   for (auto& worker : *others)
-    if (worker.record.name != internal_worker(0) && names.count(worker.record.name) == 0)
+    if (worker.record.name != internal_worker(0) && worker.state != worker_state::offline &&
+        names.count(worker.record.name) == 0)
       out.push_back(std::move(worker));
   std::sort(out.begin(), out.end(), [](const auto& a, const auto& b) { return a.record.name < b.record.name; });
   return out;
