@@ -305,6 +305,7 @@ std::vector<task_row> make_task_rows() {
     internal("strict_retry", 160),
     internal("strict_parent", 161, carried),
     internal("retried_run", 170),
+    internal("retried_run", 180),
   };
 }
 

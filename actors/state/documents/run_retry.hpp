@@ -26,7 +26,7 @@ typename Inspector::result_type inspect(Inspector& f, run_group& x) {
 }
 
 /// Set on a retry of a run, and on the retries of that retry. Only the state machine sets it.
-inline constexpr further_field<run_group> retried_run{170};
+inline constexpr further_field<run_group> retried_run{180};
 
 /// The exclusive name that the retries of a group share.
 inline std::string retry_lock_of(const run_group& x) {
