@@ -25,6 +25,7 @@ overwatch_test(actors
     automation/schedule_crash_test.cpp
     automation/schedule_fan_out_test.cpp
     automation/schedule_keeper_test.cpp
+    automation/unfinished_retries_test.cpp
     automation/time_zone_test.cpp
     cluster/founding_test.cpp
     cluster/identity_test.cpp

@@ -156,7 +156,7 @@ private:
   step_table steps_{context_};
   task_lifecycle lifecycle_{context_, tasks_, keys_, admission_, dependencies_, documents_, steps_};
   step_commands step_commands_{context_, tasks_, dependencies_, steps_, lifecycle_};
-  task_retries retries_{context_, tasks_, keys_, dependencies_, workflows_, step_commands_};
+  task_retries retries_{context_, tasks_, keys_, dependencies_, workflows_, step_commands_, documents_};
   owed_undos undos_{context_, tasks_, admission_, workflows_, lifecycle_};
   std::map<std::string, std::string> settings_;
   uint64_t submitted_at_flush_ = 0; // of the totals

@@ -1,5 +1,6 @@
 #include "actors/state/workflows/task_retries.hpp"
 
+#include "actors/state/documents/run_retry.hpp"
 #include "actors/state/log/command_replies.hpp"
 #include "messages/compensation.hpp"
 
@@ -144,6 +145,8 @@ command_result task_retries::retry_alone(task_entry& source, const retry_command
   pass_on_force(x.options, spec);
   spec.id = tasks_.unused_id(x.retry);
   spec.origin.id = to_string(x.id);
+  if (const auto schedule = schedule_behind(*source.spec); !schedule.empty())
+    join_run_group(spec, schedule, documents_);
   if (x.delay.count() > 0)
     spec.scheduled_at = context_.now() + x.delay;
   for (size_t i = 0; i < spec.depends_on.size(); ++i) {
@@ -168,6 +171,15 @@ command_result task_retries::retry_alone(task_entry& source, const retry_command
   if (step && !result.error && !result.existing)
     workflows_.begin_compensation(*step, result.id);
   return result;
+}
+
+// A retry from before `run_retries_format` does not name its schedule, but the first task of its chain does.
+std::string task_retries::schedule_behind(const task_spec& x) {
+  if (context_.format < run_retries_format)
+    return {};
+  const auto ancestors = x.further.get(retry_ancestors).value_or(std::vector<task_id>{});
+  const auto* first = ancestors.empty() || x.further.get(retried_run) ? nullptr : tasks_.lookup(ancestors.back());
+  return schedule_of(first != nullptr ? *first->spec : x);
 }
 
 // A parent that did not complete is replaced by its retry.

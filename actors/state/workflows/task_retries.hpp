@@ -11,9 +11,9 @@ namespace overwatch {
 class task_retries {
 public:
   task_retries(partition_context& context, task_table& tasks, submission_keys& keys, dependency_graph& dependencies,
-               workflow_table& workflows, step_commands& undos)
-    : context_{context}, tasks_{tasks}, keys_{keys}, dependencies_{dependencies}, workflows_{workflows}, undos_{undos} {
-  }
+               workflow_table& workflows, step_commands& undos, const document_table& documents)
+    : context_{context}, tasks_{tasks}, keys_{keys}, dependencies_{dependencies}, workflows_{workflows}, undos_{undos},
+      documents_{documents} {}
 
   command_result run(const retry_command& x, applied_entry& out);
   command_result run(const retry_workflow_command& x, applied_entry& out);
@@ -24,6 +24,7 @@ public:
 private:
   using planned_ids = std::map<std::string, std::pair<task_id, bool>>; // of a workflow's tasks by name; true: new
 
+  std::string schedule_behind(const task_spec& x);
   task_id newest_parent(const task_id& id);
   std::optional<task_id> newer_version(const task_spec& x, retry_mode mode);
   void pass_on_force(const retry_options& options, task_spec& retry) const;
@@ -40,6 +41,7 @@ private:
   dependency_graph& dependencies_;
   workflow_table& workflows_;
   step_commands& undos_;
+  const document_table& documents_;
 };
 
 } // namespace overwatch
