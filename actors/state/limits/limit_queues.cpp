@@ -175,6 +175,7 @@ bool limit_queues::admits_first(const std::string& reason, uint64_t hash, const 
 
 void limit_queues::offer(const seat& x) {
   end_reservation(x);
+  spend_surplus(x);
   auto& group = edit_group(x);
   group.offered.insert(group.offered.begin() + static_cast<ptrdiff_t>(offered_before(group, x.turn)), x.turn);
   count_offer(x, true);
@@ -502,6 +503,13 @@ void limit_queues::add_heads(const std::string& reason, std::set<head>& heads) {
     std::sort(groups.begin(), groups.end());
     if (end != groups.end() && context_.format >= arrival_format)
       spread_over_tenants(*queue, groups);
+    if (end != groups.end() && context_.format >= shared_offers_format) {
+      put_neediest_first(*queue, groups);
+      std::stable_partition(groups.begin(), groups.end(), [&](const auto& x) { // those with only surplus go last
+        const auto& group = queue->groups.at(x.second);
+        return has_room(reason, x.second, group, *group.first, false);
+      });
+    }
     for (auto i = groups.begin(); i != end; ++i)
       heads.emplace(static_cast<priority>(importance), i->first, reason, i->second);
   }
@@ -576,6 +584,7 @@ void limit_queues::settle(const hooks& to) {
     }
   }
   settling_ = false;
+  spent_surplus_.clear();
   for (const auto& reason : std::exchange(timed_, {})) {
     note_capacity(reason);
     set_timer(reason, to);

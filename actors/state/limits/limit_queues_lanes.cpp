@@ -259,7 +259,18 @@ size_t limit_queues::room_for_tenants(const std::string& reason, uint64_t group)
   const auto& queue = *queues_.find(reason);
   if (const auto sharing = queue.sharing.find(group); sharing == queue.sharing.end() || !sharing->second.is_mixed)
     return 0;
-  return standing_of(queue, group).narrow_until > context_.steady_now() ? max_offered_while_narrow : max_offered;
+  if (standing_of(queue, group).narrow_until <= context_.steady_now())
+    return max_offered;
+  const auto spent = spent_surplus_.find(reason);
+  return spent != spent_surplus_.end() && spent->second >= max_offered_while_narrow ? 0 : max_offered_while_narrow;
+}
+
+// Call it before the task is offered.
+void limit_queues::spend_surplus(const seat& x) {
+  if (!settling_ || context_.format < shared_offers_format || is_line_name(x.reason))
+    return;
+  const auto is_surplus = !has_room(x.reason, x.group, *find_group(x.reason, x.group), x.turn, false);
+  spent_surplus_[x.reason] += is_surplus ? 1 : max_offered_while_narrow;
 }
 
 void limit_queues::note_capacity(const std::string& reason) {
@@ -267,10 +278,10 @@ void limit_queues::note_capacity(const std::string& reason) {
   if (queue == nullptr)
     return;
   for (const auto& [hash, sharing] : queue->sharing) {
-    const auto& group = queue->groups.at(hash);
-    if (!sharing.is_mixed || group.is_serial())
+    const auto* group = sharing.is_mixed ? &queue->groups.at(hash) : nullptr;
+    if (group == nullptr || group->is_serial())
       continue;
-    const auto is_full = capacity_of(reason, group).free == 0;
+    const auto is_full = capacity_of(reason, *group).free == 0;
     if (is_full != (standing_of(*queue, hash).narrow_until == timestamp::max()))
       queues_.edit(reason).standings[hash].narrow_until =
         is_full ? timestamp::max() : context_.steady_now() + narrow_time;
@@ -339,6 +350,25 @@ void limit_queues::spread_over_tenants(const limit_queue& queue,
   }
   std::stable_sort(groups.begin(), groups.end(),
                    [&](const auto& x, const auto& y) { return std::pair{place_of[x.second]} < place_of[y.second]; });
+}
+
+// A tenant with few types must not wait until chance wakes one of them. So the groups go first whose first tenant has
+// missed the most rounds. They get only some of the places, because a group with one tenant never misses a round.
+void limit_queues::put_neediest_first(const limit_queue& queue, std::vector<std::pair<timestamp, uint64_t>>& groups) {
+  constexpr size_t places = max_woken_groups / 4;
+  std::vector<uint64_t> missed;
+  missed.reserve(groups.size());
+  for (const auto& [since, hash] : groups) {
+    const auto& group = queue.groups.at(hash);
+    const auto round = place_in_order(group.first->turn);
+    const auto is_next = group.offered.empty() || *group.first < group.offered.front();
+    missed.push_back(is_next && round != 0 && round < group.virtual_time ? group.virtual_time - round : 0);
+  }
+  for (ptrdiff_t place = 0; place < static_cast<ptrdiff_t>(std::min(places, groups.size())); ++place) {
+    const auto neediest = std::max_element(missed.begin() + place, missed.end()) - missed.begin();
+    std::rotate(missed.begin() + place, missed.begin() + neediest, missed.begin() + neediest + 1);
+    std::rotate(groups.begin() + place, groups.begin() + neediest, groups.begin() + neediest + 1);
+  }
 }
 
 } // namespace overwatch

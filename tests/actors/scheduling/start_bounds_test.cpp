@@ -63,8 +63,9 @@ protected:
   }
 
   // Counts the new starts, and ends the oldest attempt.
-  void step() {
-    advance(milliseconds{scheduling.waiting.ready.ageing_step} / 10);
+  void step() { step(milliseconds{scheduling.waiting.ready.ageing_step} / 10); }
+  void step(milliseconds after) {
+    advance(after);
     observe();
     if (running.empty())
       return;
@@ -349,6 +350,23 @@ TEST_F(StartBoundsTest, TenantWithManySizesHidesNoOtherUnderALimit) {
     step();
 }
 
+// Each further tenant has a size of its own or shares one, and the busy tenants have more sizes than the limit wakes.
+TEST_F(StartBoundsTest, TenantsWithManySizesHideNoneThatHasOnlyOne) {
+  constexpr size_t tenants = 10;
+  constexpr uint64_t sizes = 30;
+  begin(3);
+  for (size_t i = 0; i < tenants; ++i)
+    for (uint64_t size = 0; size < sizes; ++size)
+      add("a size", std::to_string(i), 1, SIZE_MAX - 1).spec.resources.memory_mb = size;
+  add("the tenant with a shared size", "shared", 3, 3 * (tenants + 2));
+  add("the tenant with its own size", "own", 3, 3 * (tenants + 2)).spec.resources.memory_mb = sizes;
+  for (auto& x : sources)
+    x.spec.concurrency = {"api", 2};
+  open(100);
+  for (size_t i = 0; i < 20 * tenants; ++i)
+    step(1ms);
+}
+
 // All tasks need the database, and the exports need an API as well. The newcomer has only exports.
 TEST_F(StartBoundsTest, OlderTasksOfOtherTenantsUnderOneLimitDoNotHoldUpATaskWithTwo) {
   for (const size_t tenants : {1, 20}) {
@@ -367,6 +385,35 @@ TEST_F(StartBoundsTest, OlderTasksOfOtherTenantsUnderOneLimitDoNotHoldUpATaskWit
     arrive(newcomer, 3);
     for (size_t i = 0; i < 3 * three_rounds; ++i)
       step();
+  }
+}
+
+// Hardly any time passes, so the limit's groups stay narrow. The sizes are its groups. Each offered task competes for a
+// slot with its tenant's plain tasks, except those of the newcomer.
+TEST_F(StartBoundsTest, TenantsThatWaitForSlotsHideNoOtherUnderALimitThatIsOftenFull) {
+  constexpr size_t tenants = 16;
+  constexpr size_t three_rounds = 3 * (tenants + 1);
+  for (const uint64_t sizes : {1, 10}) {
+    SCOPED_TRACE(std::to_string(sizes) + " sizes");
+    begin(3);
+    for (size_t i = 0; i < tenants; ++i) {
+      add("plain tasks", std::to_string(i), 3, SIZE_MAX - 1);
+      for (uint64_t size = 0; size < sizes; ++size) {
+        auto& spec = add("exports", std::to_string(i), 2, SIZE_MAX - 1).spec;
+        spec.concurrency = {"database", 2};
+        spec.resources.memory_mb = size;
+      }
+    }
+    auto& newcomer = add("the newcomer", "new", 3, three_rounds);
+    newcomer.spec.concurrency = {"database", 2};
+    open(3);
+    observe();
+    auto has_key = [](const assignment& x) { return !x.task.spec->concurrency.key.empty(); };
+    for (size_t i = 0; i < 4 * three_rounds; ++i) {
+      newcomer.is_blocked =
+        std::count_if(running.begin() + 1, running.end(), has_key) == 2; // once the oldest has ended
+      step(1ms);
+    }
   }
 }
 

@@ -542,7 +542,7 @@ TEST_P(SharedKeyTest, ATenantsShareDoesNotDependOnItsTypes) {
       x.spec.concurrency = database;
       x.duration = 50ms + 1ms * below(10);
     }
-    for (size_t i = 0; i < 2 * rounds; ++i)
+    for (size_t i = 0; i < std::max<size_t>(2 * rounds, type_count); ++i)
       arrive(sources[first + i % (sources.size() - first)], 1);
   }
   attach_workers();
@@ -563,7 +563,7 @@ TEST_P(SharedKeyTest, ATenantsShareDoesNotDependOnItsTypes) {
 
 INSTANTIATE_TEST_SUITE_P(TenantsTypesLimitAndConcurrency, SharedKeyTest,
                          testing::Values(std::array{10U, 10U, 4U, 0U}, std::array{15U, 3U, 8U, 10U},
-                                         std::array{10U, 20U, 4U, 5U}));
+                                         std::array{10U, 20U, 4U, 5U}, std::array{2U, 100U, 4U, 0U}));
 
 // Each found a fault under a limit: a task lost its slot to a lower priority or to a start that was then refused,
 // offered tasks expired before their turn, a turn went to the holder of a lock or was lost between two limits, a task
