@@ -1,50 +1,90 @@
 #include "actors/scheduling/blocking_classes.hpp"
 
+#include "actors/state/documents/awaited_class_setting.hpp"
+#include "actors/state/documents/drain_setting.hpp"
+
 #include <algorithm>
 #include <utility>
 
 namespace overwatch {
 
-void blocking_classes::expect(const role_report& x, time_point now) {
-  inherited_types_ = {x.task_types.begin(), x.task_types.end()};
-  inherited_until_ = now + patience_;
-  for (const auto& one : x.blocking_classes)
+// A new leader knows which pools exist only after `adopt_timeout_`, so no recorded deadline ends before that.
+void blocking_classes::expect(const role_report& x, time_point now, timestamp wall_time) {
+  for (const auto& task_type : x.task_types)
+    type_deadlines_[task_type] = now + patience();
+  for (const auto& [key, value] : x.settings)
+    if (const auto id = awaited_class(key)) {
+      const auto left = std::chrono::ceil<milliseconds>(timestamp{milliseconds{std::stoll(value)}} - wall_time);
+      recorded_[*id] = now + std::clamp(left, adopt_timeout_, patience());
+      unrecorded_.insert(*id);
+    }
+  for (const auto& one : x.blocking_classes) {
     add(one);
+    if (const auto recorded = recorded_.find(one.id); recorded != recorded_.end())
+      classes_[one.id].deadline = recorded->second;
+    else if (one.steps_aside)
+      classes_[one.id].deadline = now;
+  }
 }
 
 void blocking_classes::add(const blocking_class& x) {
-  const auto [own, is_new] = classes_.try_emplace(x.id);
-  auto& sample = own->second.sample;
-  sample.task_type = x.task_type;
-  sample.subsystem = x.subsystem;
-  sample.placement = x.placement;
-  sample.required_gates = x.required_gates;
-  sample.resources.memory_mb = x.memory_mb;
-  own->second.steps_aside = x.steps_aside;
-  if (is_new && !x.steps_aside && inherited_types_.count(x.task_type) > 0)
-    own->second.awaited_until = inherited_until_;
+  auto& own = classes_[x.id];
+  own.sample.task_type = x.task_type;
+  own.sample.subsystem = x.subsystem;
+  own.sample.placement = x.placement;
+  own.sample.required_gates = x.required_gates;
+  own.sample.resources.memory_mb = x.memory_mb;
+  own.steps_aside = x.steps_aside;
   undecided_.insert(x.id);
 }
 
-void blocking_classes::follow(const applied_entry& x) {
-  for (const auto& one : x.blocking_classes)
-    if (one.groups > 0)
+void blocking_classes::follow(const applied_entry& x, time_point now) {
+  for (const auto& one : x.blocking_classes) {
+    if (one.groups > 0) {
       add(one);
+      continue;
+    }
+    classes_.erase(one.id);
+    if (recorded_.count(one.id) > 0)
+      unrecorded_.insert(one.id);
     else
-      classes_.erase(one.id);
+      unrecorded_.erase(one.id);
+  }
+  for (const auto& [key, value] : x.settings)
+    if (const auto node = drained_node(key); node && !value.empty())
+      for (const auto& [who, pool] : nodes_.pools())
+        if (pool->host->name == *node)
+          await_types_of(*pool, now);
   auto is_gate = [](const document_change& y) { return y.kind == document_kind::gate; };
   has_new_gates_ = has_new_gates_ || std::any_of(x.documents.begin(), x.documents.end(), is_gate);
 }
 
+void blocking_classes::note_departure(const fleet::pool& x, time_point now) {
+  if (!x.host->work.draining) // otherwise the drain was its departure
+    await_types_of(x, now);
+}
+
+void blocking_classes::await_types_of(const fleet::pool& x, time_point now) {
+  if (!x.task_type.empty())
+    type_deadlines_[x.task_type] = now + patience();
+  for (const auto& task_type : x.edge.task_types)
+    type_deadlines_[task_type] = now + patience();
+}
+
 bool blocking_classes::cannot_run(uint64_t id, known_class& x, time_point now) {
   const auto& task_type = x.sample.task_type;
-  if (std::exchange(x.has_pool, nodes_.has_pool_for(task_type, ready_key_of(x.sample, {}))) && !x.has_pool)
-    x.awaited_until = now + patience_;
-  if (nodes_.is_paused(task_type) || running_.finds_closed_gate(x.sample))
-    return true;
-  if (!x.has_pool && now < x.awaited_until)
-    awaited_.emplace(x.awaited_until, id);
-  return !x.has_pool && now >= x.awaited_until;
+  if (nodes_.has_pool_for(task_type, ready_key_of(x.sample, {}))) {
+    x.deadline.reset();
+  } else if (!x.deadline) {
+    const auto of_type = type_deadlines_.find(task_type);
+    x.deadline = of_type != type_deadlines_.end() ? of_type->second : now;
+  }
+  const auto is_awaited = x.deadline && now < *x.deadline;
+  if (is_awaited)
+    awaited_.emplace(*x.deadline, id);
+  if (is_awaited || recorded_.count(id) > 0)
+    unrecorded_.insert(id);
+  return (x.deadline && !is_awaited) || nodes_.is_paused(task_type) || running_.finds_closed_gate(x.sample);
 }
 
 void blocking_classes::add_to(command_batch& entry, time_point now) {
@@ -59,6 +99,21 @@ void blocking_classes::add_to(command_batch& entry, time_point now) {
       if (const auto is_aside = cannot_run(id, own->second, now);
           std::exchange(own->second.steps_aside, is_aside) != is_aside)
         entry.commands.emplace_back(step_aside_command{id, is_aside});
+}
+
+// A deadline that has passed needs no setting, because the class has stepped aside in the same entry.
+void blocking_classes::record_deadlines(command_batch& entry, time_point now, timestamp wall_time) {
+  for (const auto id : std::exchange(unrecorded_, {})) {
+    const auto own = classes_.find(id);
+    const auto deadline = own != classes_.end() ? own->second.deadline.value_or(now) : now;
+    if (deadline <= now) {
+      if (recorded_.erase(id) > 0)
+        entry.commands.emplace_back(setting_command{awaited_class_setting(id), {}});
+    } else if (std::exchange(recorded_[id], deadline) != deadline) {
+      const auto end = std::chrono::ceil<milliseconds>(wall_time.time_since_epoch() + (deadline - now));
+      entry.commands.emplace_back(setting_command{awaited_class_setting(id), std::to_string(end.count())});
+    }
+  }
 }
 
 std::optional<blocking_classes::time_point> blocking_classes::next_time() const {

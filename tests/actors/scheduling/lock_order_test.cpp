@@ -1,5 +1,7 @@
 // Tasks that share a lock start in arrival order, and step aside only while they cannot run at all.
 
+#include "actors/state/documents/awaited_class_setting.hpp"
+#include "actors/state/documents/drain_setting.hpp"
 #include "actors/state/tasks/ready_index.hpp"
 #include "messages/settlement.hpp"
 #include "tests/actors/scheduling/control_node.hpp"
@@ -52,6 +54,36 @@ protected:
     const auto running = take_assigned(pool);
     EXPECT_EQ(running.size(), 2U);
     return running.at(0);
+  }
+
+  void lose(const pool_actor& pool) {
+    caf::anon_send_exit(pool, caf::exit_reason::remote_link_unreachable);
+    settle();
+  }
+
+  // The type `other` has the worker that comes and goes.
+  void submit_update_and_delete() {
+    submit("update", with_lock("other"));
+    submit("delete", with_lock("noop"));
+  }
+
+  void restart_node(milliseconds downtime = 0ms) {
+    crash(memory_store::survival::all);
+    advance(downtime);
+    start();
+  }
+
+  void expect_delete_to_pass_after(milliseconds duration, const pool_actor& pool) {
+    wait(duration - 1s);
+    EXPECT_THAT(run_all(pool), IsEmpty());
+    wait(2s);
+    EXPECT_THAT(run_all(pool), ElementsAre("delete"));
+  }
+
+  size_t count_recorded_deadlines() {
+    const auto all = ask<scheduler_status>(links.scheduler, scheduler_status_request{}).settings;
+    return static_cast<size_t>(
+      std::count_if(all.begin(), all.end(), [](const auto& x) { return awaited_class(x.first).has_value(); }));
   }
 
   task_id update;
@@ -144,9 +176,8 @@ TEST_F(LockOrderTest, TasksStepAsideOnceTheirWorkerHasStayedAway) {
       x.task_type = task_type;
       x.resources.exclusive = {std::to_string(n)};
     });
-  caf::anon_send_exit(leaving, caf::exit_reason::remote_link_unreachable);
-  settle();
-  wait(scheduling.adopt_timeout - 1s);
+  lose(leaving);
+  wait(29s);
   EXPECT_THAT(take_assigned(pool), IsEmpty());
   wait(2s);
   EXPECT_EQ(take_assigned(pool).size(), locks);
@@ -154,15 +185,122 @@ TEST_F(LockOrderTest, TasksStepAsideOnceTheirWorkerHasStayedAway) {
 
 TEST_F(LockOrderTest, WorkersThatReturnOneByOneAfterARestartKeepTheOrder) {
   offer("other", 0);
-  submit("update", with_lock("other"));
-  submit("delete", with_lock("noop"));
-  crash(memory_store::survival::all);
-  start();
+  submit_update_and_delete();
+  restart_node(1h);
   const auto pool = offer("noop", 1);
-  wait(2s);
+  wait(29s);
   EXPECT_THAT(run_all(pool), IsEmpty());
   EXPECT_THAT(run_all(offer("other", 1)), ElementsAre("update"));
   EXPECT_THAT(run_all(pool), ElementsAre("delete"));
+}
+
+TEST_F(LockOrderTest, TasksThatArriveDuringADeployKeepTheirOrder) {
+  const auto pool = offer("noop", 1);
+  lose(offer("other", 1));
+  submit_update_and_delete();
+  wait(29s);
+  EXPECT_THAT(run_all(pool), IsEmpty());
+  EXPECT_EQ(count_recorded_deadlines(), 1U);
+  EXPECT_EQ(ask<settings_reply>(gateway_handle, settings_request{}).values.size(), gateway_settings.settings.size());
+  EXPECT_THAT(run_all(offer("other", 1)), ElementsAre("update"));
+  EXPECT_THAT(run_all(pool), ElementsAre("delete"));
+  EXPECT_EQ(count_recorded_deadlines(), 0U);
+}
+
+TEST_F(LockOrderTest, TaskThatArrivesWithoutAWorkerCountsFromTheDeparture) {
+  const auto pool = offer("noop", 1);
+  lose(offer("other", 1));
+  wait(20s);
+  submit_update_and_delete();
+  expect_delete_to_pass_after(10s, pool);
+  EXPECT_EQ(count_recorded_deadlines(), 0U);
+}
+
+TEST_F(LockOrderTest, TaskThatArrivesWithoutAWorkerCountsFromTheDrain) {
+  const auto pool = offer("noop", 1);
+  const auto drained = offer("other", 1, "there");
+  propose(setting_command{drain_setting("there"), "0"});
+  wait(10s);
+  lose(drained);
+  submit_update_and_delete();
+  expect_delete_to_pass_after(20s, pool);
+}
+
+TEST_F(LockOrderTest, TaskOfAnInheritedTypeCountsFromTheElection) {
+  submit("earlier", [](task_spec& x) { x.task_type = "other"; });
+  restart_node();
+  const auto pool = offer("noop", 1);
+  wait(10s);
+  submit_update_and_delete();
+  expect_delete_to_pass_after(20s, pool);
+}
+
+TEST_F(LockOrderTest, TaskOfATypeThatHasHadNoWorkerStepsAsideAtOnce) {
+  lose(offer("noop", 1));
+  const auto pool = offer("noop", 1);
+  submit_update_and_delete();
+  EXPECT_THAT(run_all(pool), ElementsAre("delete"));
+}
+
+TEST_F(LockOrderTest, LongerAdoptTimeoutIsTheTimeForAWorkerToReturn) {
+  scheduling.adopt_timeout = 50s;
+  restart_node();
+  const auto pool = offer("noop", 1);
+  lose(offer("other", 1));
+  submit_update_and_delete();
+  expect_delete_to_pass_after(50s, pool);
+}
+
+TEST_F(LockOrderTest, WorkersThatDoNotFitNeitherExtendTheTimeNorBringATaskBack) {
+  const auto pool = offer("noop", 1);
+  lose(offer("other", 1, "there"));
+  submit("update", with_lock("other", [](task_spec& x) { x.placement.node = "there"; }));
+  submit("delete", with_lock("noop"));
+  wait(20s);
+  lose(offer("other", 1));
+  expect_delete_to_pass_after(10s, pool);
+  lose(offer("other", 1));
+  submit("close", with_lock("noop"));
+  EXPECT_THAT(run_all(pool), ElementsAre("close"));
+}
+
+TEST_F(LockOrderTest, ElectionsNeitherExtendTheTimeNorBringATaskBack) {
+  lose(offer("other", 1));
+  submit_update_and_delete();
+  for (int i = 0; i < 2; ++i) {
+    wait(10s);
+    restart_node();
+  }
+  expect_delete_to_pass_after(10s, offer("noop", 1));
+  restart_node();
+  submit("close", with_lock("noop"));
+  EXPECT_THAT(run_all(offer("noop", 1)), ElementsAre("close"));
+}
+
+TEST_F(LockOrderTest, NewLeaderWaitsForThePoolsToReportIfTheTimeEndedWithoutALeader) {
+  lose(offer("other", 1));
+  submit_update_and_delete();
+  restart_node(1h);
+  expect_delete_to_pass_after(scheduling.adopt_timeout, offer("noop", 1));
+}
+
+TEST_F(LockOrderTest, WorkerThatLeavesAStoppingNodeHasTheWholeTimeAfterItsRestart) {
+  const auto leaving = offer("other", 0);
+  submit_update_and_delete();
+  caf::anon_send(links.scheduler, caf::leave_atom::value);
+  settle();
+  lose(leaving);
+  restart_node(1h);
+  expect_delete_to_pass_after(30s, offer("noop", 1));
+}
+
+TEST_F(LockOrderTest, CancelledTaskLeavesNoDeadlineBehind) {
+  lose(offer("other", 1));
+  const auto first = submit("update", with_lock("other"));
+  submit("delete", with_lock("noop"));
+  ASSERT_EQ(count_recorded_deadlines(), 1U);
+  propose(cancel_command{first.id, "not needed"});
+  EXPECT_EQ(count_recorded_deadlines(), 0U);
 }
 
 TEST_F(LockOrderTest, WhyNamesTheHolderWhetherItRunsOrKeepsTheLock) {

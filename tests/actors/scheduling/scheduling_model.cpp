@@ -121,15 +121,20 @@ std::string scheduling_model::in_front_of(const task& x, bool in_doubt) const {
     auto names = rate_keys(y.spec);
     auto is_paused = [&](const std::string& name) { return changed.count(name) > 0 && changed.at(name).paused; };
     const auto keys = modelled_keys(y.spec);
-    auto has_worker = [&](const auto& entry) {
-      auto idle = entry.second;
+    const auto margin = milliseconds{in_doubt ? -100 : 100};
+    auto fits_if_idle = [&](worker idle) {
       idle.running.clear();
       idle.reserved_for.reset();
       return fits(y, idle);
     };
+    auto has_worker = [&](const auto& entry) { return fits_if_idle(entry.second); };
+    auto is_awaited = [&](const departure& gone) {
+      const auto is_known = elected < gone.time || y.spec.created_at < gone.time; // or the leader has not seen its type
+      return now + margin < gone.time + patience &&
+             (in_doubt ? gone.who.task_type == y.spec.task_type : is_known && fits_if_idle(gone.who));
+    };
     auto has_held_a_lock_for_long = [&](const auto& entry) {
       const auto& [spec, state, moved] = entry.second;
-      const auto margin = milliseconds{in_doubt ? -100 : 100};
       if (state.status != task_status::running ||
           now + margin < state.started_at.value_or(now) + long_lock_hold_of(spec))
         return false;
@@ -143,7 +148,9 @@ std::string scheduling_model::in_front_of(const task& x, bool in_doubt) const {
            paused_tenants.count(y.spec.fairness_key) == 0 &&
            std::none_of(keys.begin(), keys.end(), [&](const auto& key) { return is_paused(key.first); }) &&
            std::none_of(names.begin(), names.end(), [&](const auto& key) { return is_paused("rate:" + key); }) &&
-           (std::any_of(workers.begin(), workers.end(), has_worker) || (in_doubt && now <= workers_awaited_until));
+           (std::any_of(workers.begin(), workers.end(), has_worker) ||
+            std::any_of(departures.begin(), departures.end(), is_awaited) ||
+            (in_doubt && now + margin < elected + patience));
   };
   for (const auto& key : modelled_keys(x.spec))
     for (const auto& [id, other] : tasks)

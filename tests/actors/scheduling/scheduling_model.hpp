@@ -30,6 +30,14 @@ struct scheduling_model {
     std::set<task_id> running;
   };
 
+  struct departure {
+    worker who;
+    timestamp time;
+  };
+
+  /// For so long after a departure or an election, a task without a worker can keep its position at its locks.
+  static constexpr milliseconds patience{30'000};
+
   struct changed_limit {
     uint32_t limit = 0; ///< of a concurrency key; 0: the tasks' own
     bool paused = false;
@@ -41,7 +49,7 @@ struct scheduling_model {
   std::string obstacle(const task& x, milliseconds margin) const;
 
   /// The name of an older task that is in front of this one at a lock; empty if there is none. With `in_doubt`, one
-  /// also counts while a new leader waits for its worker.
+  /// without a worker also counts after an election, or after any worker of its type has left.
   std::string in_front_of(const task& x, bool in_doubt) const;
 
   /// Whether the worker may run the task, and has room for it.
@@ -60,7 +68,8 @@ struct scheduling_model {
   double risen_priority(const task& x) const;
 
   timestamp now;
-  timestamp workers_awaited_until; ///< by a new leader
+  timestamp elected; ///< of the last restart
+  std::vector<departure> departures;
   milliseconds ageing_step{0};
   std::map<task_id, task> tasks;
   std::map<std::string, worker> workers; ///< by node

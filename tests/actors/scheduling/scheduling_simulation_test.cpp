@@ -2,6 +2,7 @@
 // OVERWATCH_SCHEDULING_SEEDS=FIRST-LAST runs other seeds.
 
 #include "actors/state/values/constraint_class.hpp"
+#include "actors/state/values/shared_limit.hpp"
 #include "actors/state/values/wait_reason.hpp"
 #include "messages/lock_order.hpp"
 #include "messages/task_rank.hpp"
@@ -312,6 +313,7 @@ protected:
     for (auto& [name, other] : model.workers) // its reservation moves to one of them, perhaps only for a moment
       if (!other.reserved_for)
         other.reserved_for = model.workers.at(node).reserved_for;
+    model.departures.push_back({model.workers.at(node), time()});
     model.workers.erase(node);
     settle();
     observe();
@@ -327,7 +329,7 @@ protected:
     for (auto& [node, worker] : played)
       worker.pool = nullptr;
     is_recovering = true;
-    model.workers_awaited_until = time() + scheduling.adopt_timeout + 100ms;
+    model.elected = time();
     for (const auto& [node, worker] : model.workers)
       connect(worker);
   }
@@ -421,6 +423,13 @@ protected:
       end_attempt();
       wait(step % 4 == 0 ? 695ms : 0ms);
       wait(5ms); // as after an action: the log's time can be slightly ahead, and so can a timer that is due at once
+      EXPECT_EQ(model.stalled(), "");
+    }
+    auto has_queued_lock = [](const auto& x) {
+      return x.second.state.status == task_status::queued && !locks_of(x.second.spec).empty();
+    };
+    if (std::any_of(model.tasks.begin(), model.tasks.end(), has_queued_lock)) {
+      wait(scheduling_model::patience + 255ms); // no task waits for a worker to return after that
       EXPECT_EQ(model.stalled(), "");
     }
     propose_request all;
@@ -567,8 +576,8 @@ protected:
   void check_lock_order(const scheduling_model& before, const model_task& task) {
     auto both = model;
     for (auto& [id, other] : both.tasks)
-      if (before.tasks.at(id).state.status != task_status::queued ||
-          before.paused_tenants.count(other.spec.fairness_key) > 0)
+      if (other.state.status == task_status::queued && (before.tasks.at(id).state.status != task_status::queued ||
+                                                        before.paused_tenants.count(other.spec.fairness_key) > 0))
         other.state.status = task_status::pending;
     EXPECT_EQ(has_earlier_format ? "" : both.in_front_of(task, false), "")
       << "task " << task.spec.name << " has passed it under a lock";
