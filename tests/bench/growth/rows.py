@@ -6,6 +6,7 @@ import threading
 import time
 import uuid
 from abc import ABC, abstractmethod
+from collections import Counter
 from concurrent.futures import Future, ThreadPoolExecutor
 from contextlib import suppress
 from itertools import pairwise
@@ -211,6 +212,52 @@ class ServedTypes(Types):
         self.run_tasks({"type-0": 1})
 
 
+class LimitedTypes(Row):
+    """Each item is a task type under a full limit. 50 tenants may run five tasks each and twenty overall, and have a
+    backlog of all types. The measured task is the one that starts when a worker with free slots finishes another."""
+
+    usual, sample = 10, 10
+    linear = ("restart", "memory")
+    TENANTS, LIMIT, SLOTS = 50, 20, 20
+
+    def __init__(self, node: MeasuredNode) -> None:
+        super().__init__(node)
+        self.types: list[str] = []
+        self.worker = ""
+        self.running: list[dict[str, str]] = []
+
+    def fields(self, task_type: str, tenant: str) -> Fields:
+        limits = [{"key": tenant, "limit": 5}, {"key": "exports", "limit": self.LIMIT}]
+        return {"task_type": task_type, "fairness_key": tenant, "concurrency": limits}
+
+    def add(self, numbers: range) -> None:
+        types = [f"type-{n}" for n in numbers]
+        for task_type in types:
+            self.node.send("PUT", f"task-types/{task_type}", {})
+        tasks = [self.fields(task_type, f"tenant-{k}") for task_type in types for k in range(self.TENANTS)] * 2
+        self.node.submit(random.Random(1).sample(tasks, len(tasks)))
+        self.types = self.types or types
+
+    def remove(self, numbers: range) -> None:
+        for number in numbers:
+            self.node.send("POST", "tasks/bulk", {"action": "cancel", "filter": {"task_type": f"type-{number}"}})
+
+    def run_task(self) -> None:
+        if not self.worker:
+            worker = {"name": "all", "types": dict.fromkeys(self.types, self.SLOTS), "lease": "10m"}
+            self.worker = self.node.send("POST", "workers", worker)["id"]
+        outcomes = [{"id": attempt["id"], "token": attempt["token"]} for attempt in self.running[:1]]
+        del self.running[:1]
+        while len(self.running) < self.LIMIT:
+            busy = Counter(attempt["task_type"] for attempt in self.running)
+            claim = {task_type: self.SLOTS - busy[task_type] for task_type in self.types}
+            request = {"worker": self.worker, "finish": outcomes, "claim": claim, "wait": 30}
+            attempts = self.node.send("POST", "workers/sync", request)["attempts"]
+            assert attempts, "the limit has room, but no task starts"
+            self.running += attempts
+            outcomes = []
+
+
 class Workers(Row):
     """Each item is a worker of 100 types that keeps a claim waiting, also across restarts of the node."""
 
@@ -347,6 +394,7 @@ ROWS: dict[str, type[Row]] = {
     "workers": Workers,
     "types": Types,
     "served-types": ServedTypes,
+    "limited-types": LimitedTypes,
     "tenant-backlog": TenantBacklog,
     "tenants": Tenants,
     "shared-keys": SharedKeys,
