@@ -3,6 +3,7 @@
 #include "actors/front/gateway_requests.hpp"
 #include "actors/seams/notification.hpp"
 #include "actors/state/documents/access_setting.hpp"
+#include "actors/state/documents/awaited_class_setting.hpp"
 #include "actors/state/documents/cancel_setting.hpp"
 #include "actors/state/documents/declared_types.hpp"
 #include "actors/state/values/format.hpp"
@@ -115,7 +116,7 @@ settings_reply setting_answers::in_force(const scheduler_status& status) const {
   for (const auto& [key, value] : status.settings)
     if (key != "dispatch" && key != cancel_running_setting && key != format_setting && key != access_setting &&
         !gate_of_setting(key) && !removed_edge(key) && !tenant_of_setting(key) && !is_rename_setting(key) &&
-        !restoring_node(key))
+        !restoring_node(key) && !awaited_class(key))
       reply.values[key] = value;
   return reply;
 }

@@ -119,7 +119,7 @@ void scheduler_state::take_role(const role_report& x, replica_actor replica) {
   for (const auto& task : x.later_undos)
     lead_->undone.resume(task);
   use_clock(x.clock);
-  lead_->blockers.expect(x, self_->clock().now());
+  lead_->blockers.expect(x, self_->clock().now(), options_.clock());
   if (x.has_work_left)
     lead_->entries.add(continue_command{});
   if (settings_.count(std::string{only_server_setting}) > 0)
@@ -461,7 +461,10 @@ void scheduler_state::send_gathered() {
     return;
   lead_->starts.use_format(format_);
   auto add_starts = [this](command_batch& entry) {
-    lead_->blockers.add_to(entry, self_->clock().now());
+    const auto now = self_->clock().now();
+    lead_->blockers.add_to(entry, now);
+    if (format_ >= shared_offers_format && !leaving_) // workers leave a node that stops, and return when it does
+      lead_->blockers.record_deadlines(entry, now, options_.clock());
     if (!lead_->times.moving())
       lead_->starts.add_to(entry, 2 * options_.entries.max_commands, options_.clock(), still());
   };
@@ -509,7 +512,7 @@ void scheduler_state::applied(const applied_entry& entry) {
     if (document.kind == document_kind::node)
       use_node_document(document.name, document.value.get());
   lead_->waiting.follow(entry);
-  lead_->blockers.follow(entry);
+  lead_->blockers.follow(entry, self_->clock().now());
   settle_commands(entry);
   if (entry.has_work_left && lead_->entries.empty())
     lead_->entries.add(continue_command{});
@@ -899,6 +902,7 @@ void scheduler_state::remove_pool(const fleet::address& who) {
     return;
   pool->host->work.left_at = self_->clock().now();
   lead_->demands.forget(*pool);
+  lead_->blockers.note_departure(*pool, self_->clock().now());
   end_attempts(lead_->running.remove(*pool, self_->clock().now()));
 }
 
