@@ -304,7 +304,6 @@ std::vector<task_row> make_task_rows() {
     internal("was_interrupted", 139),
     internal("strict_retry", 160),
     internal("strict_parent", 161, carried),
-    internal("retried_run", 170),
     internal("retried_run", 180),
   };
 }
