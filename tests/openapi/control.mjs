@@ -12,7 +12,8 @@ export function controlChecks({ api, call, create, ended }) {
 
   // Returns a workflow whose first task owes its compensation, because the compensating task was cancelled.
   async function oweCompensation() {
-    const write = { name: "write", task_type: "noop", compensation: { task_type: "without_a_worker" } };
+    const compensation = { task_type: "noop", required_gates: ["consent"], on_closed_gate: "wait" };
+    const write = { name: "write", task_type: "noop", compensation };
     const tasks = [write, { name: "later", task_type: "noop", scheduled_at: "+1h" }];
     let workflow = (await call("POST", root + "/workflows", { content: { name: "owes", tasks } })).value;
     let task = await ended(workflow.tasks[0].id);

@@ -10,6 +10,10 @@ EVENTS = ("release", "pipeline", "approve", "fail", "cancel", "upload", "plain d
 WHOLE_SCOPE = "the whole scope was restored"
 
 
+def message_of(task: Json) -> str:
+    return task["rollback_message"] or ""
+
+
 class Site:
     """The directory `site` of one machine, and what must survive in it."""
 
@@ -37,7 +41,7 @@ class Site:
         def if_quiet() -> list[dict[str, Json]]:
             before = self.tasks()
             time.sleep(0.3)
-            is_busy = any(x["rollback"] == "running" or "reconnect" in x["rollback_message"] for x in before.values())
+            is_busy = any(x["rollback"] == "running" or "reconnect" in message_of(x) for x in before.values())
             return [] if is_busy or before != self.tasks() else [before]
 
         return eventually(if_quiet)[0]
@@ -45,7 +49,7 @@ class Site:
     def check(self, rejected: set[str]) -> None:
         tasks = self.wait_for_undos()
         context = f"on {self.node}: { {v: (x['rollback'], x['rollback_message']) for v, x in tasks.items()} }"
-        whole = {version for version, x in tasks.items() if WHOLE_SCOPE in x["rollback_message"]}
+        whole = {version for version, x in tasks.items() if WHOLE_SCOPE in message_of(x)}
         if whole - self.whole_restores:
             eventually(self.cluster.has_alert)
             self.whole_restores, self.by_others = whole, {}

@@ -322,7 +322,7 @@ class UndoTest(unittest.TestCase):
 
     def test_the_undos_behind_an_overdue_compensation_are_owed(self) -> None:
         cluster = self.cluster
-        register = cluster.command("true", compensation={"task_type": "without_a_worker"})
+        register = cluster.command("true", compensation={"task_type": "custom"})
         workflow, tasks = cluster.submit_chain(deploy=self.deploy("s1", "new"), register=register, promote=APPROVAL)
         self.assert_completes(tasks["register"])
         self.reject(tasks)

@@ -124,7 +124,9 @@ std::vector<command> one_of_each() {
         command{overdue_undo_command{{1, 2}, "away"}},
         command{give_up_undo_request{{1, 2}, "ann", "replaced"}},
         command{step_aside_command{7, true}},
-        command{continue_command{}}})
+        command{continue_command{}},
+        command{defer_undo_command{{1, 2}, "van", true, "away"}},
+        command{undo_verdict_command{{1, 2}, {undo_outcome::superseded, "rewritten", {{3, 4}}}}}})
     commands.push_back(std::move(x));
   return commands;
 }

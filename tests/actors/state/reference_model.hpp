@@ -110,6 +110,8 @@ private:
   bool run(const continue_command&) { return true; }
   bool run(const overdue_undo_command&) { return false; } // scenarios/undo.py
   bool run(const give_up_undo_request&) { return false; } // likewise
+  bool run(const defer_undo_command&) { return false; }   // later_undos_test.cpp
+  bool run(const undo_verdict_command&) { return false; } // likewise
   bool run(const run_now_request&) { return false; }      // incident_actions_test.cpp
   bool run(const change_limit_request&) { return true; }  // scheduling_simulation_test.cpp
 

@@ -180,7 +180,7 @@ TEST_F(StepCommandsTest, FailureAfterAStepWithAnUndoAddsARollbackTask) {
 TEST_F(TaskRetriesTest, OriginalLinksToOneRetryAndRecordsItsOutcome) {
   workflow_table workflows{context, tasks};
   step_commands undos{context, tasks, dependencies, steps, lifecycle};
-  task_retries retries{context, tasks, unique_keys, dependencies, workflows, undos};
+  task_retries retries{context, tasks, unique_keys, dependencies, workflows, undos, documents};
   auto& original = start(1);
   EXPECT_EQ(retries.run(retry_command{id_of(1), id_of(2)}, out).error.code, ec::conflict);
   lifecycle.fail(original, violation::exception, "broken", out);
