@@ -96,8 +96,8 @@ class ReleasesTest(unittest.TestCase):
                 self.release_during_outage(*outage)
                 self.check()
             print("other writers share the site", flush=True)
-            for undo in self.cluster.get("undos")["undos"]:
-                self.cluster.call("POST", f"tasks/{undo['task']}/rollback/give-up", {})
+            for task in (task for release in self.releases for task in release.changes().values() if owed(task)):
+                self.cluster.call("POST", f"tasks/{task['id']}/rollback/give-up", {})
             SharedSites(self.cluster, self.random).play(24)
         except Exception:
             self.cluster.print_logs()

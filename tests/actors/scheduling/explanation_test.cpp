@@ -15,7 +15,7 @@ protected:
   static captured_files::links no_nodes() {
     captured_files::links x;
     x.is_there = [](const std::string&) { return false; };
-    x.count_holds = [](const std::string&, int) {};
+    x.hold = [](const std::string&, const task_id&, bool) {};
     return x;
   }
 
@@ -130,7 +130,7 @@ TEST_F(ExplanationTest, RunningTaskMayWaitForItsNode) {
   auto gone = nodes.remove(pool.who);
   running.remove(*gone, clock);
   EXPECT_EQ(why(task).kind, wait_kind::node);
-  files.restore({1, 1}, {"far"}, [](captured_files::result, const std::string&) {});
+  files.restore({1, 1}, {"far"}, [](captured_files::result, const std::string&, const auto&) {});
   clock += 20s;
   auto reply = why(task);
   EXPECT_EQ(reply.data["node"], "far");
