@@ -277,9 +277,10 @@ bool schedule_book::await_retry(entry& x, schedule_record& record, timestamp now
   const auto& definition = record.definition;
   if (!begun_retry_ || definition.overlap == overlap_policy::allow || runs_on_each_node(definition))
     return false;
-  const auto retry = begun_retry_(x.name, now);
+  auto retry = begun_retry_(x.name, now);
   if (!retry)
     return false;
+  retry->by_hand = true; // so it is no overrun before it holds up a second run
   if (slot_of(record, retry->task) == nullptr)
     note_slot(record, *retry);
   record.last_task = retry->task;
@@ -337,6 +338,8 @@ schedule_change schedule_book::take(entry& x, timestamp now) {
     record.handled = slot;
     if (!is_here(slot))
       continue;
+    if (auto* last = unfinished && !fans_out ? slot_of(record, record.last_task) : nullptr)
+      last->by_hand = false;
     unfinished = unfinished || await_retry(x, record, now);
     auto waits = definition.overlap == overlap_policy::queue && (unfinished || !record.queued.empty());
     if (definition.missed == missed_policy::skip && now - slot > slot_tolerance) {

@@ -183,8 +183,7 @@ private:
       if (x.kind == change_kind::created && GetParam() == schedule_home::server) {
         started({x.spec, nullptr});
       } else if (x.kind == change_kind::ended) {
-        keeper_->task_ended(x.spec->id);
-        keeper_->run_ended("sweep", x.spec->id);
+        keeper_->task_changed(x, control_partition);
       }
     for (const auto& x : entry.documents) {
       keeper_->applied(x);

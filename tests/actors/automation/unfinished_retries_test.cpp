@@ -292,7 +292,7 @@ TEST_P(RunRetriesTest, ARetryThatEndsWhileTheLeaderListsItHoldsUpNothing) {
   EXPECT_FALSE(next_slot().is_nil());
 }
 
-TEST_P(RunRetriesTest, ARetryThatHoldsUpARunRaisesTheAlertUntilItOrItsRetryCompletes) {
+TEST_P(RunRetriesTest, ARetryThatHoldsUpRunsRaisesTheAlertUntilItOrItsRetryCompletes) {
   put(overlap_policy::skip);
   const auto old_failure = failed(next_slot());
   complete_on_b();
@@ -301,6 +301,9 @@ TEST_P(RunRetriesTest, ARetryThatHoldsUpARunRaisesTheAlertUntilItOrItsRetryCompl
   const auto again = retry(old_failure);
   EXPECT_FALSE(has_alert());
   EXPECT_EQ(next_slot("b").is_nil(), !GetParam()) << "another node is not held up";
+  complete_on_b();
+  EXPECT_EQ(has_alert(), GetParam()) << "a row of short retries is no overrun";
+  next_slot("b");
   complete_on_b();
   EXPECT_TRUE(has_alert());
   failed(again);
