@@ -13,7 +13,7 @@ namespace overwatch::test {
 
 /// The parameter is the level of a compressed file. RocksDB itself compresses neither of the two: 0.6.0 left such files
 /// in level 5, and a Raft snapshot leaves them in level 0.
-class ReclaimTest : public testing::TestWithParam<int> {
+class CompressedReclaimTest : public testing::TestWithParam<int> {
 protected:
   static constexpr int tasks = 400;
 
@@ -50,7 +50,7 @@ protected:
   std::unique_ptr<rocks_store> store = open_small(directory.inside("data"));
 };
 
-TEST_P(ReclaimTest, ACompressedFileShrinksWhenItIsRewritten) {
+TEST_P(CompressedReclaimTest, ACompressedFileShrinksWhenItIsRewritten) {
   ASSERT_TRUE(db().SetOptions(state(), {{"disable_auto_compactions", "true"}}).ok());
   store_compressed('a', 6);
   store_compressed('b', GetParam());
@@ -68,6 +68,6 @@ TEST_P(ReclaimTest, ACompressedFileShrinksWhenItIsRewritten) {
     ASSERT_EQ(store->get(key_space::state, key_of('b', i)), i % 2 == 0 ? std::nullopt : std::optional{payload_of(i)});
 }
 
-INSTANTIATE_TEST_SUITE_P(Levels, ReclaimTest, testing::Values(0, 5));
+INSTANTIATE_TEST_SUITE_P(Levels, CompressedReclaimTest, testing::Values(0, 5));
 
 } // namespace overwatch::test
