@@ -1,5 +1,6 @@
 #include "runtime/snapshots/path_stamps.hpp"
 
+#include "config/text/affixes.hpp"
 #include "messages/codec.hpp"
 #include "messages/fnv1a.hpp"
 
@@ -7,13 +8,13 @@ namespace overwatch::snapshots {
 
 namespace {
 
-// The number of a device can change with a reboot, so it is left out.
+// The number of a device can change with a reboot, and the ctime with a hard link for a backup, so both are left out.
 uint64_t stamp_of_entry(const saved_entry& x) {
   const auto is_directory = x.kind == captured_kind::directory;
   std::string bytes;
   encoder{bytes}(x.kind, x.metadata.mode, x.metadata.owner, x.metadata.group);
   if (!is_directory)
-    encoder{bytes}(x.size, x.inode, x.changed, x.target);
+    encoder{bytes}(x.size, x.inode, x.metadata.modified, x.target);
   return (fnv1a{}.add(bytes).value() << 2U) | (is_directory ? 3U : 2U);
 }
 
@@ -21,9 +22,13 @@ uint64_t stamp_of_entry(const saved_entry& x) {
 
 path_stamps stamps_of(const manifest& x) {
   path_stamps result;
-  for (uint32_t i = 0; i < x.entries.size(); ++i)
-    if (x.entries[i].kind != captured_kind::absent)
-      result.emplace(x.path_of(i), stamp_of_entry(x.entries[i]));
+  for (uint32_t i = 0; i < x.entries.size(); ++i) {
+    const auto& entry = x.entries[i];
+    const auto is_empty_log =
+      entry.kind == captured_kind::file && entry.size == 0 && strings::ends_with(entry.name, "-wal");
+    if (entry.kind != captured_kind::absent && !is_empty_log) // a reader of an SQLite database creates one
+      result.emplace(x.path_of(i), stamp_of_entry(entry));
+  }
   return result;
 }
 

@@ -1,6 +1,7 @@
 #include "runtime/snapshots/work_record.hpp"
 
 #include "config/fs/paths.hpp"
+#include "config/text/affixes.hpp"
 #include "messages/codec.hpp"
 
 #include <algorithm>
@@ -19,6 +20,11 @@ bool is_within_any(const std::string& path, const std::vector<std::string>& scop
 void erase_paths(path_set& from, const path_set& paths) {
   for (auto i = from.begin(); i != from.end();)
     i = paths.count(*i) > 0 ? from.erase(i) : std::next(i);
+}
+
+// A `SELECT` or a `git status` changes these parts of a database or a repository.
+bool is_written_by_readers(const std::string& path) {
+  return strings::ends_with(path, "-shm") || strings::ends_with(path, "/.git/index");
 }
 
 // The codec has no sets.
@@ -166,7 +172,9 @@ work_record::plan work_record::plan_undo(undo_cause cause, const capture_filter&
     if (x.by == author::workflow) {
       add_to(since.work, x.paths);
     } else if (x.by == author::other) {
-      add_to(since.by_others, x.paths);
+      for (const auto& path : x.paths)
+        if (auto main = main_file(path); main == path || !is_written_by_readers(path))
+          since.by_others.insert(std::move(main));
     } else if (x.by == author::task && is_compensated(x.capture)) {
       add_to(reverted, x.paths);
     } else {

@@ -62,7 +62,7 @@ public:
     bool is_done = false; ///< the restore has already run
   };
 
-  /// `main_file` returns the SQLite database to which a path belongs, or else its argument.
+  /// `main_file` returns the SQLite database or Git directory to which a path belongs, or else its argument.
   plan plan_undo(undo_cause cause, const capture_filter& is_compensated, const path_stamps& captured,
                  const std::function<std::string(const std::string&)>& main_file) const;
 

@@ -16,8 +16,12 @@ namespace overwatch::snapshots {
 
 namespace {
 
-// A database that has been deleted cannot be examined, so its name decides.
-std::string sqlite_database_of(const std::string& path, const path_stamps& captured, const path_stamps& current) {
+// The files of a database or a Git repository refer to each other, so restoring only some would corrupt it. A database
+// that has been deleted cannot be examined, so its name decides.
+std::string main_file_of(const std::string& path, const path_stamps& captured, const path_stamps& current) {
+  constexpr std::string_view git_directory = "/.git/";
+  if (const auto found = path.find(git_directory); found != std::string::npos)
+    return path.substr(0, found + git_directory.size() - 1);
   std::string database;
   if (!is_sqlite_companion(path, database))
     return path;
@@ -157,7 +161,7 @@ std::optional<work_record::plan> work_tracker::plan_undo(const std::string& name
     for (const auto& other : links_.running_after(name))
       so_far.add_attempt(links_.read_change(other), {}, captured);
     result = so_far.plan_undo(cause, is_compensated, captured(),
-                              [&](const std::string& path) { return sqlite_database_of(path, captured(), current); });
+                              [&](const std::string& path) { return main_file_of(path, captured(), current); });
     x.begin_restore(result->paths);
   });
   return result;

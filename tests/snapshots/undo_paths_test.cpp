@@ -204,6 +204,24 @@ TEST_F(UndoPathsTest, ADatabaseAndItsCompanionsAreOnePath) {
   EXPECT_EQ(found(), with({{"/version", "1"}, {"/db", header + "old"}}));
 }
 
+TEST_F(UndoPathsTest, AGitRepositoryIsOnePath) {
+  write({{"/.git/HEAD", "old"}});
+  run("pull", "", {{"/.git/objects/commit", "new"}});
+  write({{"/.git/refs/tags/candidate", "commit"}});
+  EXPECT_EQ(undo(undo_cause::cancel, "pull").outcome, undo_outcome::refused);
+}
+
+TEST_F(UndoPathsTest, ReadersAndBackupsChangeNothing) {
+  const std::string header{"SQLite format 3\0", 16};
+  write({{"/db", header + "old"}, {"/.git/index", "old"}});
+  run("migrate", "", {{"/db", header + "new"}, {"/.git/index", "new"}, {"/conf", "new"}});
+  write({{"/db-wal", ""}, {"/db-shm", "reader"}, {"/.git/index", "refreshed"}});
+  std::this_thread::sleep_for(20ms); // so that the link changes the ctime
+  std::filesystem::create_hard_link(tree("/conf"), at.data("/backup"));
+  EXPECT_EQ(undo(undo_cause::cancel, "migrate").outcome, undo_outcome::restored);
+  EXPECT_EQ(found(), with({{"/version", "1"}, {"/db", header + "old"}, {"/db-wal", ""}, {"/.git/index", "old"}}));
+}
+
 TEST_F(UndoPathsTest, ARepeatedUndoChangesNothing) {
   undo(undo_cause::cancel);
   write({{"/version", "offline work"}});
