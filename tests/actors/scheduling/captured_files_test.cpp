@@ -117,6 +117,7 @@ TEST_F(CapturedFilesTest, TheNodeDecidesARestoreThatIsNotPrompt) {
 
   restore();
   EXPECT_EQ(asked.size(), 1U) << "a prompt one restores the whole scope";
+  decided = {};
   there.clear();
   subject.put_off("far");
   there = {"far"};

@@ -134,6 +134,7 @@ TEST_F(LaterUndosTest, ALaterTaskThatChangedNoKeyDoesNotCount) {
   apply({key("app/mode", "new"), submit(2, keys), submit(3, keys)});
   complete(2);
   EXPECT_FALSE(spec(1).further.get(later_changes));
+  time += 1s;
   start(3);
   apply({key("app/mode", "newer")});
   finish(3);
