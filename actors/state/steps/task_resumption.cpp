@@ -29,6 +29,14 @@ bool is_interruption(const attempt_record& x) {
   return hand_back_of(true, x.error.message) != hand_back::suspension && x.error.message != unstarted_message;
 }
 
+// What a child has concluded from other arguments does not hold for its new ones: its waits, its final errors, and
+// signals such as an approval. It keeps them only if an operator has chosen to keep what stands.
+bool starts_over_with(const task_table& tasks, const task_entry& source, const task_spec& retry,
+                      const std::string& payload) {
+  return retry.further.get(strict_retry) != true && !source.spec->further.get(task_generation) &&
+         payload != *tasks.payload_of(source);
+}
+
 // Before `child_keys_format`: whether any attempt may have.
 bool has_interrupted_attempt(const task_table& tasks, const task_entry& x) {
   if (x.state.status != task_status::failed || x.state.error.kind != violation::exception ||
@@ -175,13 +183,14 @@ command_result task_resumption::add_retry(task_entry& newest, task_spec spec, bo
   if (auto generation = source.spec->further.get(task_generation))
     spec.further.set(task_generation, *generation);
   const auto waits = keep_steps && context_.format >= replay_format && !is_settled(source);
+  const auto starts_over = payload && starts_over_with(tasks_, source, spec, *payload);
   if (!payload)
     payload = tasks_.payload_of(source);
   auto result =
     lifecycle_.add_task({std::make_shared<const task_spec>(std::move(spec)), std::move(payload)}, false, out, waits);
   if (result.error || result.existing)
     return result;
-  if (waits || source_id != newest_id)
+  if ((waits || source_id != newest_id) && !starts_over)
     steps_.copy_signals(newest_id, result.id); // now, so that they stay in front of new ones
   if (waits)
     steps_.link_resumption(source_id, result.id, true);
@@ -198,7 +207,9 @@ command_result task_resumption::add_retry(task_entry& newest, task_spec spec, bo
 void task_resumption::take_over(task_entry& source, task_entry& retry, bool with_signals) {
   const auto source_id = source.spec->id;
   const auto has_steps = steps_.summary(source_id) != nullptr;
-  const auto undone = steps_.copy_finished(source_id, retry.spec->id, with_signals);
+  const auto starts_over =
+    context_.format >= child_keys_format && starts_over_with(tasks_, source, *retry.spec, *tasks_.payload_of(retry));
+  const auto undone = steps_.copy_finished(source_id, retry.spec->id, with_signals && !starts_over, starts_over);
   if (context_.format >= child_keys_format)
     steps_.pass_on_keys(source_id, retry.spec->id, newest_interruption(source));
   else if (context_.format >= step_keys_format)

@@ -317,8 +317,8 @@ public:
   bool is_partly_undone(const task_id& id);
 
   /// Gives a retry the steps that it must not repeat, stale ones included, and if asked all signals. Returns whether a
-  /// step was undone.
-  bool copy_finished(const task_id& from, const task_id& to, bool with_signals = true);
+  /// step was undone. With `starts_over`, it proceeds as if the first one had been.
+  bool copy_finished(const task_id& from, const task_id& to, bool with_signals = true, bool starts_over = false);
 
   // In the following, `interruption` is the task's newest attempt that may have ended during a step, or 0.
 

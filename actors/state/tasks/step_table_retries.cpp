@@ -95,7 +95,7 @@ std::string step_table::describe_stale_steps(const task_id& id) {
 // What follows an undone step may depend on it, so it runs again; see `pass_on_keys`. If that would repeat an
 // effect, the retry was forced, and only the undone steps run again. A cleanup undoes no step, and is owed anew. A
 // timeout is kept only if the handler went on from it: otherwise it is what failed the task.
-bool step_table::copy_finished(const task_id& from, const task_id& to, bool with_signals) {
+bool step_table::copy_finished(const task_id& from, const task_id& to, bool with_signals, bool starts_over) {
   const auto* original = summary(from);
   const auto count = original != nullptr ? original->count : 0;
   const auto keeps_effects = context_.format >= entity_format;
@@ -108,7 +108,7 @@ bool step_table::copy_finished(const task_id& from, const task_id& to, bool with
   auto latest_start = timestamp::min();
   for (uint32_t number = 1; number < first_dropped; ++number) {
     const auto& x = at(from, number).record;
-    if (is_undone(x)) {
+    if (is_undone(x) || (starts_over && x.kind <= step_kind::child)) {
       first_dropped = number;
     } else if (x.kind != step_kind::signal && x.kind != step_kind::value && x.kind != step_kind::key &&
                x.status == step_status::completed) {

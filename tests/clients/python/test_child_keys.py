@@ -75,6 +75,36 @@ class ChildKeysTest(NodeTestCase):
         second.result(WAIT)
         self.assertEqual((self.counts("reserve", "ann"), self.tokens), ([(2, 2), (2, 1)], [first.id, second.id]))
 
+    def test_a_child_with_other_arguments_keeps_no_signal_and_no_final_error(self) -> None:
+        children: list[str] = []
+
+        @self.app.task
+        def payout(ctx: overwatch.Context, token: str) -> object:
+            children.append(ctx.id)
+            approval = ctx.wait_for_signal("approve")
+            try:
+                self.step(ctx, "charge")
+            except overwatch.Refused:
+                ctx.sleep("cool down", 0.01)
+                raise
+            return approval
+
+        @self.task
+        def order(ctx: overwatch.Context) -> object:
+            return ctx.call("pay", payout.spec(ctx.id))
+
+        def approve(count: int, text: str) -> None:
+            eventually(lambda: len(set(children)) == count)
+            self.app.client.handle(children[-1]).signal("approve", text)
+
+        self.errors["charge"] = [overwatch.Refused("no")]
+        self.start_worker(self.app)
+        first = order.submit()
+        approve(1, "old")
+        second = self.retry(first)
+        approve(2, "new")
+        self.assertEqual((second.result(WAIT), self.counts("charge")), ("new", [(2, 2)]))
+
     def test_a_completed_child_with_other_arguments_holds_the_retry(self) -> None:
         @self.task
         def order(ctx: overwatch.Context, payee: str, undoes: bool) -> None:
