@@ -51,14 +51,16 @@ std::vector<std::string> scope_paths_of(const manifest& x) {
 }
 
 // A directory's times change with its entries. A file that was changed shortly before the capture may have been changed
-// again without getting another time.
+// again without getting another time. A capture on tmpfs or a network file system has no ctimes.
 std::vector<std::string> changed_paths(const manifest& before, const snapshot_records& content, const manifest& after,
                                        milliseconds recent) {
   const auto is_unchanged = [&](uint32_t number, const saved_entry& y, const std::string& path) {
     const auto& x = before.entries[number];
-    const auto is_old = timestamp{std::chrono::seconds{x.changed.seconds + 1}} < before.started - recent;
+    const auto has_ctime = x.kind != captured_kind::file || x.changed != file_time{};
+    const auto has_same_time = has_ctime ? x.changed == y.changed : x.metadata.modified == y.metadata.modified;
+    const auto is_old = has_ctime && timestamp{std::chrono::seconds{x.changed.seconds + 1}} < before.started - recent;
     const auto has_own_times = x.kind != captured_kind::directory && x.kind != captured_kind::absent;
-    return has_same_status(x, y) && (!has_own_times || (x.inode == y.inode && x.changed == y.changed)) &&
+    return has_same_status(x, y) && (!has_own_times || (x.inode == y.inode && has_same_time)) &&
            (x.kind != captured_kind::file || is_old || has_captured_content(before, content, number, path));
   };
   std::map<std::string, uint32_t> unmatched;
