@@ -17,7 +17,7 @@
 ///       NAME/until/N               the Nth expiry time; the last one is valid
 ///     NAME.files/content-ENTRY     a larger file
 ///     changes.d/NAME               what its attempt has changed; see `change_records.hpp`
-///     work.d/NAME                  the paths of its work, and their later changes; see `work_record.hpp`
+///     paths.d/NAME                 the paths of its work, and their later changes; see `work_record.hpp`
 ///     NAME/                        a whole snapshot of release 0.1.0: `manifest`, `pack`, `content-ENTRY` and `keep`
 namespace overwatch::snapshots {
 

@@ -124,7 +124,7 @@ void work_record::add_restore(const change& x, bool is_repetition, const capture
   merge_entries();
 }
 
-// A job that runs again and again must not make the record grow, so the first of its runs stands for the others.
+// A schedule must not make the record grow with each run, so the first of its runs stands for the others.
 bool work_record::settle_attempt(const std::string& capture) {
   const auto attempt = find_attempt(capture);
   if (attempt == later_.end())

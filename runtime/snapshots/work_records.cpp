@@ -16,7 +16,7 @@ namespace overwatch::snapshots {
 
 namespace {
 
-std::string work_directory_of(const std::string& store) { return store + "/work.d"; }
+std::string work_directory_of(const std::string& store) { return store + "/paths.d"; }
 
 } // namespace
 

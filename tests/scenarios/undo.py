@@ -285,7 +285,7 @@ class UndoTest(unittest.TestCase):
         self.assertCountEqual(
             [(x["task"], x["node"]) for x in cluster.get("undos")["undos"]], [(tasks[x], x) for x in nodes]
         )
-        self.assertIn(tasks["edge"], cluster.cli("rollback"))
+        self.assertIn(tasks["edge"], cluster.cli("rollback", "--list"))
 
         def own_alerts() -> list[Json]:
             return [x for x in cluster.get("alerts?state=open")["alerts"] if x["resource_id"] == f"workflow:{workflow}"]

@@ -248,7 +248,7 @@ TEST_F(UndoPathsTest, AnInterruptedUndoIsNotTakenForAnotherWriter) {
 TEST_F(UndoPathsTest, ASnapshotThatOnlyAnOperatorCanRestoreHasNoRecord) {
   EXPECT_FALSE(store->keep("deploy", now() + 1h));
   EXPECT_FALSE(store->undo("deploy", undo_cause::failure, {}, [] { return false; }).decision);
-  EXPECT_TRUE(std::filesystem::is_empty(at.store() + "/work.d"));
+  EXPECT_TRUE(std::filesystem::is_empty(at.store() + "/paths.d"));
 }
 
 TEST_F(UndoPathsTest, AJobThatRunsOftenDoesNotMakeTheRecordGrow) {
@@ -257,9 +257,9 @@ TEST_F(UndoPathsTest, AJobThatRunsOftenDoesNotMakeTheRecordGrow) {
     run("job-" + std::to_string(i), "/prices", {{"/prices", std::to_string(i)}});
     EXPECT_FALSE(store->drop("job-" + std::to_string(i)));
     write({{"/prices", "service"}});
-    size = i == 3 ? std::filesystem::file_size(at.store() + "/work.d/deploy") : size;
+    size = i == 3 ? std::filesystem::file_size(at.store() + "/paths.d/deploy") : size;
   }
-  EXPECT_LE(std::filesystem::file_size(at.store() + "/work.d/deploy"), size + 2);
+  EXPECT_LE(std::filesystem::file_size(at.store() + "/paths.d/deploy"), size + 2);
 }
 
 TEST_F(UndoPathsTest, FilesThatVanishDuringAScanAreNoError) {

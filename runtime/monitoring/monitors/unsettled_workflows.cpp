@@ -19,7 +19,7 @@ std::string describe_unsettled(const unsettled_workflow& x) {
   if (x.owed == 0)
     return "check the restored files" + nodes + "; " + task;
   return "the workflow owes " + std::to_string(x.owed) + (x.owed == 1 ? " undo" : " undos") + nodes + "; " + task +
-         "; `overwatch rollback` lists what is owed";
+         "; `overwatch rollback --list` shows what is owed";
 }
 
 } // namespace
@@ -31,7 +31,7 @@ std::vector<probe_finding> unsettled_workflows::find(const caf::expected<type_he
       notes["workflow:" + to_string(x.first.workflow)] = describe_unsettled(x);
     if (reply->more_workflows > 0)
       notes["workflows:more"] = "further workflows with unsettled undos: " + std::to_string(reply->more_workflows) +
-                                "; `overwatch rollback` lists what is owed";
+                                "; `overwatch rollback --list` shows what is owed";
   }
   for (const auto& [resource, note] : notes)
     last_bad_[resource] = now;

@@ -52,13 +52,16 @@ struct rollback_options {
   std::string id;
   account who;
   bool gives_up = false;
+  bool lists = false;
 };
 
 // The exit code is `failed` unless all was put back.
 exit_code roll_back_task(const command_context& context, const rollback_options& options) {
   const auto body = json_of(body_of(options.who));
-  if (options.id.empty())
+  if (options.lists)
     return list_owed_undos(context);
+  if (options.id.empty())
+    throw usage_failure("TASK is required: give the id of a task, or use --list");
   if (options.gives_up)
     return give_up_undos(context, options.id, body);
   const auto client = context.client();
@@ -198,12 +201,12 @@ void add_control_commands(CLI::App& app, command_context& context) {
   auto undo = std::make_shared<rollback_options>();
   auto* rollback = app.add_subcommand("rollback", "Undo a completed task while its snapshot is kept");
   auto* undone = rollback->add_option("TASK", undo->id, "Task id, or with --give-up also a workflow id");
-  undone->type_name("ID")->check([](const std::string& x) { return x.empty() ? "the id is empty" : std::string{}; });
+  undone->type_name("ID");
+  rollback->add_flag("--list", undo->lists, "List the restores and compensations that are owed")->excludes(undone);
   add_account_options(rollback, undo->who, false);
   rollback->add_flag("--give-up", undo->gives_up, "Give up the restores and compensations that it still owes")
     ->needs(undone);
-  rollback->footer("Without an id, it lists the restores and compensations that are owed.\n"
-                   "Waits for the rollback to finish. The exit code is 1 if anything could not be restored.\n"
+  rollback->footer("Waits for the rollback to finish. The exit code is 1 if anything could not be restored.\n"
                    "Example:\n"
                    "  overwatch rollback 019ab3d2-8f41-7c05-a3e1-5d0c9f2b7a64 --reason \"wrong release\"");
   runs(rollback, context, [&context, undo] { return roll_back_task(context, *undo); });
