@@ -66,7 +66,7 @@ public:
   bool is_busy() const { return !sequences_.empty() || !superseded_.empty(); }
 
   /// Undoes the completed tasks of a workflow.
-  void compensate(const workflow_record& x);
+  void compensate(const workflow_record& workflow);
 
   /// Another node leads: that goes on with them.
   void give_up();
