@@ -53,7 +53,8 @@ async function shop(t, options, relayPool) {
   const [errors, ran] = [[], []];
   const app = new App({ url: front.url, timeout: '90s', strict: true, onError: (error) => errors.push(error.message), ...options });
   const pool = new pg.Pool({ connectionString: postgres.url });
-  defer(t, () => pool.ended || pool.end());
+  // `end` resolves before the connections have closed, so the server's shutdown may still reach one.
+  defer(t, () => pool.on('error', () => {}).ended || pool.end());
   const outbox = new Outbox(app, relayPool ?? pool);
   const record = app.task(`record-${++apps}`, (_ctx, { note }) => ran.push(note));
   const transaction = (action) =>
