@@ -1,5 +1,7 @@
 #include "tests/snapshots/scratch.hpp"
 
+#include <sys/stat.h>
+
 #include <atomic>
 #include <filesystem>
 #include <thread>
@@ -216,8 +218,15 @@ TEST_F(UndoPathsTest, ReadersAndBackupsChangeNothing) {
   write({{"/db", header + "old"}, {"/.git/index", "old"}});
   run("migrate", "", {{"/db", header + "new"}, {"/.git/index", "new"}, {"/conf", "new"}});
   write({{"/db-wal", ""}, {"/db-shm", "reader"}, {"/.git/index", "refreshed"}});
-  std::this_thread::sleep_for(20ms); // so that the link changes the ctime
-  std::filesystem::create_hard_link(tree("/conf"), at.data("/backup"));
+  const auto ctime = [this] {
+    struct stat st {};
+    EXPECT_EQ(::stat(tree("/conf").c_str(), &st), 0);
+    return std::pair{st.st_ctim.tv_sec, st.st_ctim.tv_nsec};
+  };
+  for (const auto before = ctime(); ctime() == before;) { // the clock of file times is coarse
+    std::filesystem::remove(at.data("/backup"));
+    std::filesystem::create_hard_link(tree("/conf"), at.data("/backup"));
+  }
   EXPECT_EQ(undo(undo_cause::cancel, "migrate").outcome, undo_outcome::restored);
   EXPECT_EQ(found(), with({{"/version", "1"}, {"/db", header + "old"}, {"/db-wal", ""}, {"/.git/index", "old"}}));
 }
