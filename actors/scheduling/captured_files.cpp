@@ -132,7 +132,7 @@ void captured_files::check_later_changes(const task_id& id, uint64_t request, la
     });
   } else if (!links_.is_there(x->node)) {
     x->request = 0;
-  } else if (x->is_automatic) {
+  } else if (x->is_automatic && !x->lacks_paths) {
     send_undo(id, request, later);
   } else {
     restore_scope(id, request, later.lasting);

@@ -51,6 +51,7 @@ public:
     bool is_automatic = false;             ///< it is neither prompt nor an operator's, so it respects later changes
     task_id workflow{};
     undo_cause cause = undo_cause::failure; ///< if it is automatic
+    bool lacks_paths = false;               ///< the node has not recorded what the later tasks of its workflow changed
   };
 
   struct options {

@@ -125,6 +125,12 @@ TEST_F(CapturedFilesTest, TheNodeDecidesARestoreThatIsNotPrompt) {
   EXPECT_EQ(undone.size(), 2U) << "it has become late";
 }
 
+TEST_F(CapturedFilesTest, AWorkflowFromBeforeTheUpgradeRestoresItsWholeScope) {
+  restore({"far", {}, true, false, true, true, {9, 1}, undo_cause::failure, true});
+  EXPECT_TRUE(undone.empty());
+  EXPECT_EQ(asked.size(), 1U);
+}
+
 TEST_F(CapturedFilesTest, NodeThatIsAwayIsWaitedFor) {
   there.clear();
   restore();
