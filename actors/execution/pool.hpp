@@ -161,7 +161,7 @@ private:
   std::vector<uint64_t> idle_;
   uint64_t next_worker_ = 1;
   std::unordered_map<task_id, capture> capturing_;
-  attempt_map<attempt_traits> recorded_; // from the request for a capture until the snapshotter is told of the end
+  attempt_map<attempt_traits> recorded_; // from the request for a capture until `report_end`
   waiting_attempts waiting_;
   bool must_ask_ = false;    // for some of them whether they may begin
   uint32_t slots_taken_ = 0; // by what is captured and runs, and by those of `waiting_` that have one
