@@ -15,16 +15,23 @@ namespace overwatch {
 
 namespace {
 
-constexpr std::string_view changed_problem = "the child has other arguments than before the retry";
-constexpr std::string_view dropped_problem = "its map drops this child and adds another one";
+// Why a retry is held, and what `force` does besides keeping what stands.
+struct hold_cause {
+  std::string_view problem;
+  std::string_view forced;
+};
+constexpr hold_cause changed_child{"the child has other arguments than before the retry",
+                                   "to run the rest with the new arguments"};
+constexpr hold_cause dropped_child{"its map drops this child and adds another one that may repeat its effects",
+                                   "to run added children with new idempotency keys"};
 
 // Nothing if no work is in the way.
-failure needs_force(std::string_view problem, const std::string& work, const task_id& parent) {
+failure needs_force(const hold_cause& cause, const std::string& work, const task_id& parent) {
   if (work.empty())
     return {};
   return {ec::invalid, std::string{retry_needs_choice_field},
-          std::string{problem} + ", but " + work + ": retry task " + to_string(parent) +
-            " with `force` to keep what stands and to run added children with new idempotency keys, or cancel it"};
+          std::string{cause.problem} + ", and " + work + ": retry task " + to_string(parent) +
+            " with `force` to keep what stands and " + std::string{cause.forced} + ", or cancel it"};
 }
 
 // The number after the prefix, or 0.
@@ -96,7 +103,7 @@ command_result task_resumption::add_child(const submission& child, const child_h
   } else if (is_changed) {
     const auto work = goes_on || has_started_over ? "task " + to_string(id) + " has gone on with the old ones"
                                                   : describe_lasting_work(id, false);
-    if (auto fault = needs_force(changed_problem, work, spec.further.get(parent_task).value_or(task_id{})))
+    if (auto fault = needs_force(changed_child, work, spec.further.get(parent_task).value_or(task_id{})))
       return refused(spec.id, std::move(fault));
   }
   const auto payload = is_changed && !has_started_over ? child.payload : nullptr;
@@ -210,7 +217,7 @@ failure task_resumption::check_new_arguments(const task_entry& retry, const task
   if (context_.format < child_keys_format || fields.get(strict_retry) == true ||
       source.spec->further.get(task_generation) || *tasks_.payload_of(retry) == *tasks_.payload_of(source))
     return {};
-  return needs_force(changed_problem, describe_lasting_work(source.spec->id, false),
+  return needs_force(changed_child, describe_lasting_work(source.spec->id, false),
                      fields.get(parent_task).value_or(task_id{}));
 }
 
@@ -263,8 +270,10 @@ failure task_resumption::check_earlier_child(const task_spec& parent, const step
                       ? "task " + to_string(step.child) + " has completed and was not undone"
                       : describe_lasting_work(step.child, dropped != 0);
   const auto name = is_kept ? step.name : step.name.substr(child_marks::earlier.size());
-  return needs_force("step \"" + name + "\": " + std::string{dropped != 0 ? dropped_problem : changed_problem}, work,
-                     parent.id);
+  auto fault = needs_force(dropped != 0 ? dropped_child : changed_child, work, parent.id);
+  if (fault)
+    fault.message.insert(0, "step \"" + name + "\": ");
+  return fault;
 }
 
 } // namespace overwatch
