@@ -11,7 +11,6 @@
 #include "messages/codec.hpp"
 #include "messages/key_value.hpp"
 #include "messages/task_history.hpp"
-#include "messages/unstarted_attempt.hpp"
 
 #include <algorithm>
 #include <set>
@@ -261,7 +260,8 @@ command_result task_lifecycle::run(const finish_command& x, task_entry& task, ap
   auto& state = task.state;
   if (state.status != task_status::running || state.fence != x.fence)
     return refused(x.id, wrong_status(x.id, state.status, "only the latest attempt can report an outcome"));
-  if (context_.format >= step_keys_format && x.requeue && x.message == unstarted_message && state.started_at)
+  const auto handed_back = hand_back_of(x.requeue, x.message);
+  if (context_.format >= step_keys_format && handed_back == hand_back::unstarted && state.started_at)
     admission_.return_rates(*task.spec, *state.started_at);
   if (x.started_at) {
     state.started_at = x.started_at;
@@ -269,7 +269,7 @@ command_result task_lifecycle::run(const finish_command& x, task_entry& task, ap
   }
   state.usage = x.usage;
   auto goes_on = x.requeue && !state.cancel_requested;
-  auto suspends = goes_on && hand_back_of(x.requeue, x.message) == hand_back::suspension;
+  auto suspends = goes_on && handed_back == hand_back::suspension;
   std::optional<suspension> wait;
   if (suspends) {
     const auto deliveries = steps_.deliveries();

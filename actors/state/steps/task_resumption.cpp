@@ -4,7 +4,6 @@
 #include "actors/state/values/format.hpp"
 #include "messages/retry.hpp"
 #include "messages/task_history.hpp"
-#include "messages/unstarted_attempt.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -26,7 +25,7 @@ void prepend_ancestor(std::vector<task_id>& ancestors, const task_id& id) {
 bool is_interruption(const attempt_record& x) {
   if (x.next != task_status::queued && x.next != task_status::cancelled)
     return x.error.kind != violation::none && x.error.kind != violation::exception;
-  return hand_back_of(true, x.error.message) != hand_back::suspension && x.error.message != unstarted_message;
+  return hand_back_of(true, x.error.message) == hand_back::release;
 }
 
 // What a child has concluded from other arguments does not hold for its new ones: its waits, its final errors, and

@@ -1,6 +1,7 @@
 #include "actors/state/values/wait_reason.hpp"
 
 #include "messages/steps.hpp"
+#include "messages/unstarted_attempt.hpp"
 
 #include <array>
 
@@ -29,6 +30,8 @@ std::string wait_reason::text() const { return std::string{wait_cause_words.at(s
 hand_back hand_back_of(bool requeue, std::string_view message) {
   if (!requeue)
     return hand_back::none;
+  if (message == unstarted_message)
+    return hand_back::unstarted;
   return message.substr(0, suspension_message.size()) == suspension_message ? hand_back::suspension
                                                                             : hand_back::release;
 }

@@ -62,6 +62,7 @@ enum class hand_back : uint8_t {
   none,       ///< it has an outcome
   release,    ///< it was interrupted
   suspension, ///< it waits for a sleep, a signal or children, and expects to be replayed
+  unstarted,  ///< no handler has begun it, so its start does not count under the task's rates
 };
 
 /// Decodes the flag and the message with which workers and the Raft log have carried it since their release.
