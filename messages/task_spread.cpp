@@ -1,14 +1,15 @@
 #include "messages/task_spread.hpp"
 
+#include "messages/snapshot_scope.hpp"
+
 #include <algorithm>
 
 namespace overwatch {
 
 bool shares_with_others(const task_spec& x) {
   auto uses_resources = x.resources.cpu > 0 || x.resources.io > 0 || x.resources.memory_mb > 0;
-  auto has_scope = !x.snapshot.files.empty() || !x.snapshot.keys.empty();
   return !x.unique_key.empty() || !x.concurrency.key.empty() || !x.resources.exclusive.empty() || uses_resources ||
-         has_scope || !x.rate.key.empty() || !x.cache.key.empty() || !x.workflow.is_nil();
+         has_snapshot_scope(x) || !x.rate.key.empty() || !x.cache.key.empty() || !x.workflow.is_nil();
 }
 
 partition_id named_partition(const task_id& id, uint32_t partitions) {

@@ -21,6 +21,10 @@ enum class undo_outcome : uint8_t {
   superseded,          ///< nothing was restored, because later work has rewritten all its paths
 };
 
+inline bool restores_files(undo_outcome x) {
+  return x == undo_outcome::restored || x == undo_outcome::restored_with_alert;
+}
+
 struct undo_verdict {
   undo_outcome outcome = undo_outcome::restored;
   std::string reason{};               ///< names the task or the path; empty for `restored`

@@ -1,5 +1,7 @@
 #include "messages/worker.hpp"
 
+#include "messages/snapshot_scope.hpp"
+
 #include <algorithm>
 #include <charconv>
 
@@ -57,8 +59,7 @@ bool may_prefetch(const task_spec& x, uint32_t attempt) {
 }
 
 bool must_not_run_twice(const task_spec& x) {
-  return !x.resources.exclusive.empty() || !x.concurrency.key.empty() || !x.snapshot.files.empty() ||
-         !x.snapshot.keys.empty();
+  return !x.resources.exclusive.empty() || !x.concurrency.key.empty() || has_snapshot_scope(x);
 }
 
 bool permits_task(const access_limits& limits, const task_spec& x) {

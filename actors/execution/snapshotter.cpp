@@ -283,13 +283,11 @@ void snapshotter_state::set_up(pointer self, std::shared_ptr<file_snapshots> fil
   self_ = self;
   files_ = std::move(files);
   options_ = std::make_shared<const snapshotter_options>(std::move(options));
-  auto operation = std::make_shared<snapshot_operation>();
-  operation->run = [files = files_, time = options_->clock()] {
+  enqueue(lane::brief, {}, [files = files_, time = options_->clock()] {
     files->exists_since(time);
     files->remove_leftovers();
-  };
-  add({lane::brief, false, {}, std::make_shared<std::atomic<bool>>(false), std::move(operation)});
-  record({}, [files = files_] { files->end_all_attempts(); });
+  });
+  enqueue(lane::recording, {}, [files = files_] { files->end_all_attempts(); });
   // Nothing expires at the start: a restore may have become owed while the node was away.
   watch_clock_.look(options_->clock(), self_->clock().now());
   self_->delayed_send(self_, options_->expiry_interval, caf::tick_atom::value);
@@ -329,10 +327,12 @@ void snapshotter_state::add(entry&& x) {
   start_waiting();
 }
 
-void snapshotter_state::record(const task_id& id, std::function<void()> run) {
+/// For an operation that no request waits for. `then` runs in the actor afterwards.
+void snapshotter_state::enqueue(lane where, const task_id& id, std::function<void()> run, std::function<void()> then) {
   auto operation = std::make_shared<snapshot_operation>();
   operation->run = std::move(run);
-  add({lane::recording, false, id, std::make_shared<std::atomic<bool>>(false), std::move(operation)});
+  operation->reply = std::move(then);
+  add({where, false, id, std::make_shared<std::atomic<bool>>(false), std::move(operation)});
 }
 
 /// Starts what may run: in order, but an operation whose task or lane is busy lets others pass.
@@ -395,7 +395,7 @@ caf::result<capture_reply> snapshotter_state::capture(const capture_request& x) 
       return capture_reply{};
     });
   if (spec && spec->further.get(records_paths))
-    record(x.id, begin);
+    enqueue(lane::recording, x.id, begin);
   return ask<capture_reply>(lane::copying, true, x.id,
                             [x, files = files_, options = options_](const stop_check& stop, failure&) {
                               return run_capture(*files, x, *options, stop);
@@ -435,9 +435,7 @@ caf::result<bool> snapshotter_state::end_attempt(const attempt_end& x) {
 }
 
 void snapshotter_state::release(const release_snapshot& x) {
-  auto operation = std::make_shared<snapshot_operation>();
-  operation->run = [x, files = files_, options = options_] { run_release(*files, x, options->clock()); };
-  add({lane::brief, false, x.id, std::make_shared<std::atomic<bool>>(false), std::move(operation)});
+  enqueue(lane::brief, x.id, [x, files = files_, options = options_] { run_release(*files, x, options->clock()); });
 }
 
 caf::result<snapshot_files> snapshotter_state::describe_files(const describe_snapshot& x) {
@@ -481,20 +479,18 @@ void snapshotter_state::tick() {
   if (!was_cut_off)
     held_.reset();
   if (!watch_clock_.look(time, self_->clock().now())) {
-    auto operation = std::make_shared<snapshot_operation>();
     if (was_cut_off && !held_) {
       auto names = std::make_shared<std::set<std::string>>();
-      operation->run = [names, files = files_] {
+      const auto list_names = [names, files = files_] {
         for (auto& x : files->list({}))
           names->insert(std::move(x.name));
       };
-      operation->reply = [this, names] { held_ = std::move(*names); };
+      enqueue(lane::brief, {}, list_names, [this, names] { held_ = std::move(*names); });
     } else {
-      operation->run = [earliest, time, files = files_, held = held_.value_or(std::set<std::string>{})] {
+      enqueue(lane::brief, {}, [earliest, time, files = files_, held = held_.value_or(std::set<std::string>{})] {
         drop_expired(*files, {earliest, time}, held);
-      };
+      });
     }
-    add({lane::brief, false, {}, std::make_shared<std::atomic<bool>>(false), std::move(operation)});
   }
   self_->delayed_send(self_, options_->expiry_interval, caf::tick_atom::value);
 }

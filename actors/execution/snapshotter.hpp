@@ -70,7 +70,7 @@ private:
   template <class Reply, class Run>
   caf::result<Reply> ask(lane where, bool is_capture, const task_id& id, Run run);
   void add(entry&& x);
-  void record(const task_id& id, std::function<void()> run);
+  void enqueue(lane where, const task_id& id, std::function<void()> run, std::function<void()> then = {});
   void start_waiting();
   void start(entry&& x);
   void finish(uint64_t number, const failure& late);

@@ -51,7 +51,7 @@ bool is_compensated(const task_record& x) {
 }
 
 std::string describe_undo(const undo_verdict& x, const restore_counts& counts) {
-  if (x.outcome == undo_outcome::refused || x.outcome == undo_outcome::superseded)
+  if (!restores_files(x.outcome))
     return x.reason;
   return describe_counts(counts) + (x.reason.empty() ? "" : "; " + x.reason);
 }

@@ -2,10 +2,12 @@
 
 #include <sys/stat.h>
 
+#include <algorithm>
 #include <climits>
 #include <cstdlib>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace overwatch {
 
@@ -13,6 +15,16 @@ namespace overwatch {
 inline bool is_within(std::string_view path, std::string_view directory) {
   return directory == "/" || (path.substr(0, directory.size()) == directory &&
                               (path.size() == directory.size() || path[directory.size()] == '/'));
+}
+
+inline bool is_within_any(std::string_view path, const std::vector<std::string>& directories) {
+  return std::any_of(directories.begin(), directories.end(), [path](const auto& x) { return is_within(path, x); });
+}
+
+/// True if a path of either list is within a path of the other one.
+inline bool have_common_files(const std::vector<std::string>& xs, const std::vector<std::string>& ys) {
+  return std::any_of(xs.begin(), xs.end(), [&ys](const auto& x) { return is_within_any(x, ys); }) ||
+         std::any_of(ys.begin(), ys.end(), [&xs](const auto& y) { return is_within_any(y, xs); });
 }
 
 /// Whether a component of `path` is `.` or `..`.

@@ -20,14 +20,6 @@ namespace overwatch::snapshots {
 
 namespace {
 
-bool is_either_within(const std::string& x, const std::string& y) { return is_within(x, y) || is_within(y, x); }
-
-bool have_common_files(const std::vector<std::string>& xs, const std::vector<std::string>& ys) {
-  return std::any_of(xs.begin(), xs.end(), [&](const std::string& x) {
-    return std::any_of(ys.begin(), ys.end(), [&](const std::string& y) { return is_either_within(x, y); });
-  });
-}
-
 bool follows(const change_records::paths_since& later, const change_records::paths_since& earlier) {
   return later.started > earlier.started && have_common_files(later.paths, earlier.paths);
 }
@@ -114,7 +106,7 @@ void change_records::write_record(const std::string& name, timestamp time, const
       scopes.insert(x.paths.begin(), x.paths.end());
   paths_since record{time, {}};
   for (const auto& scope : scopes) {
-    const auto is_in_scope = [&](const std::string& path) { return is_either_within(path, scope); };
+    const auto is_in_scope = [&](const std::string& path) { return is_within(path, scope) || is_within(scope, path); };
     if (const auto found = std::find_if(paths.begin(), paths.end(), is_in_scope); found != paths.end())
       record.paths.push_back(*found);
   }

@@ -138,7 +138,7 @@ undo_result snapshot_store::undo(const std::string& name, undo_cause cause, cons
   with_work([&](work_tracker& work) { plan = work.plan_undo(name, cause, is_compensated); });
   if (!plan)
     return {};
-  if (!snapshots::restores_files(plan->decision.outcome))
+  if (!restores_files(plan->decision.outcome))
     return {plan->decision, {{}, true, {}, {}}};
   return {plan->decision, restore_paths(name, &*plan, stop)};
 }

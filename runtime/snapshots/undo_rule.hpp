@@ -25,10 +25,6 @@ struct changes_since_work {
   path_set by_others;
 };
 
-inline bool restores_files(undo_outcome x) {
-  return x == undo_outcome::restored || x == undo_outcome::restored_with_alert;
-}
-
 /// Applies the first row of the table that fits. If the outcome restores anything, that is `x.work`, or for
 /// `other_changed_path` the whole scope without the paths of `x.by_tasks`. Pure.
 undo_decision decide_undo(const changes_since_work& x, undo_cause cause);

@@ -13,10 +13,6 @@ namespace {
 
 constexpr uint32_t work_record_version = 1;
 
-bool is_within_any(const std::string& path, const std::vector<std::string>& scopes) {
-  return std::any_of(scopes.begin(), scopes.end(), [&path](const std::string& x) { return is_within(path, x); });
-}
-
 void erase_paths(path_set& from, const path_set& paths) {
   for (auto i = from.begin(); i != from.end();)
     i = paths.count(*i) > 0 ? from.erase(i) : std::next(i);
@@ -46,10 +42,7 @@ work_record::work_record(const change& own, const attempt_traits& traits)
 
 bool work_record::includes(const std::string& path) const { return is_within_any(path, scopes_); }
 
-bool work_record::overlaps(const std::vector<std::string>& scopes) const {
-  return std::any_of(scopes.begin(), scopes.end(), [this](const std::string& x) { return includes(x); }) ||
-         std::any_of(scopes_.begin(), scopes_.end(), [&](const std::string& x) { return is_within_any(x, scopes); });
-}
+bool work_record::overlaps(const std::vector<std::string>& scopes) const { return have_common_files(scopes_, scopes); }
 
 path_set work_record::own_part(const path_set& paths) const {
   path_set result;
