@@ -4,8 +4,8 @@
 #
 #   tests/run.sh                 builds one configuration and runs every test once, except those that build packages
 #   tests/run.sh --dev FOLDER... the incremental build, and the tests of these folders (such as `cli`) or of all
-#   tests/run.sh --ci            --format, --lint with clang-tidy only on what has changed since `linted_commit`, and every
-#                                test once except the longest suites; code that parses input runs under ASan and UBSan
+#   tests/run.sh --ci            --format, --lint and every test once; code that parses input runs under ASan and UBSan.
+#                                clang-tidy and tests/long_suites.sh cover only what has changed since `passed_commit`
 #   tests/run.sh --asan          only the unit tests, under AddressSanitizer and UBSan
 #   tests/run.sh --whole         only the tests of whole nodes and programs, without sanitizers
 #   tests/run.sh --format        only clang-format
@@ -14,7 +14,7 @@
 #   tests/run.sh --tidy          only clang-tidy over all sources
 #   tests/run.sh --all           all of the above, with more seeds and files in the largest tests
 #   tests/run.sh --release       --lint; builds the packages; runs the whole-node tests, the kill -9 rounds, the whole rehearsal
-#                                and the benchmark of growth on their binary, the suites that --ci leaves out, and the
+#                                and the benchmark of growth on their binary, all long suites, and the
 #                                simulations and other random tests with new seeds
 #   tests/run.sh --release FILE  the same with an existing overwatch package (.deb) or binary
 #   tests/run.sh --release --previous BINARY   also upgrades a cluster of the previous release, node by node, runs that
@@ -39,25 +39,8 @@ readonly sanitized_apart=(actors simulation)
 # Of these, what measures its own memory, or is killed a hundred times: too slow there. The tests of mcp that start a node
 # are here because the sanitized build has none.
 readonly unsanitized='backup\.(LargeTest|CrashTest|ManyFilesTest|CreateTest\.KeepsManyRandomTrees)|storage\.ReplacementCrashTest|user_task\.UserTaskTest\.(Flood|HugeLine)|simulation\.NodeSimulationTest\.(Finds|Nothing|Runs)|mcp\.AgentTest|mcp\.FaultyServerNodeTest'
-# What --ci leaves to --release; a run without options has these too. Each must be in a folder that run_release tests.
-# The shell expands the alternatives, because CTest accepts only nine pairs of parentheses in one expression.
-readonly long_suites=(
-  'package\.'{lives,wrapped}'$'
-  'clients\.python_'{long,frameworks,django_tasks,middleware}'$'
-  'clients\.typescript\.'{tools,guide,orders,replay,settling}'$'
-  'page\.'{looks,day,jobs,task_views,forms,status_views,public_status,delivery,receivers,routing,orders,sysadmin,many_monitors}'$'
-  'scenarios\.'{sysadmin,van,upkeep,server_rollouts}'$'
-  'cluster\.'{original_system,large_values}'$'
-  'simulation\.[A-Za-z]*\.'{Finds,RunsDoWhatTheyAreFor,SeedsReplayExactly} # these test the simulations, not the product
-  'actors\.Planted/'                                                       # and these the models
-  'simulation\.RolloutSimulationTest\.'                                    # CI runs its seed in fixed_seeds.txt
-  'series\.SeriesStoreTest\.TwoYears'
-  'backup\.'{LargeTest,ManyFilesTest}
-  'cli\.'{'ManualTest\.TheExamplesOfTheHelp','UsageTest\.EachCommand'}
-  'storage\.'{DiskShareTest,Payloads/FullDiskRecoveryTest,'SharedValuesTest\.'{DiskUse,ReadersAndBackups}}
-)
-# A commit of main that has passed CI, and with that clang-tidy. Raise it when the linter's stage grows.
-readonly linted_commit=d8d8c339
+# A commit of main that has passed CI. --ci gives clang-tidy and the long suites what has changed since. Raise it when CI grows.
+readonly passed_commit=6f1f060c
 readonly threaded=(messages actors http handlers system health user_task)
 # Of these, what needs threads of CAF's: their synchronisation is invisible to it, so its reports would be false.
 readonly real_scheduler='PoolTest|JournalTest\.Checkpoint'
@@ -117,11 +100,25 @@ tests_of() {
   printf '^(%s)\.' "$*"
 }
 
-# left_out(expression): the tests that a run leaves out, which with --ci include the long suites. '^$' matches no test.
-left_out() {
-  ! has bytes || set -- "$@" "${long_suites[@]}"
+# any_of(expressions...)
+any_of() {
   local IFS='|'
   printf '%s' "$*"
+}
+
+# Divides the long suites into `selected_suites` and `omitted_suites`. Without --ci, both stay empty.
+select_long_suites() {
+  local verdict expression
+  suite_selection=$(cd "$root" && tests/tidy/select_suites.sh tests/long_suites.sh "$passed_commit")
+  while read -r verdict expression _; do
+    if [[ $verdict == run ]]; then selected_suites+=("$expression"); else omitted_suites+=("$expression"); fi
+  done <<<"$suite_selection"
+  print_long_suites
+}
+
+print_long_suites() {
+  say "long suites, by the changes since $passed_commit"
+  printf '%s\n' "$suite_selection"
 }
 
 # run_tests(preset ctest options...). A failure ends the script; what was printed last is CTest's summary.
@@ -141,12 +138,13 @@ run_tests() {
 # test_sanitized(folders...)
 test_sanitized() {
   ASAN_OPTIONS=detect_stack_use_after_return=1:strict_string_checks=1:allocator_may_return_null=1 \
-    UBSAN_OPTIONS=print_stacktrace=1 run_tests asan -R "$(tests_of "$@")" -E "$(left_out "$unsanitized")"
+    UBSAN_OPTIONS=print_stacktrace=1 run_tests asan -R "$(tests_of "$@")" \
+    -E "$(any_of "$unsanitized" "${selected_suites[@]}" "${omitted_suites[@]}")"
 }
 
 run_bytes() {
   finish_job asan-build
-  start_job lint tests/tidy/lint.sh --since "$linted_commit" # these tests leave a third of the processor time unused
+  start_job lint tests/tidy/lint.sh --since "$passed_commit" # these tests leave a third of the processor time unused
   test_sanitized "${sanitized[@]}"
 }
 
@@ -170,10 +168,12 @@ whole_folders() {
   done
 }
 
+# The selected long suites of all folders run here, without sanitizers, as with --release. '^$' matches no test.
 run_whole() {
   local folders
   mapfile -t folders < <(whole_folders)
-  at_once=4 run_tests once -R "$(tests_of "${folders[@]}")|$unsanitized" -LE benchmark -E "$(left_out '^$')"
+  at_once=4 run_tests once -R "$(any_of "$(tests_of "${folders[@]}")" "$unsanitized" "${selected_suites[@]}")" \
+    -LE benchmark -E "$(any_of '^$' "${omitted_suites[@]}")"
 }
 
 # check COMMAND...: notes a failure in the caller's `failed` and goes on, so that one long run shows all of them.
@@ -303,6 +303,8 @@ main() {
   local steps=() step folders=() selection=() later=no log=$root/.build/tests.log
   declare -gA background=()
   ctest_options=()
+  selected_suites=()
+  omitted_suites=()
   release_file=
   previous_file=
   while (($# > 0)); do
@@ -362,6 +364,8 @@ main() {
   fi
   jobs=$("$root/config/build_jobs.sh")
 
+  ! has bytes || select_long_suites
+
   # What is wrong everywhere shows in the first minutes.
   ! has format || run_format
   if has dev; then
@@ -371,6 +375,7 @@ main() {
     build once
   elif has whole; then
     mapfile -t folders < <(whole_folders | sed 's/^bench$/test_bench/') # no test of this run needs overwatch-bench
+    folders+=("${selected_suites[@]%%\\.*}")                           # each expression begins with its folder
     build once "${folders[@]}" backup storage user_task mcp            # the latter for `unsanitized`
     export OVERWATCH_BUILD=$root/.build/once
   fi
@@ -401,6 +406,7 @@ main() {
     later=yes
   done
   if [[ $later == yes ]] && { has dev || has whole; }; then
+    ! has bytes || print_long_suites # a CI system may keep only the end of its log
     print_slowest "$log"
     say "summary of the tests without sanitizers"
     sed -n '/% tests passed/,$p' "$log"
