@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Checks the manual: its links and anchors, also when it is installed, its index, and the README's figures."""
+"""Checks the manual: its links, also when it is installed, its index, its release numbers and the README's figures."""
 
 import re
 import shutil
@@ -14,6 +14,8 @@ README = ROOT / "README.md"
 INDEX = ROOT / "docs/README.md"
 PAGES = sorted((ROOT / "docs").glob("*.md"))
 FOR_CONTRIBUTORS = {"contributing.md", "design.md", "performance.md"}
+MAY_NAME_RELEASES = {"upgrades.md", "upgrades-archive.md", "lenient-steps.md", "performance.md"}  # the last: baselines
+RELEASE = re.compile(r"(?<![\d.])0\.\d+\.\d+(?!\.?\d)|\b(?:[Rr]elease|Overwatch)s?\s(?:\w+\s){0,2}0\.\d+")
 
 
 def prose(page: Path) -> str:
@@ -59,6 +61,10 @@ def problems() -> Iterator[str]:
         for file, _ in links(page):
             if file.name == "README.md" and file not in (README, INDEX) and ROOT / "examples" not in file.parents:
                 yield f"{page.relative_to(ROOT)}: move what users need from {file.relative_to(ROOT)} into the manual"
+
+    for page in (page for page in PAGES if page.name not in MAY_NAME_RELEASES):
+        for release in RELEASE.findall(prose(page)):
+            yield f"{page.relative_to(ROOT)}: move the remark on {release} to docs/upgrades.md"
 
     for page in sorted(set(PAGES) - {INDEX} - {file for file, _ in links(INDEX)}):
         yield f"docs/README.md: no link to {page.relative_to(ROOT)}"
