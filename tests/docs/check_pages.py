@@ -15,7 +15,7 @@ INDEX = ROOT / "docs/README.md"
 PAGES = sorted((ROOT / "docs").glob("*.md"))
 FOR_CONTRIBUTORS = {"contributing.md", "design.md", "performance.md"}
 MAY_NAME_RELEASES = {"upgrades.md", "upgrades-archive.md", "lenient-steps.md", "performance.md"}  # the last: baselines
-RELEASE = re.compile(r"(?<![\d.])0\.\d+\.\d+(?!\.?\d)|\b(?:[Rr]elease|Overwatch)s?\s(?:\w+\s){0,2}0\.\d+")
+RELEASE = re.compile(r"(?<![\d.])(?<!CAF\s)0\.\d+\.\d+(?!\.?\d)|\b(?:[Rr]elease|Overwatch)s?\s(?:\w+\s){0,2}0\.\d+")
 
 
 def prose(page: Path) -> str:
