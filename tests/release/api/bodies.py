@@ -67,7 +67,8 @@ DEFINITIONS = {
     "gates": [
         {"kind": "manual", "description": "d", "open": True, **WHO},
         {"kind": "approval"},
-        {"kind": "health", "condition": {"metric": "cpu_percent", "above": 90, "margin": 5, "for": "30s"}},
+        # With a metric of the machine, its load would decide whether the gate closes.
+        {"kind": "health", "condition": {"metric": "running_tasks", "above": 90, "margin": 5, "for": "30s"}},
         {"kind": "health", "condition": {"metric": "custom/freezer/celsius", "below": -30.5}},
         {"kind": "window", "windows": HOURS, "time_zone": "Europe/Berlin"},
     ],

@@ -6,6 +6,8 @@ import json
 import re
 from datetime import datetime
 
+from noise import is_noise
+
 FOUND = collections.defaultdict(list)  # examples by (class, what)
 COUNTS = collections.Counter()
 TIME = re.compile(r"\d{4}-\d\d-\d\dT[\d:.]+(Z|[+-]\d\d:\d\d)?")
@@ -42,8 +44,10 @@ MEASURED = re.compile(
 )
 
 
-def differences(old, new, only_shape, at=""):
-    """Yields (class, path, text)."""
+def differences(request, old, new, only_shape, at=""):
+    """Yields (class, path, text). `request` is the operation and its variant."""
+    if is_noise(*request, at, old, new):
+        return
     if kind_of(old) != kind_of(new):
         if not (only_shape and None in (old, new)):
             yield "BREAK?", at, f"{shortened(old)} became {shortened(new)}"
@@ -54,15 +58,21 @@ def differences(old, new, only_shape, at=""):
         yield from (("ADDED", f"{at}.{name}", shortened(new[name])) for name in new.keys() - old.keys())
         yield from (("BREAK?", f"{at}.{name}", f"{shortened(old[name])} is gone") for name in old.keys() - new.keys())
         for name in old.keys() & new.keys():
-            yield from differences(old[name], new[name], only_shape, f"{at}.{name}")
+            yield from differences(request, old[name], new[name], only_shape, f"{at}.{name}")
     elif isinstance(old, list):
         if len(old) != len(new) and not only_shape:
             yield "BREAK?", at, f"{shortened(old)} became {shortened(new)}"
         else:
             for x, y in itertools.islice(zip(old, new, strict=False), 3 if only_shape else None):
-                yield from differences(x, y, only_shape, at + "[]")
+                yield from differences(request, x, y, only_shape, at + "[]")
     elif not only_shape and not same_value(old, new) and not (kind_of(old) == "number" and MEASURED.search(at)):
         yield "BREAK?", at, f"{shortened(old)} became {shortened(new)}"
+
+
+def has_new_difference(operation: str, variant: str, old: object, new: object) -> bool:
+    """Whether two responses differ in a way that is not among the findings yet."""
+    found = differences((operation, variant), old, new, only_shape=False)
+    return any((grade, f"{operation}: reply{at}") not in FOUND for grade, at, _ in found)
 
 
 def refusal(status, reply):
@@ -92,7 +102,7 @@ def compare(operation, variant, old, new, only_shape=False):
     elif new[0] < 300 <= old[0]:
         add_finding("ADDED", f"{operation}: {old[0]} became {new[0]} for {field}", f"{variant}; was: {message(old[1])}")
     elif old[0] < 300:
-        for grade, at, text in differences(old[1], new[1], only_shape):
+        for grade, at, text in differences((operation, variant), old[1], new[1], only_shape):
             add_finding(grade, f"{operation}: reply{at}", f"{variant} -> {text}")
     elif refusal(*old) != refusal(*new):
         add_finding("ERROR", f"{operation}: {field}", f"{variant} -> {refusal(*old)} became {refusal(*new)}")

@@ -105,7 +105,12 @@ class Fixtures(dict):
         return self["secret"] and self["new"]
 
     def join_token(self):
-        return self.post("/edges/tokens", {}) and self.node.ask("GET", "/join-tokens")[1]["tokens"][0]["id"]
+        """Tokens are listed by their random ids, so only two equal ones are left."""
+        for token in self.node.ask("GET", "/join-tokens")[1]["tokens"]:
+            self.node.ask("DELETE", f"/join-tokens/{token['id']}")
+        for _ in range(2):
+            self.post("/edges/tokens", {"labels": {"role": "web"}})
+        return self.node.ask("GET", "/join-tokens")[1]["tokens"][0]["id"]
 
     def ping(self):
         return self.node.ask("GET", "/monitors/beat")[1]["ping_path"].split("/")[-1]

@@ -2,13 +2,17 @@
 
 import contextlib
 import re
+import time
 import urllib.parse
+from typing import Any
 
 from bodies import BODIES, CHANGES_THE_NODE, DEFINITIONS, HAS_ONLY_A_SHAPE, PATH_VALUES, UPDATES
-from findings import COUNTS, add_finding, compare, message
+from findings import COUNTS, add_finding, compare, has_new_difference, message
 from fixtures import NUMBERS, Fixtures, hold_builtin_tasks, store_definitions
 from node import API
 from sloppy import OMITTED, changed, field_names, variants
+
+SETTLE_SECONDS = 5
 
 
 def operations(document):
@@ -53,12 +57,28 @@ def queries(described, document):
     yield "unknown=1"
 
 
+def read_settled(fixtures: list[Fixtures], operation: str, label: str, path: str) -> list[tuple[int, Any]]:
+    """Reads from both nodes until they agree, because a definition takes effect a moment after it is saved.
+
+    A difference that outlasts the wait becomes a finding, and is not awaited again.
+    """
+    deadline = time.monotonic() + SETTLE_SECONDS
+    while True:
+        answers = [x.node.ask("GET", x.fill(path)) for x in fixtures]
+        if time.monotonic() > deadline or not has_new_difference(operation, label, *(reply for _, reply in answers)):
+            return answers
+        time.sleep(0.02)
+
+
 def send_to_both(nodes, operation, label, *requests, only_shape=False, then_delete=None):
     """Sends each request to each node, and compares the answers until one is a refusal. Returns the last ones."""
     number = next(NUMBERS)
     fixtures = [Fixtures(node, number) for node in nodes]
     for method, path, body in requests:
-        answers = [x.node.ask(method, x.fill(path), x.fill(body)) for x in fixtures]
+        if (method, path) == ("GET", then_delete):
+            answers = read_settled(fixtures, operation, label, path)
+        else:
+            answers = [x.node.ask(method, x.fill(path), x.fill(body)) for x in fixtures]
         compare(operation, label, *answers, only_shape)
         if max(status for status, _ in answers) >= 300:
             break
@@ -77,7 +97,9 @@ def write_back(nodes, kind, body):
     """A program reads a definition, drops the fields that OLD refuses, and stores it again."""
     fixtures = [Fixtures(node, 0) for node in nodes]
     path = f"/{kind}/n0"
-    read = [x.node.ask("PUT", path, x.fill(body)) and x.node.ask("GET", path)[1] for x in fixtures]
+    for x in fixtures:
+        x.node.ask("PUT", path, x.fill(body))
+    read = [reply for _, reply in read_settled(fixtures, f"PUT /{kind}/{{name}}", "written back", path)]
     for _ in range(5):
         answers = [nodes[0].ask("PUT", path, read[0])]
         if answers[0][0] != 422:

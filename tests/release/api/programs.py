@@ -12,6 +12,9 @@ from findings import COUNTS, VARYING, add_finding, compare, shortened
 from fixtures import NUMBERS, Fixtures, store_definitions
 from node import MOCK
 
+# The comparison's own requests while a node starts. A node that is ready at once has none.
+EARLY_PROBE = '{route="GET /api/overwatch/silences",status="503"}'
+
 
 def compare_definitions(nodes):
     """Each release exports the same definitions, and applies the other's file as well as its own."""
@@ -41,6 +44,7 @@ COMMANDS = [x for x in Path(__file__).with_name("commands.txt").read_text().spli
 
 
 def lines_of(text):
+    text = text.replace('"peak_memory_bytes": null', '"peak_memory_bytes": 0')  # a short command can end unmeasured
     text = re.sub(r"\b[0-9a-f]{8}\b|\d[\d.,:-]*( ?(us|ms|s|[KMG]i?B|B)\b)?", "#", VARYING.sub("#", text))
     return [" ".join(x.split()) for x in text.splitlines()]
 
@@ -85,7 +89,7 @@ def compare_commands(start_nodes):
                     add_finding(
                         "BREAK?" if gone else "ADDED",
                         f"`{line}` ({mode})",
-                        f"{shortened(gone, 300)} became {shortened(added, 300)}",
+                        f"{shortened(gone, None)} became {shortened(added, 300)}",
                     )
 
 
@@ -145,6 +149,7 @@ def compare_metrics(nodes):
         found = {name: {"type": kind} for name, kind in re.findall(r"^# TYPE (\S+) (\S+)", text, re.M)}
         for name, labels in re.findall(r"^(\w+)(\{.*})? ", text, re.M):
             found.setdefault(name, {})[VARYING.sub("*", labels)] = True
+        found.get("overwatch_http_requests_total", {}).pop(EARLY_PROBE, None)
         series.append((200, found))
     COUNTS["metrics"] += len(series[0][1])
     compare("/metrics", "", *series)

@@ -1,0 +1,81 @@
+"""The comparison ignores noise, and still reports what is lost in the same place."""
+
+import contextlib
+import io
+import itertools
+import json
+import unittest
+from pathlib import Path
+from types import SimpleNamespace
+from unittest import mock
+
+from findings import FOUND, compare, read_intended, report
+from operations import send_to_both
+from programs import lines_of
+
+INTENDED = Path(__file__).with_name("intended.txt").read_text()
+RELEASES = {line.split()[0] for line in INTENDED.splitlines() if line[:1].isdigit()}
+MASKED = [  # operation, variant, the response around a member, and two forms of that member
+    ("GET /config", "", '{"restart_settings": {%s}}', '"http.port": "27001"', '"http.port": "27003"'),
+    ("PUT /gates/{name}", "#2 valid", '{"reading": {%s}}', '"value": null', '"value": 1.0'),
+    ("POST /monitors/values", "#1 valid", '{"resources": [{"readings": [{%s}]}]}', '"value": 2.5', '"value": 2.4'),
+    ("PUT /cluster/nodes/{name}", "#0 valid", '{"nodes": [{%s}]}', '"problem": null', '"problem": "refused"'),
+    ("PATCH /limits/{name}", '#1 .hold: "1ms" (3)', "{%s}", '"held_until": null', '"held_until": "2031-01-01T10:00Z"'),
+]
+
+
+def fails(operation: str, old: object, new: object, variant: str = "#1 valid") -> bool:
+    """Whether the difference fails the comparison in spite of every line of intended.txt."""
+    FOUND.clear()
+    compare(operation, variant, (200, old), (200, new))
+    with contextlib.redirect_stdout(io.StringIO()):
+        return report([x for release in RELEASES for x in read_intended(INTENDED, release)]) > 0
+
+
+class NoiseTest(unittest.TestCase):
+    def test_a_lost_heartbeat_shows(self) -> None:
+        self.assertTrue(fails("PUT /monitors/{name}", {"heartbeat": {"due_at": None}}, {}))
+
+    def test_a_lost_label_shows(self) -> None:
+        old, new = ({"tokens": [{"labels": labels}]} for labels in ({"role": "web"}, {}))
+        self.assertTrue(fails("DELETE /join-tokens/{token}", old, new))
+
+    def test_a_masked_value_may_vary_but_not_vanish_or_change_its_type(self) -> None:
+        for operation, variant, template, old, new in MASKED:
+            with self.subTest(operation):
+                before = json.loads(template % old)
+                self.assertFalse(fails(operation, before, json.loads(template % new), variant))
+                self.assertTrue(fails("GET /other", before, json.loads(template % new), variant))
+                for broken in "", old.partition(":")[0] + ": true":
+                    self.assertTrue(fails(operation, before, json.loads(template % broken), variant), broken)
+
+    def test_a_long_hold_must_have_its_end(self) -> None:
+        old, new = ({"held_until": x} for x in ("2031-01-01T10:00:00Z", None))
+        self.assertTrue(fails("POST /tasks/{id}/hold-limit", old, new, '#0 .for: "25h" (3)'))
+
+    def test_an_unmeasured_peak_is_masked_but_no_other_null(self) -> None:
+        self.assertEqual(lines_of('"peak_memory_bytes": null,'), lines_of('"peak_memory_bytes": 4096,'))
+        self.assertNotEqual(lines_of('"read_bytes": null,'), lines_of('"read_bytes": 4096,'))
+
+
+class SettlingTest(unittest.TestCase):
+    def findings(self, *new_replies: object) -> list[tuple[str, str]]:
+        """Reads a saved monitor from two mock nodes. The new one repeats its last reply."""
+        FOUND.clear()
+        nodes = []
+        for replies in [{"heartbeat": {}}], new_replies:
+            answers = ((200, x) for x in itertools.chain(replies, itertools.repeat(replies[-1])))
+            nodes.append(SimpleNamespace(dir="", ask=mock.Mock(side_effect=answers)))
+        with mock.patch("operations.time", monotonic=itertools.count().__next__):
+            send_to_both(nodes, "PUT", "valid", ("GET", "/monitors/m", None), then_delete="/monitors/m")
+        return list(FOUND)
+
+    def test_a_late_field_is_awaited(self) -> None:
+        self.assertEqual(self.findings({}, {}, {"heartbeat": {}}), [])
+
+    def test_a_field_that_never_comes_shows(self) -> None:
+        self.assertEqual(self.findings({}), [("BREAK?", "PUT: reply.heartbeat")])
+
+
+if __name__ == "__main__":
+    unittest.main()
