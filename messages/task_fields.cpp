@@ -304,6 +304,7 @@ std::vector<task_row> make_task_rows() {
     internal("was_interrupted", 139),
     internal("strict_retry", 160),
     internal("strict_parent", 161, carried),
+    internal("may_drop_children", 162),
     internal("retried_run", 180),
   };
 }

@@ -15,4 +15,8 @@ inline constexpr further_field<bool> strict_retry{160};
 /// Only beside `earlier_children`, for a child that is found by name: the `strict_retry` of its parent.
 inline constexpr further_field<bool> strict_parent{161};
 
+/// Of a strict task whose map tried to replace a child that may have had an effect. True: it was held for that, and was
+/// then forced. This choice can repeat effects, so forcing another hold does not imply it, and no child inherits it.
+inline constexpr further_field<bool> may_drop_children{162};
+
 } // namespace overwatch

@@ -90,7 +90,7 @@ failure step_commands::write_step(task_entry& task, const step_write& x, applied
     return {ec::invalid, "/name", "there is no such step to update: write it first"};
   if (auto fault = check_locks(task, x, known))
     return fault;
-  if (auto fault = resumption_.check_earlier_child(*task.spec, x, known, out))
+  if (auto fault = resumption_.check_earlier_child(task, x, known, out))
     return fault;
   if (auto* child = x.operation == step_operation::cancel ? tasks_.lookup(known->record.child) : nullptr;
       child != nullptr && !is_terminal(child->state.status) && is_own_child(*task.spec, *child->spec))

@@ -293,8 +293,11 @@ command_result task_resumption::resume_held(task_entry& x, const retry_command& 
   steps_.renew_refused_keys(id, how.retry, newest_interruption(x));
   const auto reopens_child = steps_.reopen_failed_calls(id, attempt);
   auto& fields = tasks_.edit_spec(x).further;
+  const auto has_chosen = force && steps_.summary(id)->hold_attempt == attempt;
+  if (fields.take(may_drop_children) && has_chosen)
+    fields.set(may_drop_children, true);
   if (fields.get(strict_retry) || (reopens_child && steps_.is_strict(id)))
-    fields.set(strict_retry, force && steps_.summary(id)->hold_attempt == attempt);
+    fields.set(strict_retry, has_chosen);
   if (force)
     fields.set(forced_retry, true);
   else if (reopens_child)

@@ -45,8 +45,7 @@ public:
   child_history history_of_child(const task_spec& parent, const step_write& x);
 
   /// Refuses a write that would change or drop an earlier child whose work stands. `known`: the stored step, or null.
-  failure check_earlier_child(const task_spec& parent, const step_write& x, const stored_step* known,
-                              applied_entry& out);
+  failure check_earlier_child(task_entry& task, const step_write& x, const stored_step* known, applied_entry& out);
 
   /// The task or its rollback has ended. If it is settled now, the retry that waits for it goes on.
   void release_retry_of(const task_id& id, applied_entry& out);

@@ -23,7 +23,7 @@ struct hold_cause {
 constexpr hold_cause changed_child{"the child has other arguments than before the retry",
                                    "to run the rest with the new arguments"};
 constexpr hold_cause dropped_child{"its map drops this child and adds another one that may repeat its effects",
-                                   "to run added children with new idempotency keys"};
+                                   "to run added children with new idempotency keys, in all its maps"};
 
 // Nothing if no work is in the way.
 failure needs_force(const hold_cause& cause, const std::string& work, const task_id& parent) {
@@ -31,7 +31,8 @@ failure needs_force(const hold_cause& cause, const std::string& work, const task
     return {};
   return {ec::invalid, std::string{retry_needs_choice_field},
           std::string{cause.problem} + ", and " + work + ": retry task " + to_string(parent) +
-            " with `force` to keep what stands and " + std::string{cause.forced} + ", or cancel it"};
+            " with `force` to keep what stands and " + std::string{cause.forced} +
+            "; or cancel it, and retry it with `fresh` if all its work must run again"};
 }
 
 // The number after the prefix, or 0.
@@ -249,18 +250,20 @@ failure task_resumption::check_awaited_child(const task_spec& parent, const task
 }
 
 // A call whose record was not taken over is checked when its child is added.
-failure task_resumption::check_earlier_child(const task_spec& parent, const step_write& x, const stored_step* known,
+failure task_resumption::check_earlier_child(task_entry& task, const step_write& x, const stored_step* known,
                                              applied_entry& out) {
+  const auto& parent = *task.spec;
   if (context_.format < child_keys_format || !(parent.further.get(resumed_from) || parent.further.get(strict_retry)))
     return {};
   if (x.kind == step_kind::child && x.await && known != nullptr && known->record.status == step_status::waiting)
     return check_awaited_child(parent, known->record.child, out);
-  if (x.kind != step_kind::mark || known != nullptr || parent.further.get(strict_retry) != false)
+  if (x.kind != step_kind::mark || known != nullptr || !parent.further.get(strict_retry))
     return {};
   const auto dropped = number_in_mark(x.name, child_marks::dropped);
   const auto number = dropped != 0 ? dropped : number_in_mark(x.name, child_marks::changed);
   const auto* all = steps_.summary(parent.id);
-  if (number == 0 || all == nullptr || number > all->count)
+  if (number == 0 || all == nullptr || number > all->count ||
+      parent.further.get(dropped != 0 ? may_drop_children : strict_retry) == true)
     return {};
   const auto& step = steps_.at(parent.id, number).record;
   const auto is_kept = step.kind == step_kind::child;
@@ -273,6 +276,8 @@ failure task_resumption::check_earlier_child(const task_spec& parent, const step
   auto fault = needs_force(dropped != 0 ? dropped_child : changed_child, work, parent.id);
   if (fault)
     fault.message.insert(0, "step \"" + name + "\": ");
+  if (fault && dropped != 0)
+    tasks_.edit_spec(task).further.set(may_drop_children, false);
   return fault;
 }
 

@@ -7,11 +7,14 @@ namespace overwatch::cli {
 
 /// `--fresh` and `--force` of the commands that retry.
 struct retry_flags {
+  static constexpr const char* force_for_tasks =
+    "Keep stale steps, override a hold, or add a second retry. This can repeat effects";
+
   bool fresh = false;
   bool force = false;
 
   /// The flags must outlive `command`.
-  void add_to(CLI::App* command, const char* meaning_of_force) {
+  void add_to(CLI::App* command, const char* meaning_of_force = force_for_tasks) {
     command->add_flag("--fresh", fresh, "Start over instead of keeping finished steps");
     command->add_flag("--force", force, meaning_of_force);
   }

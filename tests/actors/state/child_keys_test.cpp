@@ -279,6 +279,18 @@ TEST_F(ChildKeysTest, DroppingAChildInDoubtHoldsTheRetry) {
   expect_hold_until_forced(report("dropped", step_kind::mark, "earlier child pay[0]"));
 }
 
+TEST_F(ChildKeysTest, OnlyForcingTheHoldOfAMapLetsItDropAChild) {
+  fail_in_child({failed("charge")}, "pay[0]");
+  hold(2);
+  ASSERT_FALSE(force(2).error);
+  start(2);
+  const auto dropped = report("dropped", step_kind::mark, "earlier child pay[0]");
+  EXPECT_TRUE(write({dropped}, id_of(2)).error);
+  interrupt(2);
+  expect_hold_until_forced(dropped);
+  EXPECT_FALSE(write({dropped}, id_of(2)).error);
+}
+
 TEST_F(ChildKeysTest, AChildThatWasUndoneAndRefusedCanBeDropped) {
   fail_in_child({run("reserve", "1", "release"), failed("charge", true)}, "pay[0]");
   EXPECT_FALSE(write({report("dropped", step_kind::mark, "earlier child pay[0]")}, id_of(2)).error);

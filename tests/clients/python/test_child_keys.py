@@ -166,6 +166,21 @@ class ChildKeysTest(NodeTestCase):
         self.assertEqual(self.force_held(retry, 'drops this child.*"ann"'), ["eve", "bob"])
         self.assertEqual(self.counts("ann", "bob", "eve"), [(1, 1)] * 3)
 
+    def test_forcing_a_changed_child_does_not_pay_a_changed_map_again(self) -> None:
+        @self.task
+        def order(ctx: overwatch.Context) -> None:
+            ctx.call("label", self.pay.spec("label", ctx.id))
+            ctx.map("pay", [self.pay.spec("ann", ctx.id)])
+            self.step(ctx, "ship")
+
+        self.errors["ship"] = [OSError()]
+        self.start_worker(self.app)
+        retry = self.retry(order.submit())
+        self.assertRaisesRegex(overwatch.TaskHeldError, "drops this child", self.force_held, retry, "other arguments")
+        self.assertEqual(self.counts("label", "ann"), [(1, 1), (1, 1)])
+        self.force_held(retry, "drops this child")
+        self.assertEqual(self.counts("label", "ann"), [(1, 1), (2, 2)])
+
     def test_a_forced_retry_repeats_an_undone_map(self) -> None:
         @self.task
         def trip(ctx: overwatch.Context) -> None:

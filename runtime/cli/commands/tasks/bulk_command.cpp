@@ -75,8 +75,7 @@ void add_bulk_command(CLI::App& app, command_context& context) {
     ->add_option("--reason", options->reason, "Reason to store with the tasks");
   auto* retry = add_action("retry", "Retry the finished tasks that match, or resume held ones", {"retry", "retried"},
                            "--status failed --type mail");
-  options->retry.add_to(retry,
-                        "Keep stale steps. Without steps, retry even if a retry is in progress or has completed");
+  options->retry.add_to(retry);
   retry->add_option("--spread", options->spread, "Start the retries evenly over this time")->type_name("DURATION");
   add_action("run-now", "End the delay or backoff of the tasks that match, oldest first", {"queue", "queued"},
              "--status retrying --type mail");

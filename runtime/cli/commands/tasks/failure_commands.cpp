@@ -141,8 +141,7 @@ void add_failure_commands(CLI::App& app, command_context& context) {
   retry->add_option("--since", options->since, since_meaning)->type_name("DURATION");
   retry->add_option("--spread", options->spread, "Start the retries evenly over this time")->type_name("DURATION");
   retry->add_flag("--dry-run", options->dry_run, "Count the tasks without retrying them");
-  options->flags.add_to(retry,
-                        "Keep stale steps. Without steps, retry even if a retry is in progress or has completed");
+  options->flags.add_to(retry);
   retry->footer("Example:\n  overwatch failures retry 9f2c41d07be35a10c4d2");
   runs(retry, context, [&context, list, options] {
     if (!list->types.empty() || !list->text.empty() || !list->since.empty())

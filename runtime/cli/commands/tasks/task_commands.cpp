@@ -144,7 +144,7 @@ void add_retry_command(CLI::App& app, command_context& context) {
   auto flags = std::make_shared<retry_flags>();
   auto* command = app.add_subcommand("retry", "Resubmit a finished task as a new task, or resume a held one");
   command->add_option("ID", *id, "Task id")->required();
-  flags->add_to(command, "Keep stale steps. Without steps, retry even if a retry is in progress or has completed");
+  flags->add_to(command);
   command->footer("A failed task of a workflow runs again in its workflow, followed by the tasks after it.\n"
                   "Example:\n  overwatch retry 019ab3d2-8f41-7c05-a3e1-5d0c9f2b7a64");
   runs(command, context, [&context, id, flags] { return retry_task(context, *id, *flags); });
