@@ -57,27 +57,17 @@ class Operator:
             self.restart(node)
 
     def upgrade(self, binary):
-        """docs/upgrades.md, with two precautions for 0.6.0.
-
-        A node of that release interrupts its workers' attempts when it stops, so it must have none. As the leader, it
-        raises an alert for a node that restarts, so the `node` monitor of a cluster is paused.
-        """
+        """docs/upgrades.md: one node after the other, and the leader last."""
         site = self._site
-        is_cluster = len(site.nodes) > 1
         self.back_up()
-        if is_cluster:
-            site.first.run("monitors", "pause", "node")
         leader = site.leader()
         for node in sorted(site.nodes.values(), key=lambda node: node is leader):
             with self._operation(f"upgrade {node.name}"):
-                with self._without_workers(node) if is_cluster else self._paused(node):
-                    node.stop()
-                    node.install(binary)
-                    node.start()
-                    node.await_ready()
+                node.stop()
+                node.install(binary)
+                node.start()
+                node.await_ready()
         site.binary = binary
-        if is_cluster:
-            site.first.run("monitors", "resume", "node")
 
     def reload(self):
         """docs/configuration.md: every node gets a new named command, and runs it."""
@@ -182,22 +172,6 @@ class Operator:
         wait_until(f"{node.name} runs no command", is_idle)
         yield
         node.run("cluster", "resume", node.name)
-
-    @contextlib.contextmanager
-    def _without_workers(self, node):
-        with self._drained(node):
-            wait_until(f"{node.name} lists no worker", lambda: not self._site.workers_at(node))
-            yield
-
-    @contextlib.contextmanager
-    def _paused(self, node):
-        def is_idle():
-            return not list(node.client.list_tasks(status="running")) and not self._load.waiting_rule_events()
-
-        node.run("pause")
-        wait_until("no task runs and no rule event waits", is_idle)
-        yield
-        node.run("resume")
 
     def _node_with_a_worker(self):
         nodes = self._site.nodes.values()
