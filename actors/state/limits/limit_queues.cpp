@@ -160,7 +160,8 @@ bool limit_queues::has_room(const std::string& reason, uint64_t hash, const limi
                             bool is_first_of_tenant) {
   const auto free = std::min(capacity_of(reason, group).free, max_offered);
   return offered_before(group, turn) < free ||
-         (free > 0 && is_first_of_tenant && group.offered.size() < room_for_tenants(reason, hash));
+         (free > 0 && is_first_of_tenant &&
+          group.offered.size() < room_for_tenants(reason, hash, missed_rounds(group, turn) > 0));
 }
 
 bool limit_queues::has_room(const seat& x) {
@@ -421,8 +422,10 @@ bool limit_queues::passes_waking_group(const seat& x) {
   const auto& own = queue.groups.at(x.group);
   const auto free = capacity_of(x.reason, own).free;
   const auto has_claim = [&](const limit_group& y) {
-    return y.offered.empty() && (free == 1 ? y.importance <= own.importance
-                                           : y.importance < own.importance && context_.format >= lock_order_format);
+    if (!y.offered.empty())
+      return free == 1 && y.importance == own.importance && missed_rounds(y, y.first) > 0;
+    return free == 1 ? y.importance <= own.importance
+                     : y.importance < own.importance && context_.format >= lock_order_format;
   };
   const auto is_rival = [&](const auto& other) { return other.first != x.group && has_claim(other.second); };
   if (free == 0 || std::none_of(queue.groups.begin(), queue.groups.end(), is_rival))
@@ -504,11 +507,11 @@ void limit_queues::add_heads(const std::string& reason, std::set<head>& heads) {
     if (end != groups.end() && context_.format >= arrival_format)
       spread_over_tenants(*queue, groups);
     if (end != groups.end() && context_.format >= shared_offers_format) {
-      put_neediest_first(*queue, groups);
       std::stable_partition(groups.begin(), groups.end(), [&](const auto& x) { // those with only surplus go last
         const auto& group = queue->groups.at(x.second);
         return has_room(reason, x.second, group, *group.first, false);
       });
+      put_neediest_first(*queue, groups);
     }
     for (auto i = groups.begin(); i != end; ++i)
       heads.emplace(static_cast<priority>(importance), i->first, reason, i->second);
@@ -579,7 +582,9 @@ void limit_queues::settle(const hooks& to) {
     const auto id = group->first->id;
     to.recheck(id);
     if (group = find_group(reason, hash); group && group->first) {
-      invariant(group->first->id != id, "a task that its limit admits does not stay parked under that limit");
+      // A task that has left its lanes has a later turn, which the limit may no longer admit.
+      invariant(group->first->id != id || !admits_first(reason, hash, *group),
+                "a task that its limit admits does not stay parked under that limit");
       heads.emplace(importance, group->first->since, std::move(reason), hash);
     }
   }

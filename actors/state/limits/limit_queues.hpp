@@ -173,6 +173,8 @@ typename Inspector::result_type inspect(Inspector& f, line_rebuild& x) {
 /// fills, so a group is *narrow*, and offers few such tasks, until its limit has had capacity for `narrow_time`.
 /// The narrow groups of a limit share a budget for them in each log entry. An entry that offers a task within the
 /// limit's capacity has none, because that task usually fills the limit. If it does not, the limit's timer is due.
+/// If slots are as scarce as the limit, offers are never refused, and stay for many rounds. So a tenant that has missed
+/// a round does not wait for the offers of earlier entries: it claims free capacity, and needs no budget.
 ///
 /// Tasks with the same several limits form a line. Only each tenant's first task is parked under the limit that blocks
 /// it, so when another limit becomes the blocker, a few tasks move instead of the backlog.
@@ -368,13 +370,14 @@ private:
   static bool is_tenants_first(const limit_turn& parked);
   bool is_tenants_first(const seat& x);
   void count_offer(const seat& x, bool is_offered);
-  size_t room_for_tenants(const std::string& reason, uint64_t group);
+  size_t room_for_tenants(const std::string& reason, uint64_t group, bool has_missed_round = false);
+  uint64_t missed_rounds(const limit_group& group, const std::optional<limit_turn>& turn) const;
   void spend_surplus(const seat& x);
   void note_capacity(const std::string& reason);
   void note_tenant(const seat& x, const std::string& fairness_key);
   void find_contested(const std::string& reason, const hooks& to);
   void spread_over_tenants(const limit_queue& queue, std::vector<std::pair<timestamp, uint64_t>>& groups) const;
-  static void put_neediest_first(const limit_queue& queue, std::vector<std::pair<timestamp, uint64_t>>& groups);
+  void put_neediest_first(const limit_queue& queue, std::vector<std::pair<timestamp, uint64_t>>& groups) const;
 
   // The order under locks, in `limit_queues_locks.cpp`.
   static const limit_standing& standing_of(const limit_queue& queue, uint64_t group);
@@ -433,7 +436,11 @@ private:
   std::set<std::string> woken_;
   std::set<std::string> timed_; // limits whose timer may have to change
   std::vector<task_id> rechecks_;
-  std::map<std::string, size_t> spent_surplus_; // by limit, while `settling_`
+  struct entry_offers {
+    size_t surplus = 0;
+    std::set<uint64_t> groups; // that have offered a task
+  };
+  std::map<std::string, entry_offers> spent_surplus_; // by limit, while `settling_`
   bool settling_ = false;
 
   // All limits of the tasks that `other_limits_of` has read. It exists only during `settle`, which asks for each front

@@ -250,8 +250,15 @@ void limit_queues::count_offer(const seat& x, bool is_offered) {
     set_first_of_lane(x, tenant.first);
 }
 
+// Of the tenant whose next task has this turn. One with an offered task has missed none.
+uint64_t limit_queues::missed_rounds(const limit_group& group, const std::optional<limit_turn>& turn) const {
+  if (context_.format < shared_offers_format || !turn || !is_tenants_first(*turn))
+    return 0;
+  return group.virtual_time - std::min(group.virtual_time, place_in_order(turn->turn));
+}
+
 // While the group offers fewer tasks than this, it offers the first one of a further tenant.
-size_t limit_queues::room_for_tenants(const std::string& reason, uint64_t group) {
+size_t limit_queues::room_for_tenants(const std::string& reason, uint64_t group, bool has_missed_round) {
   if (context_.format < lock_order_format)
     return 0;
   if (is_line_name(reason))
@@ -262,7 +269,9 @@ size_t limit_queues::room_for_tenants(const std::string& reason, uint64_t group)
   if (standing_of(queue, group).narrow_until <= context_.steady_now())
     return max_offered;
   const auto spent = spent_surplus_.find(reason);
-  return spent != spent_surplus_.end() && spent->second >= max_offered_while_narrow ? 0 : max_offered_while_narrow;
+  if (spent == spent_surplus_.end() || spent->second.surplus < max_offered_while_narrow)
+    return max_offered_while_narrow;
+  return has_missed_round && spent->second.groups.count(group) == 0 ? max_offered_while_narrow : 0;
 }
 
 // Call it before the task is offered.
@@ -270,7 +279,9 @@ void limit_queues::spend_surplus(const seat& x) {
   if (!settling_ || context_.format < shared_offers_format || is_line_name(x.reason))
     return;
   const auto is_surplus = !has_room(x.reason, x.group, *find_group(x.reason, x.group), x.turn, false);
-  spent_surplus_[x.reason] += is_surplus ? 1 : max_offered_while_narrow;
+  auto& spent = spent_surplus_[x.reason];
+  spent.surplus += is_surplus ? 1 : max_offered_while_narrow;
+  spent.groups.insert(x.group);
 }
 
 void limit_queues::note_capacity(const std::string& reason) {
@@ -354,15 +365,14 @@ void limit_queues::spread_over_tenants(const limit_queue& queue,
 
 // A tenant with few types must not wait until chance wakes one of them. So the groups go first whose first tenant has
 // missed the most rounds. They get only some of the places, because a group with one tenant never misses a round.
-void limit_queues::put_neediest_first(const limit_queue& queue, std::vector<std::pair<timestamp, uint64_t>>& groups) {
+void limit_queues::put_neediest_first(const limit_queue& queue,
+                                      std::vector<std::pair<timestamp, uint64_t>>& groups) const {
   constexpr size_t places = max_woken_groups / 4;
   std::vector<uint64_t> missed;
   missed.reserve(groups.size());
   for (const auto& [since, hash] : groups) {
     const auto& group = queue.groups.at(hash);
-    const auto round = place_in_order(group.first->turn);
-    const auto is_next = group.offered.empty() || *group.first < group.offered.front();
-    missed.push_back(is_next && round != 0 && round < group.virtual_time ? group.virtual_time - round : 0);
+    missed.push_back(missed_rounds(group, group.first));
   }
   for (ptrdiff_t place = 0; place < static_cast<ptrdiff_t>(std::min(places, groups.size())); ++place) {
     const auto neediest = std::max_element(missed.begin() + place, missed.end()) - missed.begin();

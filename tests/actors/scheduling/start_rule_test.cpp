@@ -563,7 +563,9 @@ TEST_P(SharedKeyTest, ATenantsShareDoesNotDependOnItsTypes) {
 
 INSTANTIATE_TEST_SUITE_P(TenantsTypesLimitAndConcurrency, SharedKeyTest,
                          testing::Values(std::array{10U, 10U, 4U, 0U}, std::array{15U, 3U, 8U, 10U},
-                                         std::array{10U, 20U, 4U, 5U}, std::array{2U, 100U, 4U, 0U}));
+                                         std::array{10U, 20U, 4U, 5U}, std::array{2U, 100U, 4U, 0U},
+                                         std::array{3U, 30U, 4U, 4U}, std::array{3U, 10U, 10U, 10U},
+                                         std::array{3U, 18U, 5U, 4U}));
 
 // Each found a fault under a limit: a task lost its slot to a lower priority or to a start that was then refused,
 // offered tasks expired before their turn, a turn went to the holder of a lock or was lost between two limits, a task
