@@ -54,7 +54,8 @@ class NoiseTest(unittest.TestCase):
         self.assertTrue(fails("POST /tasks/{id}/hold-limit", old, new, '#0 .for: "25h" (3)'))
 
     def test_an_unmeasured_peak_is_masked_but_no_other_null(self) -> None:
-        self.assertEqual(lines_of('"peak_memory_bytes": null,'), lines_of('"peak_memory_bytes": 4096,'))
+        for line in '"peak_memory_bytes": %s,', '{"peak_memory_bytes":%s,"read_bytes":0}':
+            self.assertEqual(lines_of(line % "null"), lines_of(line % 4096))
         self.assertNotEqual(lines_of('"read_bytes": null,'), lines_of('"read_bytes": 4096,'))
 
 

@@ -44,7 +44,7 @@ COMMANDS = [x for x in Path(__file__).with_name("commands.txt").read_text().spli
 
 
 def lines_of(text):
-    text = text.replace('"peak_memory_bytes": null', '"peak_memory_bytes": 0')  # a short command can end unmeasured
+    text = re.sub(r'("peak_memory_bytes": ?)null', r"\g<1>0", text)  # a short command can end unmeasured
     text = re.sub(r"\b[0-9a-f]{8}\b|\d[\d.,:-]*( ?(us|ms|s|[KMG]i?B|B)\b)?", "#", VARYING.sub("#", text))
     return [" ".join(x.split()) for x in text.splitlines()]
 
