@@ -521,45 +521,77 @@ TEST_F(StartRuleTest, TypesOfATenantTakeTurnsOnAWorkerWithABoundAndEarnItNoFurth
     EXPECT_NEAR(static_cast<double>(sources[i].started), 6, 1) << history;
 }
 
-// Each tenant has queued its whole backlog before the next one, and the last one has only one type.
-class SharedKeyTest : public StartRuleTest, public testing::WithParamInterface<std::array<uint32_t, 4>> {};
+// Each tenant has queued its whole backlog before the next one, and has all types.
+class SharedKeyTest : public StartRuleTest, public testing::WithParamInterface<std::array<uint32_t, 4>> {
+protected:
+  static constexpr size_t rounds = 20;
 
-TEST_P(SharedKeyTest, ATenantsShareDoesNotDependOnItsTypes) {
-  const auto [tenants, type_count, limit, concurrency] = GetParam();
-  constexpr size_t rounds = 20;
-  auto& on = workers.emplace_back(worker{10, concurrency});
-  for (uint32_t n = 0; n < type_count; ++n)
-    gateway_settings.task_types.insert(on.types.emplace_back(bulk_type(n)));
-  replication.standalone = true; // the newest format is in effect at once
-  start();
-  database = {"database", limit};
-  types = {"noop"};
-  for (uint32_t tenant = 0; tenant <= tenants; ++tenant) {
+  void queue_backlogs(size_t tasks_per_type) {
+    const auto [tenants, type_count, limit, concurrency] = GetParam();
+    auto& on = workers.emplace_back(worker{10, concurrency});
+    for (uint32_t n = 0; n < type_count; ++n)
+      gateway_settings.task_types.insert(on.types.emplace_back(bulk_type(n)));
+    replication.standalone = true; // the newest format is in effect at once
+    start();
+    database = {"database", limit};
+    types = {"noop"};
+    for (uint32_t tenant = 0; tenant < tenants; ++tenant)
+      add_tenant(tenant, type_count, std::max(2 * rounds, tasks_per_type * type_count));
+  }
+
+  void add_tenant(uint32_t tenant, uint32_t type_count, size_t tasks) {
     const auto first = sources.size();
-    for (uint32_t n = 0; n < (tenant < tenants ? type_count : 1); ++n) {
+    for (uint32_t n = 0; n < type_count; ++n) {
       auto& x = add_source(std::to_string(tenant), priority::normal);
       x.spec.task_type = bulk_type(n);
       x.spec.concurrency = database;
       x.duration = 50ms + 1ms * below(10);
     }
-    for (size_t i = 0; i < std::max<size_t>(2 * rounds, type_count); ++i)
-      arrive(sources[first + i % (sources.size() - first)], 1);
+    for (size_t i = 0; i < tasks; ++i)
+      arrive(sources[first + i % type_count], 1);
   }
-  attach_workers();
-  auto next_tick = time();
-  std::map<std::string, size_t> starts;
-  for (size_t all = 0; all < rounds * (tenants + 1) && !HasFailure();) {
-    take_step(next_tick);
-    starts.clear();
-    all = 0;
-    for (const auto& x : sources) {
-      starts[x.spec.fairness_key] += x.started;
-      all += x.started;
+
+  // Returns the starts of each tenant, once there are so many in all.
+  std::map<std::string, size_t> run_until(size_t total) {
+    auto next_tick = time();
+    std::map<std::string, size_t> starts;
+    for (size_t all = 0; all < total && !HasFailure();) {
+      take_step(next_tick);
+      starts.clear();
+      all = 0;
+      for (const auto& x : sources) {
+        starts[x.spec.fairness_key] += x.started;
+        all += x.started;
+      }
     }
+    return starts;
   }
-  for (const auto& [tenant, count] : starts)
+};
+
+TEST_P(SharedKeyTest, ATenantsShareDoesNotDependOnItsTypes) {
+  const auto [tenants, type_count, limit, concurrency] = GetParam();
+  queue_backlogs(1);
+  add_tenant(tenants, 1, std::max<size_t>(2 * rounds, type_count));
+  attach_workers();
+  for (const auto& [tenant, count] : run_until(rounds * (tenants + 1)))
     EXPECT_NEAR(static_cast<double>(count), rounds, 2) << "tenant " << tenant;
 }
+
+// The worker is as full as the limit, so the offers of the first tenants are never refused.
+class FullWorkerTest : public SharedKeyTest {};
+
+TEST_P(FullWorkerTest, OldOffersHideNoLaterTenantWithOneType) {
+  const auto tenants = GetParam()[0];
+  queue_backlogs(6);
+  attach_workers();
+  run_until(rounds);
+  add_tenant(tenants, 1, 2 * rounds);
+  const auto starts = run_until(rounds + rounds * (tenants + 1));
+  EXPECT_NEAR(static_cast<double>(starts.at(std::to_string(tenants))), rounds, 3);
+}
+
+INSTANTIATE_TEST_SUITE_P(TenantsTypesLimitAndConcurrency, FullWorkerTest,
+                         testing::Values(std::array{3U, 30U, 4U, 4U}, std::array{3U, 10U, 4U, 4U}));
 
 INSTANTIATE_TEST_SUITE_P(TenantsTypesLimitAndConcurrency, SharedKeyTest,
                          testing::Values(std::array{10U, 10U, 4U, 0U}, std::array{15U, 3U, 8U, 10U},
