@@ -121,7 +121,9 @@ node_alarms::finding node_alarms::find_stall(const node_check& x, timestamp now)
   for (const auto& group : cluster.partitions) {
     const auto is_leaderless = has_lost_leader(group, now);
     if (const auto since = is_leaderless ? group.leaderless_since : stalls_.waiting_since(group.partition)) {
-      (is_leaderless ? leaderless : waiting).push_back(&group);
+      // Entries wait from before the leader steps down, and receivers get only the first message.
+      const auto lacks_quorum = group.leader.empty() && !reaches_majority(cluster, group);
+      (is_leaderless || lacks_quorum ? leaderless : waiting).push_back(&group);
       result.since = std::min(result.since, *since);
     }
   }

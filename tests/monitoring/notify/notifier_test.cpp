@@ -309,6 +309,15 @@ TEST_F(NodeStallTest, EntriesThatWaitWithoutACommitRaiseTheAlarm) {
   EXPECT_EQ(check({status, cluster}), "resolved");
 }
 
+TEST_F(NodeStallTest, ALostQuorumIsNamedAlthoughEntriesHaveWaitedLonger) {
+  group().last = 9;
+  EXPECT_EQ(check({status, cluster}), "");
+  cluster.nodes[1].up = cluster.nodes[2].up = group().leads = false;
+  group().leader.clear();
+  group().leaderless_since = time_of(second + 1);
+  EXPECT_THAT(check({status, cluster}, 3), HasSubstr("quorum lost"));
+}
+
 TEST_F(NodeStallTest, ABusyPartitionRaisesNothing) {
   for (int i = 0; i < 10; ++i) {
     group().last = ++group().committed + 100;
