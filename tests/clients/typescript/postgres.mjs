@@ -13,6 +13,9 @@ const VERSIONS = '/usr/lib/postgresql';
 const NOBODY = 65534;
 const PORT = 15432; // `HOST` is this process's own, so the port is free again after a restart
 
+/** `end` resolves before the connections have closed, so the server's shutdown may still reach one. */
+export const endPool = (pool) => pool.on('error', () => {}).ended || pool.end();
+
 export class Postgres {
   url = `postgresql://test@${HOST}:${PORT}/postgres`;
   #programs = join(VERSIONS, String(Math.max(...readdirSync(VERSIONS).map(Number))), 'bin');

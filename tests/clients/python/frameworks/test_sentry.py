@@ -47,9 +47,10 @@ class SentryTest(NodeTestCase):
         self.enter(mock.patch.dict(os.environ, TEST_SENTRY_DSN=dsn, no_proxy="127.0.0.1"))
         worker = self.spawn_worker(self.node.url, app="sentry_app", cwd=Path(__file__).parent)
         eventually(lambda: "attached as" in worker.output())
-        handles = [self.client.submit(x, **{"max_attempts": 2, **row[0]}) for x, row in CASES.items()]
-        for handle in handles:
-            eventually(lambda x=handle: x.info()["finished_at"] or x.info()["held"])
+        # Types share their child processes, and one that is killed loses the events that it has not sent yet.
+        for names in (["is_killed"], [x for x in CASES if x != "is_killed"]):
+            for handle in [self.client.submit(x, **{"max_attempts": 2, **CASES[x][0]}) for x in names]:
+                eventually(lambda x=handle: x.info()["finished_at"] or x.info()["held"])
         expected = {x: row[2] for x, row in CASES.items() if row[2]}
         eventually(lambda: len(sentry.events) >= len(expected))
         worker.terminate()
