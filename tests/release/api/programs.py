@@ -73,7 +73,7 @@ def compare_commands(start_nodes):
                     add_finding(
                         "BREAK?",
                         f"`{line}` ({mode})",
-                        f"exit code {old_code} became {new_code}: {shortened(error, 200)}",
+                        f"exit code {old_code} became {new_code}: {shortened(error or new, 2000)}",
                     )
                 elif mode == "--json" and old[:1] in ("{", "[") and new[:1] == old[:1]:
                     compare(
