@@ -174,21 +174,9 @@ void step_commands::report_counts(task_entry& task, applied_entry& out) {
   change.old_order = task.state.order;
 }
 
-// Senders know only the id that their submit returned.
-task_entry& step_commands::receiver_of_signals(task_entry& task) {
-  auto* receiver = &task;
-  while (context_.format >= held_format && receiver->state.status != task_status::completed) {
-    const auto link = receiver->spec->further.get(retried_by);
-    auto* retry = link ? tasks_.lookup(link->id) : nullptr;
-    if (retry == nullptr)
-      break;
-    receiver = retry;
-  }
-  return *receiver;
-}
-
 command_result step_commands::run(const signal_request& sent, task_entry& addressed, applied_entry& out) {
-  auto& task = receiver_of_signals(addressed);
+  // Senders know only the id that their submit returned.
+  auto& task = context_.format >= held_format ? resumption_.newest_run(addressed) : addressed;
   if (!permits_task(sent.limits, *addressed.spec) || !permits_task(sent.limits, *task.spec))
     return refused(sent.id, no_such_task(sent.id));
   auto x = sent;

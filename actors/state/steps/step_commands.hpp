@@ -58,7 +58,6 @@ private:
   failure write_step(task_entry& task, const step_write& x, applied_entry& out);
   failure store_step(task_entry& task, const step_write& x, const stored_step* known, applied_entry& out);
   void report_step(task_entry& task, further_field<std::vector<std::string>> list, const std::string& name);
-  task_entry& receiver_of_signals(task_entry& task);
   void forget_losses(task_entry& task, applied_entry& out);
   void report_counts(task_entry& task, applied_entry& out);
   failure add_child(task_entry& parent, const step_write& x, applied_entry& out);

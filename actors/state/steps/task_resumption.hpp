@@ -50,6 +50,9 @@ public:
   /// The task or its rollback has ended. If it is settled now, the retry that waits for it goes on.
   void release_retry_of(const task_id& id, applied_entry& out);
 
+  /// Follows the task's retries to the first that has completed, or else to the last. Without one, the task itself.
+  task_entry& newest_run(task_entry& x);
+
   /// Whether the task waits to resume another one, or another one waits to resume it.
   bool is_linked(const task_id& id);
 
@@ -63,7 +66,6 @@ private:
   std::string describe_stale_steps(const task_id& id);
   bool is_settled(const task_entry& x);
   bool has_standing_result(const task_entry& x);
-  task_entry& newest_run(task_entry& x);
   task_entry& source_of(task_entry& newest);
   uint32_t newest_interruption(const task_entry& x);
   void take_over(task_entry& source, task_entry& retry, bool with_signals);
