@@ -56,7 +56,7 @@ constexpr std::string_view retry_input =
   R"({"type": "object", "required": ["id"], "additionalProperties": false, "properties": {
   "id": {"type": "string", "description": "The task's id, a UUID."},
   "fresh": {"type": "boolean", "default": false, "description": "Start over instead of keeping finished steps."},
-  "force": {"type": "boolean", "default": false, "description": "Keep stale steps. Without steps, retry even if a retry is in progress or has completed."}}})";
+  "force": {"type": "boolean", "default": false, "description": "Keep stale steps, and the work that has held a retry. Without steps, retry even if a retry is in progress or has completed. This can repeat effects."}}})";
 
 constexpr std::string_view log_input =
   R"({"type": "object", "required": ["id"], "additionalProperties": false, "properties": {
