@@ -91,10 +91,10 @@ void log_driver::start(const store_reader& db, uint64_t applied, log_time now) {
   auto first = keys::log_entry(partition_, last_old + 1);
   for (auto i = db.scan(key_space::log, first, keys::end_of_log(partition_)); i->valid(); i->next()) {
     auto x = entry_at(*i);
-    if (x.index > applied) {
+    // Applied entries count too, or the log of a node that stops before each checkpoint would never be cut.
+    bytes_ += x.bytes.size();
+    if (x.index > applied)
       unapplied_[x.index] = {x.kind, 0, std::nullopt, x.bytes};
-      bytes_ += x.bytes.size();
-    }
     stored.entries.push_back(without_command(std::move(x)));
   }
   first_index_ = stored.entries.empty() ? applied + 1 : stored.entries.front().index;

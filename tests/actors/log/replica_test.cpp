@@ -392,4 +392,26 @@ TEST_F(ReplicaTest, LogBeforeACheckpointIsCut) {
   EXPECT_EQ(ask<stats_reply>(links.replica, stats_request{}).submitted, 6u);
 }
 
+// A graceful stop leaves the state on the disk, and the log as it is.
+TEST_F(ReplicaTest, LogStaysShortAlthoughEveryRunEndsBeforeItsCheckpoint) {
+  journaling.checkpoint_detached = false;
+  replication.checkpoint_bytes = 10'000;
+  constexpr size_t name_bytes = 200;
+  for (int run = 0; run < 20; ++run) {
+    start();
+    for (int i = 0; i < 10; ++i)
+      submit(std::string(name_bytes, 'x'));
+    ask<uint64_t>(links.replica, flush_request{});
+    settle();
+    db->checkpoint();
+    crash(memory_store::survival::none);
+    uint64_t log_bytes = 0;
+    for (const auto& entry : make_entry_reader(*db, 0)(1, UINT64_MAX - 1, SIZE_MAX))
+      log_bytes += entry.bytes.size();
+    ASSERT_LT(log_bytes, replication.checkpoint_bytes) << "after run " << run;
+  }
+  start();
+  EXPECT_EQ(ask<stats_reply>(links.replica, stats_request{}).submitted, 200u);
+}
+
 } // namespace overwatch::test
