@@ -40,6 +40,13 @@ PARTS = {
 }
 
 
+def link_as_installed(binary, directory):
+    """`doctor` finds a node's process by the name `overwatch`, so the name of the given file would change its report."""
+    link = Path(tempfile.mkdtemp(dir=directory), "overwatch")
+    link.symlink_to(binary)
+    return str(link)
+
+
 def compare_parts(binaries, parts, top):
     @contextlib.contextmanager
     def start_nodes():
@@ -69,7 +76,7 @@ def main():
         Path(top, "files").mkdir()
         Path(top, "files", "a.txt").write_text("text")
         try:
-            compare_parts(binaries, parts, top)
+            compare_parts([link_as_installed(x, top) for x in binaries], parts, top)
         finally:
             problems = report(intended)
     sys.exit(1 if problems else 0)
