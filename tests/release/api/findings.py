@@ -10,6 +10,8 @@ from noise import is_noise
 
 FOUND = collections.defaultdict(list)  # examples by (class, what)
 COUNTS = collections.Counter()
+# The places at which NEW has had a value. If only shapes are compared, a null there is noise, and elsewhere a loss.
+FILLED = set()
 TIME = re.compile(r"\d{4}-\d\d-\d\dT[\d:.]+(Z|[+-]\d\d:\d\d)?")
 VARYING = re.compile(
     r"\d{8}T[\d.]+Z-\w+|[0-9a-f]{8}-[0-9a-f-]{27}|[0-9a-f]{12,}|"
@@ -46,11 +48,15 @@ MEASURED = re.compile(
 
 def differences(request, old, new, only_shape, at=""):
     """Yields (class, path, text). `request` is the operation and its variant."""
+    if new is not None:
+        FILLED.add(f"{request[0]}: reply{at}")
     if is_noise(*request, at, old, new):
         return
-    if kind_of(old) != kind_of(new):
-        if not (only_shape and None in (old, new)):
-            yield "BREAK?", at, f"{shortened(old)} became {shortened(new)}"
+    if only_shape and None in (old, new):
+        if old is not None:
+            yield "NULL", at, f"{shortened(old)} became null, and is null in every response"
+    elif kind_of(old) != kind_of(new):
+        yield "BREAK?", at, f"{shortened(old)} became {shortened(new)}"
     elif at.endswith(".error") and isinstance(old, dict) and "code" in old:  # of one entry of a batch
         if (x := refusal(0, {"error": old})) != (y := refusal(0, {"error": new})):
             yield "ERROR", at, f"{x} became {y}"
@@ -118,6 +124,10 @@ def report(intended):
     """Prints the findings. Returns how many of them can break a program and are not intended."""
     problems = 0
     for (grade, what), examples in sorted(FOUND.items()):
+        if grade == "NULL":
+            if what in FILLED:
+                continue
+            grade = "BREAK?"
         unexplained = [x for x in examples if not any(pattern.search(f"{what}: {x}") for pattern in intended)]
         if grade in ("BREAK?", "ERROR"):
             problems += bool(unexplained)

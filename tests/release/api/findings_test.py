@@ -9,7 +9,7 @@ from pathlib import Path
 from types import SimpleNamespace
 from unittest import mock
 
-from findings import FOUND, compare, read_intended, report
+from findings import FILLED, FOUND, compare, read_intended, report
 from operations import send_to_both
 from programs import lines_of
 
@@ -20,6 +20,7 @@ MASKED = [  # operation, variant, the response around a member, and two forms of
     ("PUT /gates/{name}", "#2 valid", '{"reading": {%s}}', '"value": null', '"value": 1.0'),
     ("POST /monitors/values", "#1 valid", '{"resources": [{"readings": [{%s}]}]}', '"value": 2.5', '"value": 2.4'),
     ("PUT /cluster/nodes/{name}", "#0 valid", '{"nodes": [{%s}]}', '"problem": null', '"problem": "refused"'),
+    ("`show $done` (--json)", "", '{"usage": {%s}}', '"peak_memory_bytes": 4096', '"peak_memory_bytes": null'),
     ("PATCH /limits/{name}", '#1 .hold: "1ms" (3)', "{%s}", '"held_until": null', '"held_until": "2031-01-01T10:00Z"'),
 ]
 
@@ -57,6 +58,27 @@ class NoiseTest(unittest.TestCase):
         for line in '"peak_memory_bytes": %s,', '{"peak_memory_bytes":%s,"read_bytes":0}':
             self.assertEqual(lines_of(line % "null"), lines_of(line % 4096))
         self.assertNotEqual(lines_of('"read_bytes": null,'), lines_of('"read_bytes": 4096,'))
+
+
+class ShapeTest(unittest.TestCase):
+    def problems(self, *pairs: tuple[object, object]) -> int:
+        """Compares one response by shape for each pair of an old and a new value."""
+        FOUND.clear()
+        FILLED.clear()
+        for pair in pairs:
+            compare("GET /alerts", "", *((200, {"alerts": [{"by": x}]}) for x in pair), only_shape=True)
+        with contextlib.redirect_stdout(io.StringIO()):
+            return report([])
+
+    def test_a_field_that_is_always_null_now_shows(self) -> None:
+        self.assertEqual(self.problems(("ann", None), (None, None)), 1)
+
+    def test_a_field_that_is_null_at_times_is_noise(self) -> None:
+        self.assertEqual(self.problems(("ann", None), ("ann", "bob")), 0)
+        self.assertEqual(self.problems((None, "bob"), ("ann", None)), 0)
+
+    def test_another_type_shows(self) -> None:
+        self.assertEqual(self.problems(("ann", 1)), 1)
 
 
 class SettlingTest(unittest.TestCase):

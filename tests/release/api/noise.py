@@ -15,6 +15,8 @@ MASKS = [
     ("POST /monitors/values", "#1 .*", r"\.resources\[]\.readings\[]\.value", NUMBER),
     # A new member has no problem until the first connection has failed.
     ("PUT /cluster/nodes/{name}", ".*", r"\.nodes\[]\.problem", 'null|".+"'),
+    # A short command can end before its memory is measured.
+    ("`.*", "", r".*\.peak_memory_bytes", f"null|{NUMBER}"),
     # A brief hold can end before the response is written.
     ("POST /tasks/{id}/hold-limit|PATCH /limits/{name}", BRIEF_HOLD, r"\.held_until", r'null|"[\d-]+T[\d:.]+Z"'),
 ]
