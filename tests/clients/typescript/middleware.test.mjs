@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { SpanStatusCode, trace } from '@opentelemetry/api';
 import { InMemorySpanExporter, NodeTracerProvider, SimpleSpanProcessor } from '@opentelemetry/sdk-trace-node';
 import { LocalNode } from '@overwatch/client/testing';
-import { endPool, Postgres } from './postgres.mjs';
+import { Postgres } from './postgres.mjs';
 import { codeBlocks, start } from './step_examples.mjs';
 import { aborted, defer, PATIENT_NODE, stepsProtocol, until } from './support.mjs';
 
@@ -26,7 +26,7 @@ test('a step keeps its write through a sleep and a retry, and only failed or sto
   Object.assign(process.env, { OVERWATCH_URL: node.url, DATABASE_URL: postgres.url });
   const { app, pool } = await import('./manual.js');
   const { order } = await import('./context.js');
-  defer(t, () => endPool(pool));
+  defer(t, () => pool.end());
   const hangs = app.task('hangs', async (ctx) => {
     await app.client.handle(ctx.id).cancel();
     await aborted(ctx.signal);

@@ -10,7 +10,7 @@ import { LocalNode } from '@overwatch/client/testing';
 import { CompiledQuery, Kysely, PostgresDialect } from 'kysely';
 import pg from 'pg';
 import { link } from './link.mjs';
-import { endPool, Postgres } from './postgres.mjs';
+import { Postgres } from './postgres.mjs';
 import { collect, defer, first, PATIENT_NODE, PATIENT_WORKER, proxy, stepsProtocol, until } from './support.mjs';
 
 let node;
@@ -53,7 +53,7 @@ async function shop(t, options, relayPool) {
   const [errors, ran] = [[], []];
   const app = new App({ url: front.url, timeout: '90s', strict: true, onError: (error) => errors.push(error.message), ...options });
   const pool = new pg.Pool({ connectionString: postgres.url });
-  defer(t, () => endPool(pool));
+  defer(t, () => pool.ended || pool.end());
   const outbox = new Outbox(app, relayPool ?? pool);
   const record = app.task(`record-${++apps}`, (_ctx, { note }) => ran.push(note));
   const transaction = (action) =>

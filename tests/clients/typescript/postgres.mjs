@@ -13,9 +13,6 @@ const VERSIONS = '/usr/lib/postgresql';
 const NOBODY = 65534;
 const PORT = 15432; // `HOST` is this process's own, so the port is free again after a restart
 
-/** `end` resolves before the connections have closed, so the server's shutdown may still reach one. */
-export const endPool = (pool) => pool.on('error', () => {}).ended || pool.end();
-
 export class Postgres {
   url = `postgresql://test@${HOST}:${PORT}/postgres`;
   #programs = join(VERSIONS, String(Math.max(...readdirSync(VERSIONS).map(Number))), 'bin');
@@ -47,13 +44,15 @@ export class Postgres {
     });
   }
 
-  async stop() {
-    this.#server.kill('SIGINT');
+  /** By default, the server terminates its sessions. With SIGTERM it waits until their clients have left. */
+  async stop(signal = 'SIGINT') {
+    this.#server.kill(signal);
     await this.#exited;
   }
 
+  /** A pool's `end` resolves before its connections have closed, and terminating one would raise an uncaught error. */
   async remove() {
-    await this.stop();
+    await this.stop('SIGTERM');
     process.off('exit', this.#kill);
     rmSync(this.#data, { recursive: true });
   }
