@@ -445,6 +445,8 @@ int run_node(const load_result& loaded, bool daemon, const handler_registry& own
     save_outcomes(config.node.data_dir, cluster, options.outcomes->take_all());
     save_rule_events(config.node.data_dir, cluster, unread->take());
   }
+  // The timeouts of its past requests hold a handle for seconds.
+  caf::anon_send_exit(options.connector, caf::exit_reason::user_shutdown);
   options = {}; // it holds actors that end with their last handle
   services.reset();
   init.let_go();

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""membership_test.py OVERWATCH: silent TLS peers, unusable keys, removed nodes, and restored nodes."""
+"""membership_test.py OVERWATCH: silent TLS peers, unusable keys, and stopped, removed and restored nodes."""
 
 import contextlib
 import os
@@ -101,6 +101,15 @@ class MembershipTest(TestCase):
     def connect(self, name: str) -> Any:
         host, port = self.peers[name].split(":")
         return self.enter(socket.create_connection((host, int(port))))
+
+    def test_a_node_that_dials_a_stopped_peer_still_closes_its_store(self) -> None:
+        """Closing writes the first SST files. A process that has to force its exit leaves none."""
+        for name, node in zip(self.peers, self.start_cluster(), strict=True):
+            if name != "a":
+                eventually(lambda url=node.url: "refused" in str(nodes_of(url)["a"]["problem"]))
+            self.assertEqual(list((self.data / name).glob("rocks/*.sst")), [], name)
+            self.succeed("stop", f"--data-dir={self.data / name}")
+            self.assertNotEqual(list((self.data / name).glob("rocks/*.sst")), [], name)
 
     def test_unfinished_tls_handshakes_cause_no_work_and_end(self) -> None:
         ca = self.data / "ca"
