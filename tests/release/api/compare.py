@@ -41,7 +41,7 @@ PARTS = {
 
 
 def link_as_installed(binary, directory):
-    """`doctor` finds a node's process by the name `overwatch`, so the name of the given file would change its report."""
+    """`doctor` finds a node's process by the name `overwatch`, so another file name would change its report."""
     link = Path(tempfile.mkdtemp(dir=directory), "overwatch")
     link.symlink_to(binary)
     return str(link)
