@@ -803,8 +803,17 @@ timestamp health_manager_state::corrected_now() {
   return now;
 }
 
+// The manager looks at least once per `idle_interval`, unless its node is frozen or cannot write.
+void health_manager_state::discount_pause(timestamp now) {
+  const auto steady = self_->clock().now();
+  const auto pause = steady - std::exchange(looked_at_, steady).value_or(steady) - idle_interval;
+  if (pause.count() > 0)
+    book_->plan().discount(std::chrono::duration_cast<std::chrono::microseconds>(pause), now);
+}
+
 void health_manager_state::look() {
   auto now = corrected_now();
+  discount_pause(now);
   ask_for_members();
   add_missing_ping_tokens();
   store_nodes();

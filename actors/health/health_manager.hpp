@@ -97,6 +97,7 @@ private:
   void tell_watcher(std::vector<pushed_metric> samples);
   void withdraw(const task_id& repair);
   timestamp corrected_now();
+  void discount_pause(timestamp now);
   void look_soon();
   void look();
   void write();
@@ -165,6 +166,7 @@ private:
   std::vector<std::pair<caf::expected<watch_orders>, orders_promise>> replayed_; ///< when the entry is there
   clock_watch::steady_time labels_at_; ///< when the labels of the servers are read again
   clock_watch watch_clock_;
+  std::optional<clock_watch::steady_time> looked_at_;
   std::optional<clock_watch::steady_time> wakes_at_;
   uint64_t generation_ = 0; ///< of the running timer
 };

@@ -136,6 +136,14 @@ std::chrono::microseconds watch_plan::silence_of(const std::string& node, timest
                            : now - i->second.heard.value_or(i->second.expected_since.value_or(started_));
 }
 
+void watch_plan::discount(std::chrono::microseconds pause, timestamp now) {
+  for (auto& [name, x] : nodes_) {
+    auto& since = x.heard ? x.heard : x.expected_since;
+    if (!x.away)
+      since = std::min(since.value_or(started_) + pause, now);
+  }
+}
+
 std::vector<std::string> watch_plan::look(timestamp now) {
   std::vector<std::string> result;
   for (auto& [name, x] : nodes_) {

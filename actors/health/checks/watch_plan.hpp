@@ -40,6 +40,9 @@ public:
   /// From now on, a node that has the previous orders gets only the changes to them. All nodes must support that.
   void send_changes() { sends_changes_ = true; }
 
+  /// The manager has not run for `pause` before `now`, so no report could reach it. That time counts as no silence.
+  void discount(std::chrono::microseconds pause, timestamp now);
+
   /// Takes note of nodes that went away; answers with all that are.
   std::vector<std::string> look(timestamp now);
   bool is_away(const std::string& node) const;

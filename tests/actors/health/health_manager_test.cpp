@@ -445,6 +445,30 @@ TEST_F(HealthManagerTest, NodeThatWasThereBeforeTheCrashIsMissed) {
   EXPECT_TRUE(alerts().empty());
 }
 
+TEST_F(HealthManagerTest, AFrozenLeaderMissesOnlyTheNodesThatStaySilent) {
+  run();
+  ask<watch_orders>(manager, watch_report{"there", 0, true, {}, {}});
+  pass_with_reports(10s);
+  coordinator_.clock().advance_time(1min); // no actor runs
+  pass(2s);
+  EXPECT_TRUE(alerts().empty());
+  pass_with_reports(20s);
+  ASSERT_EQ(alerts().size(), 1u);
+  EXPECT_EQ(alerts().at(0).resource_id, "there");
+}
+
+TEST_F(HealthManagerTest, RepeatedFreezesOfTheLeaderDoNotHideASilentNode) {
+  run();
+  ask<watch_orders>(manager, watch_report{"there", 0, true, {}, {}});
+  for (auto freezes = 0; freezes < 7; ++freezes) { // 5 s of each count as silence
+    coordinator_.clock().advance_time(1min);
+    report("web", health_status::healthy);
+    pass(1s);
+  }
+  ASSERT_EQ(alerts().size(), 1u);
+  EXPECT_EQ(alerts().at(0).resource_id, "there");
+}
+
 TEST_F(HealthManagerTest, PushedValuesAndUptimeGoToTheWatcher) {
   std::set<std::string> recorded;
   watcher = caf::actor_cast<watcher_actor>(system_.spawn([&recorded](caf::event_based_actor*) -> caf::behavior {
