@@ -28,7 +28,7 @@ overwatch_library(node_simulation LOOPS
     simulated_edge.cpp
     rollout_cluster.cpp
     repair_cluster.cpp
-  LINK overwatch::simulation overwatch::test_support overwatch::actors)
+  LINK overwatch::simulation overwatch::test_support overwatch::actors dep::json)
 
 add_executable(simulation main.cpp)
 target_link_libraries(simulation PRIVATE overwatch::node_simulation)

@@ -144,6 +144,7 @@ void node_cluster::fail_disk() {
   switch (random.number(0, 3)) {
   case 0:
     x.disk().fill(true);
+    world_.disk_was_full = true;
     world_.time.after(random.between(milliseconds{100}, milliseconds{5'000}), [&x] { x.disk().fill(false); });
     break;
   case 1:

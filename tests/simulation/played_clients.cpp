@@ -6,6 +6,7 @@
 #include "tests/simulation/played_worker.hpp"
 #include "tests/support/virtual_time.hpp"
 
+#include <boost/json.hpp>
 #include <caf/deep_to_string.hpp>
 #include <caf/event_based_actor.hpp>
 
@@ -22,6 +23,13 @@ constexpr milliseconds schedule_lasts{12'000};
 constexpr size_t remembered_schedules = 4;
 constexpr size_t gates_at_once = 2;
 constexpr auto declared_type = "rare";
+
+// A leader with a full disk stores a notice with the number of lines instead of the lines.
+uint64_t lines_in(const log_entry& x, bool disk_was_full) {
+  if (!disk_was_full || x.data.empty())
+    return 1;
+  return boost::json::parse(x.data).at("dropped_lines").to_number<uint64_t>();
+}
 
 } // namespace
 
@@ -253,9 +261,10 @@ void played_clients::read_log(simulated_node& node, const task_record& task) {
   auto fence = task.state.fence;
   auto is_complete = task.state.status == task_status::completed && !task.state.node.empty();
   ask_of<log_page>(node, id, log_request{id}, [this, id, fence, is_complete](log_page& x) {
-    auto lines = std::count_if(x.entries.begin(), x.entries.end(),
-                               [&](const auto& line) { return line.attempt == fence.attempt; });
-    if (is_complete && static_cast<uint64_t>(lines) != output_lines_of(id, fence))
+    uint64_t lines = 0;
+    for (const auto& entry : x.entries)
+      lines += entry.attempt == fence.attempt ? lines_in(entry, world_.disk_was_full) : 0;
+    if (is_complete && lines != output_lines_of(id, fence))
       world_.checker.fail("the completed task " + to_string(id) + " has " + std::to_string(lines) + " of " +
                           std::to_string(output_lines_of(id, fence)) + " log lines");
   });

@@ -34,6 +34,7 @@ struct node_world {
   uint32_t partitions = 1;
   bool any_order = false;     ///< see `host::any_order`
   bool with_sessions = false; ///< nodes accept attached workers
+  bool disk_was_full = false; ///< of any node, at any time of the run
   size_t ready_window = 0;    ///< of the schedulers; 0: as configured
   host_id newest_host = 0;
   uint64_t steps = 0;               ///< of lives that are over
