@@ -19,14 +19,12 @@ bool is_ignored(int signal) {
 
 } // namespace
 
-node_signals::node_signals() {
+node_signals::node_signals() : rereads_{!has_terminal()} {
   ::sigemptyset(&signals_);
   ::sigaddset(&signals_, SIGTERM);
   ::sigaddset(&signals_, SIGINT);
-  if (!is_ignored(SIGHUP)) {
+  if (rereads_ || !is_ignored(SIGHUP)) // Linux queues a blocked signal even if its action is to ignore it.
     ::sigaddset(&signals_, SIGHUP);
-    rereads_ = !has_terminal();
-  }
   ::pthread_sigmask(SIG_BLOCK, &signals_, nullptr);
 }
 

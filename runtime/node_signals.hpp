@@ -6,8 +6,8 @@
 namespace overwatch {
 
 /// The signals that a node listens to: SIGTERM and SIGINT end it, SIGHUP has it read its configuration again. On a
-/// terminal SIGHUP says that this was closed, and ends it, too; whoever started the node so that it ignores SIGHUP
-/// (nohup) is obeyed.
+/// terminal SIGHUP says that this was closed, and ends it, too, unless the node was started so that it ignores SIGHUP
+/// (nohup).
 class node_signals {
 public:
   /// Blocks them in this thread, and so in all that it starts.
@@ -25,7 +25,7 @@ public:
 
 private:
   sigset_t signals_;
-  bool rereads_ = false;
+  bool rereads_;
 };
 
 } // namespace overwatch

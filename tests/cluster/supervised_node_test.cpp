@@ -35,12 +35,12 @@ protected:
     std::ofstream{file_} << "tasks { generation-interval = 0s }\nnode { drain-timeout = 2s }\n" << sections << '\n';
   }
 
-  /// Without a terminal, as an init system does it.
-  void start() {
+  /// Without a terminal, as an init system does it. `launcher` is a program that runs its arguments.
+  void start(const std::string& launcher = "env") {
     init_.forget();
     node_ = std::make_unique<support::background_program>(
-      std::vector<std::string>{"setsid", binary_, "start", "--config-file", file_, "--data-dir", data_, "--http",
-                               "127.0.0.1:" + port_.text()},
+      std::vector<std::string>{"setsid", launcher, binary_, "start", "--config-file", file_, "--data-dir", data_,
+                               "--http", "127.0.0.1:" + port_.text()},
       files_.path() + "/node.log");
     ASSERT_TRUE(init_.hears("READY=1\nSTATUS=serving http://127.0.0.1:" + port_.text()));
     client_ = std::make_unique<node_client>(port_.number());
@@ -106,6 +106,14 @@ commands {
   }));
   EXPECT_THAT(client_->get("/receivers").body, HasSubstr("pager"));
   EXPECT_EQ(reload().output, "needs restart  http.threads\n");
+}
+
+TEST_F(SupervisedNodeTest, ReloadsWhenItWasStartedWithNohup) {
+  start("nohup");
+  configure(R"(commands { greet { argv = ["/bin/echo", "hello"] } })");
+  const auto done = reload();
+  ASSERT_EQ(done.exit_status, 0) << done.output;
+  EXPECT_EQ(text_at(client_->ended(client_->submit(command_task("greet"))), "status"), "completed");
 }
 
 TEST_F(SupervisedNodeTest, AFileWithErrorsChangesNothing) {
