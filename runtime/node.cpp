@@ -239,7 +239,7 @@ http_options make_http_options(const settings& config, const probe_registry& pro
   x.version = OVERWATCH_VERSION;
   x.accepts_edge_nodes = config.edge.port > 0;
   x.migration = describe_migration;
-  x.indexing = [] { return list_long_work(long_work::effect::slows_lists); };
+  x.indexing = [] { return list_long_work(long_work::effect::in_background); };
   for (const auto& [kind, probe] : probes)
     x.monitor_limits[kind] = probe.limits;
   x.monitor_metrics = fixed_metrics();

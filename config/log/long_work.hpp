@@ -14,7 +14,7 @@ namespace overwatch {
 class long_work {
 public:
   using clock = std::chrono::steady_clock;
-  enum class effect : uint8_t { slows_lists, blocks_requests };
+  enum class effect : uint8_t { in_background, blocks_requests };
 
   /// `what` completes the sentence "The node is ...". `most_tasks` is an upper bound.
   long_work(std::string what, uint64_t most_tasks, effect kind, clock::time_point now = clock::now());

@@ -407,6 +407,7 @@ private:
   size_t empty_indexes(size_t count);
   size_t move_to_exact_lines(size_t count, const hooks& to);
   size_t wake_limits(size_t count);
+  void show_rebuild_progress(size_t moved_tasks);
   void rebuild_slice(const hooks& to);
 
   // Tasks that got their turns when they joined, in `limit_queues_older.cpp`.
@@ -429,7 +430,8 @@ private:
   lock_watches watches_{context_};
   std::optional<std::string> unconverted_; // the next row of `places_` to convert
   std::optional<line_rebuild> rebuild_;
-  seats last_seats_; // a command asks for those of one task several times
+  std::unique_ptr<long_work> rebuild_progress_; // of this process; it is not replicated
+  seats last_seats_;                            // a command asks for those of one task several times
   std::string last_row_;
 
   // These are empty between log entries.

@@ -72,6 +72,7 @@ size_t limit_queues::move_to_exact_lines(size_t count, const hooks& to) {
     else if (place.at != limit_place::stage::elsewhere)
       to.recheck(task->spec->id);
   }
+  show_rebuild_progress(rows.size());
   return rows.size();
 }
 
@@ -84,9 +85,22 @@ size_t limit_queues::wake_limits(size_t count) {
   return reasons.size();
 }
 
+void limit_queues::show_rebuild_progress(size_t moved_tasks) {
+  if (!rebuild_progress_) {
+    uint64_t most = 0;
+    for (const auto& x : tasks_.counts())
+      most += is_terminal(x.status) ? 0 : x.count;
+    rebuild_progress_ =
+      std::make_unique<long_work>("rebuilding the lock queues of partition " + std::to_string(context_.partition), most,
+                                  long_work::effect::in_background);
+  }
+  rebuild_progress_->advance(moved_tasks);
+}
+
 void limit_queues::rebuild_slice(const hooks& to) {
   if (!rebuild_)
     return;
+  show_rebuild_progress(0);
   auto left = rebuilt_per_entry;
   auto finishes = [&left](size_t done) { return (left -= done) > 0; };
   if (rebuild_->at == rebuild_stage::emptying && finishes(empty_indexes(left)))
@@ -96,6 +110,7 @@ void limit_queues::rebuild_slice(const hooks& to) {
   auto key = keys::limits(context_.partition, keys::limit_table::rebuild);
   if (rebuild_->at == rebuild_stage::waking && finishes(wake_limits(left))) {
     rebuild_.reset();
+    std::exchange(rebuild_progress_, nullptr)->finish();
     context_.unwritten.erase(key_space::state, std::move(key));
   } else {
     context_.unwritten.put(key_space::state, std::move(key), encode(*rebuild_));

@@ -428,7 +428,7 @@ void task_table::begin_indexing() {
                                !failures_.complete() && x.status == task_status::failed})
       most += is_read ? x.count : 0;
   indexing_ = std::make_unique<long_work>("indexing partition " + std::to_string(context_.partition), most,
-                                          long_work::effect::slows_lists);
+                                          long_work::effect::in_background);
 }
 
 void task_table::add_outlines(const outline_page& page) {

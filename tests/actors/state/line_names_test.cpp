@@ -1,15 +1,17 @@
 // Tasks with different limits never share a line, and a state in which they did is repaired.
 
 #include "actors/state/values/line_name.hpp"
+#include "config/log/long_work.hpp"
 #include "config/text/digits.hpp"
 #include "config/text/strings.hpp"
 #include "tests/actors/state/played_partition.hpp"
 #include "tests/support/numbered_accounts.hpp"
 
-#include <gtest/gtest.h>
+#include <gmock/gmock.h>
 
 #include <random>
 #include <set>
+#include <thread>
 
 namespace overwatch::test {
 
@@ -222,6 +224,30 @@ TEST(LineNamesTest, ALargeBacklogMovesInSlicesAndKeepsItsOrder) {
   EXPECT_GT(slices, 3U);
   bank.run_out();
   bank.expect_nothing_left();
+}
+
+TEST(LineNamesTest, ARebuildShowsItsProgressAlsoAfterARestart) {
+  played_partition x;
+  x.apply({raise_format_to(line_names_format - 1)});
+  std::vector<command> submits;
+  for (uint64_t n = 1; n <= 4'500; ++n)
+    submits.emplace_back(submit(n, [n](task_spec& spec) {
+      spec.resources.exclusive = {"from" + std::to_string(n % 7), "to" + std::to_string(n % 11)};
+    }));
+  x.apply(submits);
+  x.apply({raise_format_to(line_names_format)});
+  x.restart();
+  x.apply({continue_command{}});
+  std::this_thread::sleep_for(std::chrono::seconds{1}); // shorter work is not shown
+  std::set<std::string> shown;
+  while (x.apply({continue_command{}}).has_work_left) {
+    const auto work = list_long_work(long_work::effect::in_background);
+    ASSERT_THAT(work, testing::ElementsAre(testing::MatchesRegex(
+                        "rebuilding the lock queues of partition 0: [0-9]+ of at most 4500 tasks")));
+    shown.insert(work.front());
+  }
+  EXPECT_GT(shown.size(), 1U);
+  EXPECT_THAT(list_long_work(long_work::effect::in_background), testing::IsEmpty());
 }
 
 TEST(LineNamesTest, WithoutLinesNothingIsRebuiltAndNoLockWaits) {

@@ -16,7 +16,7 @@ TEST(LongWorkTest, IsListedWithItsProgressFromItsFirstSecondToItsEnd) {
     work.advance(10, start + 1s);
     work.advance(5, start + 2s);
     EXPECT_THAT(list_long_work(blocks), testing::ElementsAre("migrating: 25 of at most 100 tasks"));
-    EXPECT_THAT(list_long_work(long_work::effect::slows_lists), testing::IsEmpty());
+    EXPECT_THAT(list_long_work(long_work::effect::in_background), testing::IsEmpty());
   }
   EXPECT_THAT(list_long_work(blocks), testing::IsEmpty());
 }
