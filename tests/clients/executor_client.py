@@ -548,6 +548,29 @@ commands { solver { argv = ["python3", "SOLVER"] } }
         self.assertTrue(any("DATABASE_URL" in x and "is ignored" in x for x in self.node.log))
 
 
+class MixedWorkersTest(NodeTest):
+    """Registered workers have ids that internal ones would otherwise take."""
+
+    config = InternalWorkersTest.config
+    environment = InternalWorkersTest.environment
+
+    def test_an_id_stands_for_one_worker(self) -> None:
+        for name in "worker-001-kind", "worker-003-kind":
+            self.call("POST", "/api/v1/workers/register", {"worker_id": name, "backend_type": "gpt4"}, 201)
+        done = self.ended(self.create("test-problem-001"))
+        self.assertEqual(done["worker_id"], "worker-002-kind")
+        self.assertEqual([(x["id"], x["backend_type"]) for x in self.call("GET", "/api/v1/workers")["workers"]],
+                         [("worker-001-kind", "gpt4"), ("worker-002-kind", "internal"),
+                          ("worker-003-kind", "gpt4"), ("worker-004-kind", "internal")])
+        self.assertEqual(self.call("GET", "/api/v1/tasks?worker_id=worker-001-kind")["tasks"], [])
+        self.assertEqual(self.call("GET", "/api/v1/tasks?worker_id=worker-002-kind")["tasks"], [done])
+        self.assertEqual(self.call("GET", "/api/v1/tasks/stats")["tasks_by_worker"], {"worker-002-kind": 1})
+        self.assertIsNone(self.call("GET", "/api/v1/workers/worker-001-kind/stats")["average_task_duration"])
+        slow = self.create("slow")
+        self.until(lambda: self.task(slow)["status"] == "running", "it does not start")
+        self.assertEqual(self.call("PUT", f"/api/v1/tasks/{slow['id']}/cancel")["worker_id"], "worker-002-kind")
+
+
 if __name__ == "__main__":
     BINARY, PORT = sys.argv[1], int(sys.argv[2]) if len(sys.argv) > 2 else 0
     unittest.main(argv=sys.argv[:1] + sys.argv[3:], verbosity=2)

@@ -77,10 +77,11 @@ bool never_reached_worker(const task_state& x) {
 }
 
 bool fits(const task_record& task, const task_search& x) {
-  const auto worker = worker_of(task);
-  const auto is_internal = !worker.empty() && task.state.worker == task_type;
-  return (!x.state || state_of(task.state) == *x.state) && x.is_internal.value_or(is_internal) == is_internal &&
-         (x.worker.empty() || worker == x.worker || (is_internal && x.worker == internal_worker(0)));
+  if (x.state && state_of(task.state) != *x.state)
+    return false;
+  if (x.of_internal_workers && has_internal_worker(task.state))
+    return true;
+  return x.worker.empty() ? !x.of_internal_workers : worker_of(task, {}) == x.worker;
 }
 
 } // namespace
@@ -132,10 +133,12 @@ std::string internal_worker(size_t number) {
 }
 
 // The pool of a type has its name.
-std::string worker_of(const task_record& x) {
+bool has_internal_worker(const task_state& x) { return x.worker == task_type && !never_reached_worker(x); }
+
+std::string worker_of(const task_record& x, const std::string& internal) {
   if (never_reached_worker(x.state))
     return {};
-  return x.state.worker == task_type ? internal_worker(1) : x.state.worker;
+  return has_internal_worker(x.state) ? internal : x.state.worker;
 }
 
 std::optional<timestamp> started_at_of(const task_state& x) {
@@ -152,7 +155,7 @@ std::string as_object(const std::string& text, std::string_view name) {
   return wrapped;
 }
 
-void append_problem_task(std::string& out, const task_record& x) {
+void append_problem_task(std::string& out, const task_record& x, const std::string& internal) {
   const auto& [spec, state, payload, result] = x;
   auto name = state_of(state);
   auto has_failed = name == task_state_name::failed || name == task_state_name::timeout;
@@ -161,7 +164,7 @@ void append_problem_task(std::string& out, const task_record& x) {
     .text("problem_id", problem_of(spec))
     .text("status", task_state_names[static_cast<size_t>(name)])
     .raw("parameters", parameters_of(payload))
-    .text_or_null("worker_id", worker_of(x))
+    .text_or_null("worker_id", worker_of(x, internal))
     .raw("result", name == task_state_name::completed ? as_object(result, "result") : std::string{})
     .text_or_null("error_details", has_failed ? why_it_failed(x) : std::string{})
     .time("created_at", spec.created_at)
@@ -171,12 +174,12 @@ void append_problem_task(std::string& out, const task_record& x) {
     .close();
 }
 
-response problem_task_response(const caf::expected<task_record>& task, int status) {
+response problem_task_response(const caf::expected<task_record>& task, int status, const std::string& internal) {
   if (!task)
     return error_response(task.error());
   response out;
   out.status = status;
-  append_problem_task(out.body, *task);
+  append_problem_task(out.body, *task, internal);
   return out;
 }
 

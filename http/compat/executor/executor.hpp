@@ -53,12 +53,18 @@ std::optional<timestamp> started_at_of(const task_state& x);
 /// A parameter that is a number, or a text with one: nobody checked them there.
 std::optional<double> parameter_number(const json::value& x);
 
-/// The id of the worker that has the task, or had it last; empty: none. A task does not record its slot, so those of
-/// all internal workers name the first one.
-std::string worker_of(const task_record& x);
+/// Whether an internal worker has the task, or had it last.
+bool has_internal_worker(const task_state& x);
 
-/// The id of an internal worker: `worker-002-kind`. The number 0 stands for all of them, and is not listed.
+/// The id of the worker that has the task, or had it last; empty: none. A task does not record its slot, so those of
+/// all internal workers name `internal`, the result of `first_internal_worker`.
+std::string worker_of(const task_record& x, const std::string& internal);
+
+/// The id with this number: `worker-002-kind`. The number 0 stands for all internal workers, and is not listed.
 std::string internal_worker(size_t number);
+
+/// The lowest id from `worker-001-kind` on that no registered worker has.
+caf::expected<std::string> first_internal_worker(service& s);
 
 /// JSON that is no object becomes the member `name` of one; nothing stays nothing.
 std::string as_object(const std::string& text, std::string_view name);
@@ -66,9 +72,10 @@ std::string as_object(const std::string& text, std::string_view name);
 /// Makes the type known to all nodes; on one that has no command for it, and never saw a worker, it is not.
 caf::error declare_type(service& s);
 
-/// A whole task, as its clients read it.
-void append_problem_task(std::string& out, const task_record& x);
-response problem_task_response(const caf::expected<task_record>& task, int status = 200);
+/// A whole task, as its clients read it. See `worker_of` for `internal`.
+void append_problem_task(std::string& out, const task_record& x, const std::string& internal);
+response problem_task_response(const caf::expected<task_record>& task, int status = 200,
+                               const std::string& internal = internal_worker(0));
 
 /// A refusal in their words; the code is for ours.
 response refuse(int status, std::string detail);
@@ -96,9 +103,9 @@ inline constexpr size_t most_failures = 10'000;  ///< of which it is told apart 
 struct task_search {
   std::optional<task_state_name> state;
   std::string problem;
-  std::string worker;
-  std::optional<bool> is_internal; ///< whether an internal worker has the task, or had it last
-  uint32_t at_once = 1'000;        ///< tasks that each question to the node asks for: 1 to 1,000
+  std::string worker;               ///< a registered one
+  bool of_internal_workers = false; ///< their tasks fit, and no others except those of `worker`
+  uint32_t at_once = 1'000;         ///< tasks that each question to the node asks for: 1 to 1,000
 };
 
 /// Calls `visit` with those that fit, newest first and without payloads, until it returns false. The result is false

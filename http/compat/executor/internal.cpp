@@ -2,6 +2,7 @@
 #include "http/compat/compat_service.hpp"
 
 #include <algorithm>
+#include <set>
 
 /// Internal workers: the slots of the pools that run the command of `executor.command`. How many there are is a live
 /// setting; one that is cleared leaves none.
@@ -139,7 +140,29 @@ response start(service& s, const request&) {
 
 bool is_internal(const std::string& type, const std::string& attached) { return type == task_type && attached.empty(); }
 
+// Internal workers have the lowest ids that no registered worker has, so an id never stands for two workers.
+caf::expected<std::vector<std::string>> name_internal_workers(service& s, size_t count) {
+  auto page = s.ask<key_page>(list_keys_request{std::string{worker_keys}, {}, most_workers, false, {}});
+  if (!page)
+    return std::move(page.error());
+  std::set<std::string> registered;
+  for (const auto& x : page->keys)
+    registered.insert(x.key.substr(worker_keys.size()));
+  std::vector<std::string> out;
+  for (size_t number = 1; out.size() < count; ++number)
+    if (auto name = internal_worker(number); registered.count(name) == 0)
+      out.push_back(std::move(name));
+  return out;
+}
+
 } // namespace
+
+caf::expected<std::string> first_internal_worker(service& s) {
+  auto names = name_internal_workers(s, 1);
+  if (!names)
+    return std::move(names.error());
+  return std::move(names->front());
+}
 
 caf::expected<internal_pools> find_internal_pools(service& s) {
   auto reply = s.ask<pools_reply>(pools_request{});
@@ -196,8 +219,12 @@ caf::expected<std::vector<shown_worker>> list_internal_workers(service& s) {
     shown.task = worker.task;
     shown.state = worker.busy ? worker_state::busy : worker_state::idle;
   }
-  for (size_t i = 0; i < out.size(); ++i)
-    out[i].record.name = internal_worker(i);
+  auto names = name_internal_workers(s, out.size() - 1);
+  if (!names)
+    return std::move(names.error());
+  all.record.name = internal_worker(0);
+  for (size_t i = 1; i < out.size(); ++i)
+    out[i].record.name = std::move((*names)[i - 1]);
   if (present == 0)
     out.back().state = worker_state::offline;
   return out;

@@ -114,7 +114,12 @@ response create(service& s, const request& x) {
 response show_problem(service& s, const request& x) {
   response refusal;
   auto task = find_problem(s, x.values.front(), refusal);
-  return task ? problem_task_response(std::move(*task)) : refusal;
+  if (!task)
+    return refusal;
+  if (!has_internal_worker(task->state))
+    return problem_task_response(std::move(*task));
+  const auto internal = first_internal_worker(s);
+  return internal ? problem_task_response(std::move(*task), 200, *internal) : error_response(internal.error());
 }
 
 enum class sort_key : uint8_t { created_at, updated_at, started_at, completed_at };
@@ -228,6 +233,10 @@ response list_problems(service& s, const request& x) {
   auto wanted = read_page(x.parameters, errors);
   if (!errors.empty())
     return error_response(errors);
+  const auto internal = first_internal_worker(s);
+  if (!internal)
+    return error_response(internal.error());
+  wanted.search.of_internal_workers = wanted.search.worker == *internal || wanted.search.worker == internal_worker(0);
   auto found = find_page(s, wanted);
   if (!found)
     return error_response(found.error());
@@ -242,7 +251,7 @@ response list_problems(service& s, const request& x) {
     else if (describe(task.error()).code != ec::not_found) // it was removed meanwhile
       return error_response(task.error());
   }
-  append_array(tasks, whole, [&](const task_record& task) { append_problem_task(tasks, task); });
+  append_array(tasks, whole, [&](const task_record& task) { append_problem_task(tasks, task, *internal); });
   json.integer("total", found->total).integer("page", wanted.page).integer("page_size", wanted.size).close();
   return found->complete ? out : out.header("Overwatch-Cut-Short", "true");
 }
@@ -274,6 +283,12 @@ response cancel(service& s, const request& x) {
   auto state = state_of(task->state);
   if (state != task_state_name::pending && state != task_state_name::running)
     return refuse_cancel(id, state);
+  const auto internal = first_internal_worker(s);
+  if (!internal)
+    return error_response(internal.error());
+  auto respond = [name = *internal](const caf::expected<task_record>& ended) {
+    return problem_task_response(ended, 200, name);
+  };
   auto reason = own_reason(x.who);
   auto cancelled = s.ask<task_record>(cancel_request{task->spec.id, reason});
   if (!cancelled) {
@@ -285,9 +300,8 @@ response cancel(service& s, const request& x) {
   if (!cancelled->state.cancel_reason.empty() && cancelled->state.cancel_reason != reason)
     return refuse_cancel(id, task_state_name::cancelled);
   if (cancelled->state.status != task_status::running)
-    return problem_task_response(cancelled);
-  return wait_for<task_record>(s, wait_request{cancelled->spec.id, most_for_a_stop}, most_for_a_stop,
-                               [](const caf::expected<task_record>& ended) { return problem_task_response(ended); });
+    return respond(cancelled);
+  return wait_for<task_record>(s, wait_request{cancelled->spec.id, most_for_a_stop}, most_for_a_stop, respond);
 }
 
 // -- logs ------------------------------------------------------------------------
@@ -375,12 +389,15 @@ response problem_statistics(service& s, const request&) {
   auto counts = count_tasks(s);
   if (!counts)
     return error_response(counts.error());
+  const auto internal = first_internal_worker(s);
+  if (!internal)
+    return error_response(internal.error());
   std::map<std::string, uint64_t> by_problem;
   std::map<std::string, uint64_t> by_worker;
   average took;
   auto complete = visit_tasks(s, {}, most_looked_at, [&](const task_record& task) {
     ++by_problem[problem_of(task.spec)];
-    if (auto worker = worker_of(task); !worker.empty())
+    if (auto worker = worker_of(task, *internal); !worker.empty())
       ++by_worker[worker];
     if (task.state.status == task_status::completed)
       took.add(duration_of(task.state));

@@ -7,7 +7,6 @@
 #include "messages/front_bytes.hpp"
 
 #include <algorithm>
-#include <set>
 
 /// Workers that register, beat, claim, complete and fail.
 namespace overwatch::http::executor {
@@ -16,8 +15,7 @@ namespace {
 
 constexpr size_t backend_bytes = 100;
 constexpr size_t details_bytes = 16 * 1024;
-constexpr uint32_t most_workers = 1'000; // there are no more names
-constexpr int most_tries = 8;            // of a change that others are in the way of
+constexpr int most_tries = 8; // of a change that others are in the way of
 constexpr std::chrono::seconds longest_answer{30};
 
 std::string key_of(const std::string& name) { return std::string{worker_keys} + name; }
@@ -214,8 +212,8 @@ response worker_statistics(service& s, const request& x) {
   average took;
   task_search ended;
   ended.state = task_state_name::completed;
-  ended.worker = worker->internal ? internal_worker(0) : record.name; // which of them solved a problem is not kept
-  ended.is_internal = worker->internal; // a registered worker may have the name of the first internal one
+  ended.worker = record.name;
+  ended.of_internal_workers = worker->internal; // which of them solved a problem is not kept
   auto seen = visit_tasks(s, ended, most_looked_at, [&](const auto& task) {
     took.add(duration_of(task.state));
     return true;
@@ -541,7 +539,6 @@ caf::expected<std::vector<shown_worker>> list_workers(service& s) {
   if (!page)
     return std::move(page.error());
   std::vector<shown_worker> out;
-  std::set<std::string> names;
   for (const auto& key : page->keys) {
     auto record = parse_worker(key);
     if (!record)
@@ -549,15 +546,13 @@ caf::expected<std::vector<shown_worker>> list_workers(service& s) {
     auto shown = observe(s, std::move(*record));
     if (!shown)
       return std::move(shown.error());
-    names.insert(shown->record.name);
     out.push_back(std::move(*shown));
   }
   auto others = list_internal_workers(s);
   if (!others)
     return std::move(others.error());
   for (auto& worker : *others)
-    if (worker.record.name != internal_worker(0) && worker.state != worker_state::offline &&
-        names.count(worker.record.name) == 0)
+    if (worker.record.name != internal_worker(0) && worker.state != worker_state::offline)
       out.push_back(std::move(worker));
   std::sort(out.begin(), out.end(), [](const auto& a, const auto& b) { return a.record.name < b.record.name; });
   return out;

@@ -9,6 +9,7 @@
 namespace overwatch::http::executor {
 
 inline constexpr std::string_view worker_keys = "executor/workers/"; ///< its id follows
+inline constexpr uint32_t most_workers = 1'000;                      ///< that register: there are no more ids
 
 struct worker_record {
   std::string name; ///< its id
@@ -54,7 +55,7 @@ struct shown_worker {
   bool internal = false;
 };
 
-/// All that are known: first those that registered, then the internal ones whose names are free.
+/// All that are known: those that registered and the internal ones, by their ids.
 caf::expected<std::vector<shown_worker>> list_workers(service& s);
 
 /// The internal ones: slots of the pools that run the command of `executor.command`.
