@@ -111,15 +111,22 @@ response create(service& s, const request& x) {
 
 // -- find ------------------------------------------------------------------------
 
+// The lookup reads the ids of all registered workers, so only a response that needs it makes it. If it fails, the id
+// that stands for all internal workers is true as well.
+std::string internal_worker_if(bool is_needed, service& s) {
+  if (!is_needed)
+    return internal_worker(0);
+  auto first = first_internal_worker(s);
+  return first ? std::move(*first) : internal_worker(0);
+}
+
 response show_problem(service& s, const request& x) {
   response refusal;
   auto task = find_problem(s, x.values.front(), refusal);
   if (!task)
     return refusal;
-  if (!has_internal_worker(task->state))
-    return problem_task_response(std::move(*task));
-  const auto internal = first_internal_worker(s);
-  return internal ? problem_task_response(std::move(*task), 200, *internal) : error_response(internal.error());
+  const auto internal = internal_worker_if(has_internal_worker(task->state), s);
+  return problem_task_response(std::move(*task), 200, internal);
 }
 
 enum class sort_key : uint8_t { created_at, updated_at, started_at, completed_at };
@@ -233,10 +240,12 @@ response list_problems(service& s, const request& x) {
   auto wanted = read_page(x.parameters, errors);
   if (!errors.empty())
     return error_response(errors);
-  const auto internal = first_internal_worker(s);
-  if (!internal)
-    return error_response(internal.error());
-  wanted.search.of_internal_workers = wanted.search.worker == *internal || wanted.search.worker == internal_worker(0);
+  if (auto& search = wanted.search; !search.worker.empty()) {
+    const auto first = first_internal_worker(s);
+    if (!first)
+      return error_response(first.error());
+    search.of_internal_workers = search.worker == *first || search.worker == internal_worker(0);
+  }
   auto found = find_page(s, wanted);
   if (!found)
     return error_response(found.error());
@@ -251,7 +260,9 @@ response list_problems(service& s, const request& x) {
     else if (describe(task.error()).code != ec::not_found) // it was removed meanwhile
       return error_response(task.error());
   }
-  append_array(tasks, whole, [&](const task_record& task) { append_problem_task(tasks, task, *internal); });
+  auto is_internal = [](const task_record& task) { return has_internal_worker(task.state); };
+  const auto internal = internal_worker_if(std::any_of(whole.begin(), whole.end(), is_internal), s);
+  append_array(tasks, whole, [&](const task_record& task) { append_problem_task(tasks, task, internal); });
   json.integer("total", found->total).integer("page", wanted.page).integer("page_size", wanted.size).close();
   return found->complete ? out : out.header("Overwatch-Cut-Short", "true");
 }
@@ -283,12 +294,6 @@ response cancel(service& s, const request& x) {
   auto state = state_of(task->state);
   if (state != task_state_name::pending && state != task_state_name::running)
     return refuse_cancel(id, state);
-  const auto internal = first_internal_worker(s);
-  if (!internal)
-    return error_response(internal.error());
-  auto respond = [name = *internal](const caf::expected<task_record>& ended) {
-    return problem_task_response(ended, 200, name);
-  };
   auto reason = own_reason(x.who);
   auto cancelled = s.ask<task_record>(cancel_request{task->spec.id, reason});
   if (!cancelled) {
@@ -299,6 +304,10 @@ response cancel(service& s, const request& x) {
   }
   if (!cancelled->state.cancel_reason.empty() && cancelled->state.cancel_reason != reason)
     return refuse_cancel(id, task_state_name::cancelled);
+  const auto internal = internal_worker_if(has_internal_worker(cancelled->state), s);
+  auto respond = [internal](const caf::expected<task_record>& ended) {
+    return problem_task_response(ended, 200, internal);
+  };
   if (cancelled->state.status != task_status::running)
     return respond(cancelled);
   return wait_for<task_record>(s, wait_request{cancelled->spec.id, most_for_a_stop}, most_for_a_stop, respond);
