@@ -106,8 +106,7 @@ void check_cluster(const subject& x, report& out) {
   for (const auto& group : list_of(cluster, "partitions"))
     judge_group(group, is_receiving_state(cluster), out);
   if (const auto indexing = joined_field(cluster, "indexing"); !indexing.empty())
-    out.note("this node is " + indexing +
-             ". Until that is done, indexing slows lists, and tasks with a lock wait for their queues");
+    out.note("this node is " + indexing + ". Until that is done, lists can be slower, or tasks with a lock can wait");
   if (const auto note = note_on_unknown_lag(cluster); !note.empty())
     out.note(note);
   check_overdue_edges(x.answers.at("/edges"), out);
