@@ -141,16 +141,13 @@ response start(service& s, const request&) {
 bool is_internal(const std::string& type, const std::string& attached) { return type == task_type && attached.empty(); }
 
 // Internal workers have the lowest ids that no registered worker has, so an id never stands for two workers.
-caf::expected<std::vector<std::string>> name_internal_workers(service& s, size_t count) {
-  auto page = s.ask<key_page>(list_keys_request{std::string{worker_keys}, {}, most_workers, false, {}});
-  if (!page)
-    return std::move(page.error());
-  std::set<std::string> registered;
-  for (const auto& x : page->keys)
-    registered.insert(x.key.substr(worker_keys.size()));
+std::vector<std::string> name_internal_workers(const key_page& registered, size_t count) {
+  std::set<std::string> taken;
+  for (const auto& x : registered.keys)
+    taken.insert(x.key.substr(worker_keys.size()));
   std::vector<std::string> out;
   for (size_t number = 1; out.size() < count; ++number)
-    if (auto name = internal_worker(number); registered.count(name) == 0)
+    if (auto name = internal_worker(number); taken.count(name) == 0)
       out.push_back(std::move(name));
   return out;
 }
@@ -158,10 +155,10 @@ caf::expected<std::vector<std::string>> name_internal_workers(service& s, size_t
 } // namespace
 
 caf::expected<std::string> first_internal_worker(service& s) {
-  auto names = name_internal_workers(s, 1);
-  if (!names)
-    return std::move(names.error());
-  return std::move(names->front());
+  auto registered = list_worker_keys(s, false);
+  if (!registered)
+    return std::move(registered.error());
+  return name_internal_workers(*registered, 1).front();
 }
 
 caf::expected<internal_pools> find_internal_pools(service& s) {
@@ -180,7 +177,7 @@ caf::expected<internal_pools> find_internal_pools(service& s) {
 // The runtime makes workers as it needs them, and tells of the busy ones first. The one with the number 0 stands for
 // all: which of them ended a task is not kept. A worker stays until its task has ended, also without a slot. Tasks name
 // the first one, so it always exists, and is offline while there is none.
-caf::expected<std::vector<shown_worker>> list_internal_workers(service& s) {
+caf::expected<std::vector<shown_worker>> list_internal_workers(service& s, const key_page& registered) {
   auto pools = find_internal_pools(s);
   if (!pools)
     return std::move(pools.error());
@@ -219,12 +216,10 @@ caf::expected<std::vector<shown_worker>> list_internal_workers(service& s) {
     shown.task = worker.task;
     shown.state = worker.busy ? worker_state::busy : worker_state::idle;
   }
-  auto names = name_internal_workers(s, out.size() - 1);
-  if (!names)
-    return std::move(names.error());
+  const auto names = name_internal_workers(registered, out.size() - 1);
   all.record.name = internal_worker(0);
   for (size_t i = 1; i < out.size(); ++i)
-    out[i].record.name = std::move((*names)[i - 1]);
+    out[i].record.name = names[i - 1];
   if (present == 0)
     out.back().state = worker_state::offline;
   return out;

@@ -240,11 +240,13 @@ response list_problems(service& s, const request& x) {
   auto wanted = read_page(x.parameters, errors);
   if (!errors.empty())
     return error_response(errors);
+  std::string internal;
   if (auto& search = wanted.search; !search.worker.empty()) {
     const auto first = first_internal_worker(s);
     if (!first)
       return error_response(first.error());
-    search.of_internal_workers = search.worker == *first || search.worker == internal_worker(0);
+    internal = *first;
+    search.of_internal_workers = search.worker == internal || search.worker == internal_worker(0);
   }
   auto found = find_page(s, wanted);
   if (!found)
@@ -261,7 +263,8 @@ response list_problems(service& s, const request& x) {
       return error_response(task.error());
   }
   auto is_internal = [](const task_record& task) { return has_internal_worker(task.state); };
-  const auto internal = internal_worker_if(std::any_of(whole.begin(), whole.end(), is_internal), s);
+  if (internal.empty())
+    internal = internal_worker_if(std::any_of(whole.begin(), whole.end(), is_internal), s);
   append_array(tasks, whole, [&](const task_record& task) { append_problem_task(tasks, task, internal); });
   json.integer("total", found->total).integer("page", wanted.page).integer("page_size", wanted.size).close();
   return found->complete ? out : out.header("Overwatch-Cut-Short", "true");

@@ -15,7 +15,8 @@ namespace {
 
 constexpr size_t backend_bytes = 100;
 constexpr size_t details_bytes = 16 * 1024;
-constexpr int most_tries = 8; // of a change that others are in the way of
+constexpr uint32_t most_workers = 1'000; // there are no more names
+constexpr int most_tries = 8;            // of a change that others are in the way of
 constexpr std::chrono::seconds longest_answer{30};
 
 std::string key_of(const std::string& name) { return std::string{worker_keys} + name; }
@@ -157,7 +158,9 @@ std::optional<shown_worker> find_worker(service& s, const std::string& name, res
     if (shown)
       return std::move(*shown);
     refusal = error_response(shown.error());
-  } else if (auto others = list_internal_workers(s); !others) {
+  } else if (const auto registered = list_worker_keys(s, false); !registered) {
+    refusal = error_response(registered.error());
+  } else if (auto others = list_internal_workers(s, *registered); !others) {
     refusal = error_response(others.error());
   } else {
     for (auto& worker : *others)
@@ -496,8 +499,9 @@ response finish(service& s, const request& x, bool completed) {
   if (state_of(task->state) != task_state_name::running)
     return refuse(400, transition_refusal(id, completed, task->state));
   if (const auto& runner = task->state.worker; runner != worker->name)
-    return refuse(400, "Task " + id + " is run by " + (runner == task_type ? "an internal worker" : runner) +
-                         ", not by " + worker->name);
+    return refuse(400, "Task " + id + " is run by " +
+                         (has_internal_worker(task->state) ? "an internal worker" : runner) + ", not by " +
+                         worker->name);
   drive_request how;
   how.id = task->spec.id;
   how.step = completed ? drive_step::complete : drive_step::fail;
@@ -534,8 +538,12 @@ response fail(service& s, const request& x) { return finish(s, x, false); }
 
 } // namespace
 
+caf::expected<key_page> list_worker_keys(service& s, bool with_values) {
+  return s.ask<key_page>(list_keys_request{std::string{worker_keys}, {}, most_workers, with_values, {}});
+}
+
 caf::expected<std::vector<shown_worker>> list_workers(service& s) {
-  auto page = s.ask<key_page>(list_keys_request{std::string{worker_keys}, {}, most_workers, true, {}});
+  auto page = list_worker_keys(s, true);
   if (!page)
     return std::move(page.error());
   std::vector<shown_worker> out;
@@ -548,7 +556,7 @@ caf::expected<std::vector<shown_worker>> list_workers(service& s) {
       return std::move(shown.error());
     out.push_back(std::move(*shown));
   }
-  auto others = list_internal_workers(s);
+  auto others = list_internal_workers(s, *page);
   if (!others)
     return std::move(others.error());
   for (auto& worker : *others)

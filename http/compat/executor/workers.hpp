@@ -9,7 +9,6 @@
 namespace overwatch::http::executor {
 
 inline constexpr std::string_view worker_keys = "executor/workers/"; ///< its id follows
-inline constexpr uint32_t most_workers = 1'000;                      ///< that register: there are no more ids
 
 struct worker_record {
   std::string name; ///< its id
@@ -55,6 +54,9 @@ struct shown_worker {
   bool internal = false;
 };
 
+/// The keys of all registered workers.
+caf::expected<key_page> list_worker_keys(service& s, bool with_values);
+
 /// All that are known: those that registered and the internal ones, by their ids.
 caf::expected<std::vector<shown_worker>> list_workers(service& s);
 
@@ -64,6 +66,6 @@ struct internal_pools {
   uint32_t slots = 0; ///< of all of them
 };
 caf::expected<internal_pools> find_internal_pools(service& s);
-caf::expected<std::vector<shown_worker>> list_internal_workers(service& s);
+caf::expected<std::vector<shown_worker>> list_internal_workers(service& s, const key_page& registered);
 
 } // namespace overwatch::http::executor
