@@ -11,7 +11,6 @@
 
 #include <random>
 #include <set>
-#include <thread>
 
 namespace overwatch::test {
 
@@ -238,16 +237,16 @@ TEST(LineNamesTest, ARebuildShowsItsProgressAlsoAfterARestart) {
   x.apply({raise_format_to(line_names_format)});
   x.restart();
   x.apply({continue_command{}});
-  std::this_thread::sleep_for(std::chrono::seconds{1}); // shorter work is not shown
+  constexpr std::chrono::seconds any_age{0};
   std::set<std::string> shown;
   while (x.apply({continue_command{}}).has_work_left) {
-    const auto work = list_long_work(long_work::effect::in_background);
+    const auto work = list_long_work(long_work::effect::in_background, any_age);
     ASSERT_THAT(work, testing::ElementsAre(testing::MatchesRegex(
                         "rebuilding the lock queues of partition 0: [0-9]+ of at most 4500 tasks")));
     shown.insert(work.front());
   }
   EXPECT_GT(shown.size(), 1U);
-  EXPECT_THAT(list_long_work(long_work::effect::in_background), testing::IsEmpty());
+  EXPECT_THAT(list_long_work(long_work::effect::in_background, any_age), testing::IsEmpty());
 }
 
 TEST(LineNamesTest, WithoutLinesNothingIsRebuiltAndNoLockWaits) {
