@@ -499,6 +499,7 @@ commands { solver { argv = ["python3", "SOLVER"] } }
                    "it does not start")
         self.call("POST", "/api/v1/workers/internal/stop")
         self.assertFalse(self.status()["running"])
+        self.assertEqual(self.call("GET", "/health")["status"], "degraded")
         worker = self.task(task)["worker_id"]
         self.assertEqual([(x["id"], x["current_task_id"]) for x in self.call("GET", "/api/v1/workers")["workers"]],
                          [(worker, task["id"])])

@@ -2,6 +2,7 @@
 
 #include "http/api/health.hpp"
 
+#include <algorithm>
 #include <cmath>
 #include <set>
 
@@ -17,10 +18,9 @@ void append_counts(object_writer& json, const task_counts& counts) {
     json.integer(task_state_names[i], counts[i]);
 }
 
-caf::expected<worker_counts> count_workers(service& s) {
-  auto workers = list_workers(s);
+caf::expected<worker_counts> count_workers(const caf::expected<std::vector<shown_worker>>& workers) {
   if (!workers)
-    return std::move(workers.error());
+    return workers.error();
   worker_counts out{};
   for (const auto& worker : *workers)
     ++out[static_cast<size_t>(worker.state)];
@@ -43,9 +43,11 @@ response show_health(service& s, const request&) {
   auto status = s.ask<node_status>(status_request{});
   auto counts = status ? count_tasks(s) : caf::expected<task_counts>{status.error()};
   std::chrono::duration<double, std::milli> latency = std::chrono::steady_clock::now() - asked;
-  auto workers = counts ? count_workers(s) : caf::expected<worker_counts>{counts.error()};
+  const auto listed = counts ? list_workers(s) : caf::expected<std::vector<shown_worker>>{counts.error()};
+  auto workers = count_workers(listed);
   auto name = status && counts ? health_of(*status) : "unhealthy";
-  if (name == "healthy" && workers && *workers == worker_counts{})
+  auto is_stopping = [](const shown_worker& x) { return x.is_stopping; };
+  if (name == "healthy" && listed && std::all_of(listed->begin(), listed->end(), is_stopping))
     name = "degraded"; // nobody solves anything
   response out;
   object_writer json{out.body};
@@ -152,7 +154,7 @@ std::vector<metric_family> metrics(service& s) {
   }
   if (auto counts = count_tasks(s))
     out.push_back(gauge_by_status("task_queue_size", "Problems by status.", task_state_names, *counts));
-  if (auto workers = count_workers(s))
+  if (auto workers = count_workers(list_workers(s)))
     out.push_back(
       gauge_by_status("worker_count", "Workers that solve problems, by status.", worker_state_names, *workers));
   return out;

@@ -192,6 +192,7 @@ caf::expected<std::vector<shown_worker>> list_internal_workers(service& s, const
     return std::move(reply.error());
   shown_worker idle;
   idle.internal = true;
+  idle.is_stopping = pools->slots == 0;
   idle.record.backend_type = "internal";
   idle.record.capabilities = R"({"max_parallel_tasks":1,"supported_problems":[]})";
   idle.record.metadata = R"({"type":"internal"})";

@@ -52,6 +52,7 @@ struct shown_worker {
   worker_state state = worker_state::idle;
   std::optional<task_id> task;
   bool internal = false;
+  bool is_stopping = false; ///< an internal one that finishes its task and takes no other
 };
 
 /// The keys of all registered workers.
