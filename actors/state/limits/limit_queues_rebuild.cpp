@@ -10,7 +10,8 @@ namespace overwatch {
 
 namespace {
 
-constexpr size_t rebuilt_per_entry = 1'000; // keys, tasks or limits
+// Keys, tasks or limits. Every submit and start waits for the slice of its entry, so a slice takes a few milliseconds.
+constexpr size_t rebuilt_per_entry = 100;
 
 using rebuild_stage = line_rebuild::stage;
 
