@@ -19,6 +19,7 @@ struct scheduler_view {
   timestamp now;
   std::chrono::steady_clock::time_point steady_now;
   std::vector<limit_record> limits{}; ///< of a task that is parked under a limit: one for each of `shared_limits_of`
+  bool are_locks_closed = false;      ///< see `applied_entry`
 };
 
 /// Why a task does not run, or what it does. Reads what the scheduler decides by, and decides nothing itself.

@@ -58,6 +58,8 @@ struct leadership {
   std::set<std::string> stored_absences; ///< nodes for which it has proposed an `away_setting`
   std::set<std::string> returned_nodes;  ///< they are held for their parked tasks, of which none has been let go yet
   bool knows_server_name = false;        ///< `only_server_setting` is up to date, or is being updated
+  bool has_work_left = false;            ///< as of the newest applied entry; see `applied_entry`
+  bool are_locks_closed = false;         ///< likewise
   size_t deadline_lookups = 0;           ///< tasks past their deadline that the replica is being asked for
   std::vector<task_id> due_tasks;        ///< their timers wait for those lookups
   alarm<timestamp> next_time;            ///< of what waits

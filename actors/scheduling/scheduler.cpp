@@ -120,8 +120,8 @@ void scheduler_state::take_role(const role_report& x, replica_actor replica) {
     lead_->undone.resume(task);
   use_clock(x.clock);
   lead_->blockers.expect(x, self_->clock().now(), options_.clock());
-  if (x.has_work_left)
-    lead_->entries.add(continue_command{});
+  lead_->has_work_left = x.has_work_left;
+  continue_work();
   if (settings_.count(std::string{only_server_setting}) > 0)
     follow_server_name();
   load_running(x);
@@ -368,6 +368,17 @@ uint64_t scheduler_state::pause() {
   return lead_ ? lead_->running.count_on_workers() : 0;
 }
 
+void scheduler_state::accept_writes() {
+  refuses_writes_ = false;
+  continue_work();
+}
+
+// A node that closes or transfers its leadership waits for an idle log. The next leader finds the work in the store.
+void scheduler_state::continue_work() {
+  if (lead_ && lead_->has_work_left && !refuses_writes_ && lead_->entries.empty())
+    lead_->entries.add(continue_command{});
+}
+
 void scheduler_state::answer_settled() {
   const auto is_applied = [this](uint64_t proposal) {
     return !lead_ || lead_->entries.empty() || (proposal <= last_proposal_ && !lead_->entries.has(proposal));
@@ -514,8 +525,9 @@ void scheduler_state::applied(const applied_entry& entry) {
   lead_->waiting.follow(entry);
   lead_->blockers.follow(entry, self_->clock().now());
   settle_commands(entry);
-  if (entry.has_work_left && lead_->entries.empty())
-    lead_->entries.add(continue_command{});
+  lead_->has_work_left = entry.has_work_left;
+  lead_->are_locks_closed = entry.are_locks_closed;
+  continue_work();
   for (const auto& workflow : entry.workflows)
     if (workflow->compensation == compensation_status::running)
       lead_->undone.compensate(*workflow);
@@ -1219,7 +1231,7 @@ void scheduler_state::explain_with_limits(const task_record& task, std::vector<l
 void scheduler_state::explain_to(const task_record& task, std::vector<limit_record> limits,
                                  caf::typed_response_promise<why_reply> promise) {
   auto reply = explain(task, {fleet_, lead_->waiting, lead_->running, lead_->files, lead_->parents, still(),
-                              options_.clock(), self_->clock().now(), std::move(limits)});
+                              options_.clock(), self_->clock().now(), std::move(limits), lead_->are_locks_closed});
   const auto* running = lead_->running.find(task.spec.id);
   if (task.state.status != task_status::running || !running || !running->pool) {
     promise.deliver(std::move(reply));

@@ -58,7 +58,7 @@ public:
   void leave() { leaving_ = refuses_writes_ = true; }
   uint64_t pause();
   caf::result<bool> confirm_departure(const caf::strong_actor_ptr& pool);
-  void accept_writes() { refuses_writes_ = false; }
+  void accept_writes();
   void send_gathered();
   void time_comes(uint64_t alarm);
   void parents_due(uint64_t alarm);
@@ -91,6 +91,7 @@ private:
   void resize(const fleet::pool& pool);
   bool is_stopped() const;
   void answer_settled();
+  void continue_work();
 
   // What waits.
   template <class Page, class Request>

@@ -181,6 +181,7 @@ overwatch_test(actors
     state/task_template_test.cpp
     scheduling/start_rule_test.cpp
     scheduling/lock_order_test.cpp
+    scheduling/lock_rebuild_test.cpp
     state/shared_offers_test.cpp
     automation/generator_lua_test.cpp
     scheduling/edge_scheduling_test.cpp

@@ -61,6 +61,7 @@ public:
   /// The order under locks; see `limit_queues` and `lock_watches`.
   void begin_lock_order(uint32_t previous_format);
   void begin_line_rebuild() { queues_.begin_rebuild(); }
+  bool are_locks_closed() const { return queues_.are_locks_closed(); }
   void step_aside(const step_aside_command& x) { queues_.watches().set_aside(x); }
   void wake_held_up_locks() { queues_.watches().wake_all(); } ///< after a tenant has been paused
   std::vector<blocking_class> blocking_classes() const { return queues_.watches().classes(); }

@@ -264,6 +264,7 @@ public:
 
   /// `line_names_format` has taken effect. The tasks move to their new lines in slices, and no lock is taken meanwhile.
   void begin_rebuild();
+  bool are_locks_closed() const;
 
   lock_watches& watches() { return watches_; }
   const lock_watches& watches() const { return watches_; }
@@ -402,7 +403,6 @@ private:
 
   // The change to `line_names_format`, in `limit_queues_rebuild.cpp`.
   bool has_exact_line(const task_id& id) const; // the task's line, if any, has a name from `line_name_of`
-  bool are_locks_closed() const;
   void expect_exact_index(bool holds, std::string_view what) const; // an invariant that older lines can break
   size_t empty_indexes(size_t count);
   size_t move_to_exact_lines(size_t count, const hooks& to);

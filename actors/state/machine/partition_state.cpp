@@ -109,6 +109,7 @@ applied_entry partition_state::apply(const command_batch& batch, uint64_t index)
   }
   admission_.settle(out);
   out.has_work_left = has_work_left();
+  out.are_locks_closed = admission_.are_locks_closed();
   tasks_.evict_unchanged();
   auto& forsaken = out.forsaken_parents;
   auto is_wanted_again = [this](const auto& id) { return dependencies_.watches_remote(id); };

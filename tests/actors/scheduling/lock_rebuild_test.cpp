@@ -1,0 +1,71 @@
+// The node stays usable while it rebuilds the lock queues after an upgrade.
+
+#include "config/log/long_work.hpp"
+#include "tests/actors/scheduling/control_node.hpp"
+
+#include <gmock/gmock.h>
+
+namespace overwatch::test {
+
+namespace {
+
+using testing::HasSubstr;
+using testing::IsEmpty;
+using testing::Not;
+using testing::SizeIs;
+
+class LockRebuildTest : public control_node {
+protected:
+  static constexpr size_t backlog = 2'500;
+
+  // The node begins to stop in the moment in which the format is raised.
+  void SetUp() override {
+    start();
+    propose(setting_command{std::string{format_setting}, std::to_string(line_names_format - 1)});
+    tasks = submit_many(backlog, [](task_spec& x, size_t n) {
+      x.resources.exclusive = {"from" + std::to_string(n % 7), "to" + std::to_string(n % 11)};
+    });
+    format_report upgraded;
+    upgraded.common = line_names_format;
+    caf::anon_send(links.scheduler, upgraded);
+    caf::anon_send(links.scheduler, caf::leave_atom::value);
+    ask<scheduler_status>(links.scheduler, settle_request{});
+  }
+
+  static std::vector<std::string> unfinished_work() {
+    return list_long_work(long_work::effect::in_background, std::chrono::seconds{0});
+  }
+
+  std::string reason() { return ask<why_reply>(gateway_handle, why_request{tasks.back()}).sentence; }
+
+  void accept_writes() {
+    caf::anon_send(caf::actor_cast<caf::actor>(links.scheduler), caf::open_atom::value);
+    settle();
+  }
+
+  std::vector<task_id> tasks;
+};
+
+TEST_F(LockRebuildTest, AStopLeavesTheRebuildToTheNextStart) {
+  EXPECT_THAT(unfinished_work(), SizeIs(1));
+  crash(memory_store::survival::all);
+  start();
+  EXPECT_THAT(unfinished_work(), IsEmpty());
+  EXPECT_THAT(run_all(offer("noop", 8)), SizeIs(backlog));
+}
+
+TEST_F(LockRebuildTest, ALeaderThatAcceptsWritesAgainFinishesTheRebuild) {
+  EXPECT_THAT(unfinished_work(), SizeIs(1));
+  accept_writes();
+  EXPECT_THAT(unfinished_work(), IsEmpty());
+}
+
+TEST_F(LockRebuildTest, WhyNamesTheRebuildUntilItEnds) {
+  EXPECT_THAT(reason(), HasSubstr("lock queues are being rebuilt"));
+  accept_writes();
+  EXPECT_THAT(reason(), Not(HasSubstr("rebuilt")));
+}
+
+} // namespace
+
+} // namespace overwatch::test
