@@ -495,10 +495,15 @@ why_reply explain_limit(const task_record& record, const scheduler_view& by) {
   const auto* own = find_limit(record.state.waits_for, by);
   if (own != nullptr && (own->paused || own->held_until > by.now))
     return explain_stopped_limit(record, *own, by.now);
-  if (by.are_locks_closed && !locks_of(record.spec).empty()) {
+  const auto locks = locks_of(record.spec);
+  auto has_other_tasks = [&](const std::string& lock) {
+    const auto* known = find_limit(lock, by);
+    return known != nullptr && known->waiting > 1;
+  };
+  if (by.are_locks_closed && std::any_of(locks.begin(), locks.end(), has_other_tasks)) {
     auto reply = explain_wait(record, by);
-    reply.sentence = "The lock queues are being rebuilt after an upgrade, and tasks with a lock wait until that is "
-                     "done. `overwatch doctor` shows the progress.";
+    reply.sentence = "The lock queues are being rebuilt after an upgrade, and tasks that share a lock wait until "
+                     "that is done. `overwatch doctor` shows the progress.";
     return reply;
   }
   auto reply = explain_obstacle(record, by);

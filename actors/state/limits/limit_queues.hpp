@@ -262,7 +262,8 @@ public:
   /// `lock_order_format` has taken effect. The tasks that have joined before are converted in slices.
   void begin_conversion() { unconverted_.emplace(); }
 
-  /// `line_names_format` has taken effect. The tasks move to their new lines in slices, and no lock is taken meanwhile.
+  /// `line_names_format` has taken effect. The tasks move to their new lines in slices. Meanwhile the locks are
+  /// *closed*: one that has several queued tasks admits none of them.
   void begin_rebuild();
   bool are_locks_closed() const;
 

@@ -172,9 +172,9 @@ bool limit_queues::is_behind_front(const std::string& reason, uint64_t hash, con
                                    const limit_turn& turn, const lock_fronts* known) {
   if (!group.is_serial())
     return false;
-  if (are_locks_closed())
-    return !is_line_name(reason);
   const auto& queue = *table_of(reason).find(reason);
+  if (are_locks_closed()) // the front is unknown, unless the lock has no other task
+    return !is_line_name(reason) && (group.tasks > 1 || queue.groups.size() > 1);
   const auto level = static_cast<size_t>(group.importance);
   auto front = known != nullptr ? (*known)[level] : fronts_of(reason, queue, false, group.importance)[level];
   if (front && front->turn < turn && standing_of(queue, hash).has_descendants &&

@@ -18,10 +18,13 @@ class LockRebuildTest : public control_node {
 protected:
   static constexpr size_t backlog = 2'500;
 
-  // The node begins to stop in the moment in which the format is raised.
   void SetUp() override {
     start();
     propose(setting_command{std::string{format_setting}, std::to_string(line_names_format - 1)});
+  }
+
+  // The node begins to stop in the moment in which the format is raised.
+  void interrupt_rebuild() {
     tasks = submit_many(backlog, [](task_spec& x, size_t n) {
       x.resources.exclusive = {"from" + std::to_string(n % 7), "to" + std::to_string(n % 11)};
     });
@@ -36,7 +39,7 @@ protected:
     return list_long_work(long_work::effect::in_background, std::chrono::seconds{0});
   }
 
-  std::string reason() { return ask<why_reply>(gateway_handle, why_request{tasks.back()}).sentence; }
+  std::string reason(const task_id& id) { return ask<why_reply>(gateway_handle, why_request{id}).sentence; }
 
   void accept_writes() {
     caf::anon_send(caf::actor_cast<caf::actor>(links.scheduler), caf::open_atom::value);
@@ -47,6 +50,7 @@ protected:
 };
 
 TEST_F(LockRebuildTest, AStopLeavesTheRebuildToTheNextStart) {
+  interrupt_rebuild();
   EXPECT_THAT(unfinished_work(), SizeIs(1));
   crash(memory_store::survival::all);
   start();
@@ -55,15 +59,26 @@ TEST_F(LockRebuildTest, AStopLeavesTheRebuildToTheNextStart) {
 }
 
 TEST_F(LockRebuildTest, ALeaderThatAcceptsWritesAgainFinishesTheRebuild) {
+  interrupt_rebuild();
   EXPECT_THAT(unfinished_work(), SizeIs(1));
   accept_writes();
   EXPECT_THAT(unfinished_work(), IsEmpty());
 }
 
 TEST_F(LockRebuildTest, WhyNamesTheRebuildUntilItEnds) {
-  EXPECT_THAT(reason(), HasSubstr("lock queues are being rebuilt"));
+  interrupt_rebuild();
+  EXPECT_THAT(reason(tasks.back()), HasSubstr("lock queues are being rebuilt"));
   accept_writes();
-  EXPECT_THAT(reason(), Not(HasSubstr("rebuilt")));
+  EXPECT_THAT(reason(tasks.back()), Not(HasSubstr("rebuilt")));
+}
+
+TEST_F(LockRebuildTest, WhyNamesTheHolderForTheOnlyQueuedTaskOfALock) {
+  const auto reports = submit_many(2, [](task_spec& x, size_t) { x.resources.exclusive = {"report"}; });
+  ASSERT_THAT(take_assigned(offer("noop", 1)), SizeIs(1));
+  interrupt_rebuild();
+  EXPECT_THAT(reason(tasks.back()), HasSubstr("rebuilt"));
+  EXPECT_THAT(reason(reports.back()), HasSubstr("report"));
+  EXPECT_THAT(reason(reports.back()), Not(HasSubstr("rebuilt")));
 }
 
 } // namespace

@@ -225,6 +225,30 @@ TEST(LineNamesTest, ALargeBacklogMovesInSlicesAndKeepsItsOrder) {
   bank.expect_nothing_left();
 }
 
+// Most locks have one or two tasks, so they open and close while their tasks' older lines are shared.
+TEST(LineNamesTest, TasksThatStartDuringARebuildKeepTheOrder) {
+  size_t early_starts = 0;
+  for (uint64_t seed = 1; seed <= 5 && !HasFailure(); ++seed) {
+    SCOPED_TRACE("seed " + std::to_string(seed));
+    played_bank bank{seed, line_names_format - 1};
+    bank.submit_transfers(1'500, [&](task_spec& x) {
+      if (bank.below(10) > 0)
+        x.resources.exclusive = {"from" + std::to_string(bank.below(1'000)), "to" + std::to_string(bank.below(1'000))};
+    });
+    for (int step = 0; step < 50; ++step)
+      bank.take_random_step();
+    bank.apply({raise_format_to(line_names_format)});
+    bank.checks_order = true;
+    while (bank.apply({continue_command{}}).are_locks_closed) {
+      early_starts += bank.start_ready();
+      bank.take_random_step();
+    }
+    bank.run_out();
+    bank.expect_nothing_left();
+  }
+  EXPECT_GT(early_starts, 0U) << "no task has started during a rebuild";
+}
+
 TEST(LineNamesTest, ARebuildShowsItsProgressAlsoAfterARestart) {
   played_partition x;
   x.apply({raise_format_to(line_names_format - 1)});
@@ -247,6 +271,29 @@ TEST(LineNamesTest, ARebuildShowsItsProgressAlsoAfterARestart) {
   }
   EXPECT_GT(shown.size(), 1U);
   EXPECT_THAT(list_long_work(long_work::effect::in_background, any_age), testing::IsEmpty());
+}
+
+TEST(LineNamesTest, TheOnlyTaskOfALockStartsDuringARebuild) {
+  played_partition x;
+  x.apply({raise_format_to(line_names_format - 1)});
+  auto with_locks = [](uint64_t n, const std::vector<std::string>& locks) {
+    return submit(n, [&](task_spec& spec) { spec.resources.exclusive = locks; });
+  };
+  std::vector<command> submits{with_locks(1, {"report"})};
+  for (uint64_t n = 2; n <= 2'500; ++n)
+    submits.emplace_back(with_locks(n, {"from" + std::to_string(n % 7), "to" + std::to_string(n % 11)}));
+  x.apply(submits);
+  x.apply({raise_format_to(line_names_format)});
+  EXPECT_TRUE(x.starts(1));
+
+  x.apply({with_locks(3'001, {"report"}), with_locks(3'002, {"a", "b"}), with_locks(3'003, {"c", "from1"})});
+  EXPECT_FALSE(x.starts(3'001)) << "the lock is held";
+  EXPECT_TRUE(x.starts(3'002));
+  EXPECT_FALSE(x.starts(3'003)) << "older tasks wait for one of its locks";
+  x.apply({x.outcome(1)});
+  EXPECT_EQ(wait_of(x.task(3'001)).cause, wait_cause::none);
+  EXPECT_TRUE(x.starts(3'001));
+  EXPECT_TRUE(x.apply({continue_command{}}).are_locks_closed);
 }
 
 TEST(LineNamesTest, WithoutLinesNothingIsRebuiltAndNoLockWaits) {
