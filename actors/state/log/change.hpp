@@ -101,7 +101,7 @@ struct applied_entry {
   std::optional<clock_record> clock;            ///< when it changed
   std::vector<blocking_class> blocking_classes; ///< that were added or removed, or whose `steps_aside` changed
   bool has_work_left = false;                   ///< a further entry must follow; see `continue_command`
-  bool are_locks_closed = false;                ///< no task takes a lock, because the lock queues are being rebuilt
+  bool are_locks_closed = false;                ///< the lock queues are being rebuilt, so tasks that share a lock wait
   /// It stands for all entries that an installed Raft snapshot replaced, and has only their net effect on `settings`
   /// and `documents`.
   bool is_snapshot = false;
