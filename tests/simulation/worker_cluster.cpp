@@ -215,7 +215,8 @@ private:
 class worker_cluster {
 public:
   worker_cluster(uint64_t seed, mutation fault, bool with_steps)
-    : world_{seed}, ids_{seed}, is_gentle_{seed % 2 == 0 && !with_steps}, with_steps_{with_steps} {
+    : world_{seed}, ids_{seed}, is_gentle_{seed % 2 == 0 && !with_steps}, with_steps_{with_steps}, keeps_losing_{
+                                                                                                     seed % 2 == 0} {
     constexpr host_id first_program = 1'000'000;
     world_.fault = fault;
     world_.with_sessions = true;
@@ -254,8 +255,7 @@ public:
     }
     is_healed_ = true;
     if (with_steps_) {
-      pass_until([this] { return unsignalled_.empty() && all_completed(); }, "a wake-up was lost",
-                 milliseconds{90'000});
+      finish_orders();
       return summary();
     }
     pass_until([this] { return all_completed(); }, "not all tasks complete");
@@ -301,6 +301,17 @@ private:
     for (auto end = world_.time.now() + limit; !done(); pass(worker_step, 20 * worker_step))
       if (world_.time.now() > end)
         throw broken_rule{otherwise};
+  }
+
+  // No time limit holds while messages get lost. A pool repeats a lost outcome only after the worker has given up its
+  // request, and an attempt in the late reply then keeps the printer locked for a whole lease.
+  void finish_orders() {
+    constexpr milliseconds limit{90'000};
+    auto is_done = [this] { return unsignalled_.empty() && all_completed(); };
+    for (auto end = world_.time.now() + limit; keeps_losing_ && !is_done() && world_.time.now() <= end;)
+      pass(worker_step, 20 * worker_step);
+    world_.net.faults.loss_one_in = 0;
+    pass_until(is_done, "a wake-up was lost", limit);
   }
 
   bool is_formed() const {
@@ -360,6 +371,7 @@ private:
   task_id_generator ids_;
   bool is_gentle_;
   bool with_steps_;
+  bool keeps_losing_; // messages, while the orders finish
   bool was_cut_ = false;
   bool is_healed_ = false;
   step_checker steps_;
