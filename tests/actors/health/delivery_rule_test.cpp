@@ -409,8 +409,17 @@ private:
     lose_entries = pick(2) == 0;
     story_ += lose_entries ? " crash" : " restart";
     pass(rule_step);
-    lose_entries = false;
+    if (std::exchange(lose_entries, false))
+      restart_young_waits();
     take_over();
+  }
+
+  // The lost decision may have been the end of a mute, from which the next leader then counts.
+  void restart_young_waits() {
+    for (auto& [name, to] : inboxes_)
+      for (auto& [subject, due] : to.due_since)
+        if (now - due.second <= rule_slack)
+          due.second = now;
   }
 
   void take_over() {
@@ -652,10 +661,10 @@ TEST(DeliveryRuleTest, HoldsInRandomHistories) {
     EXPECT_EQ(delivery_history(seed, planted_bug::none).play(rule_rounds), "") << "seed " << seed;
 }
 
-// A dependency loses its node with an open alert, and a new destination must not wait for the former one's group
-// interval.
+// A dependency loses its node with an open alert, a new destination must not wait for the former one's group interval,
+// and a crash loses the end of a mute.
 TEST(DeliveryRuleTest, HoldsInHistoriesThatHaveFailed) {
-  for (const uint64_t seed : {103897424, 478005001, 103897552})
+  for (const uint64_t seed : {103897424, 478005001, 103897552, 363448642})
     EXPECT_EQ(delivery_history(seed, planted_bug::none).play(rule_rounds), "") << "seed " << seed;
 }
 
