@@ -14,6 +14,7 @@ void tenant_lanes::change(lane_map::iterator x, Change edit) {
   edit(own.tasks);
   size_ += own.tasks.size() - before;
   has_shortage_ = has_shortage_ || own.is_low();
+  own.caught_up = own.caught_up && own.is_low(); // otherwise no page follows, and the missing tasks grow old
   if (own.tasks.empty()) {
     if (before > 0)
       by_turn_.erase(&own);
@@ -58,7 +59,6 @@ void tenant_lanes::insert(const ready_key& key, uint64_t index, size_t lane_limi
   auto& x = own->second;
   if (x.tasks.empty() || key < x.tasks.front()) // it may return from a start that was refused
     set_turn(x, {});
-  x.caught_up = x.caught_up && x.tasks.size() < x.tasks.limit();
   change(own, [&](auto& tasks) { tasks.insert(key, index); });
 }
 
@@ -164,7 +164,7 @@ void tenant_lanes::add_page(const ready_page::part& x, const std::vector<std::op
   std::optional<ready_key> reached;
   if (!x.positions.empty())
     reached = ready_key{x.positions.back().at.order, x.positions.back().at.id};
-  own->second.caught_up = x.exhausted && own->second.tasks.size() + found.size() <= own->second.tasks.limit() / 2;
+  own->second.caught_up = x.exhausted;
   change(own, [&](auto& tasks) { tasks.add_page(found, x.exhausted, applied, reached); });
 }
 
