@@ -215,8 +215,8 @@ private:
 class worker_cluster {
 public:
   worker_cluster(uint64_t seed, mutation fault, bool with_steps)
-    : world_{seed}, ids_{seed}, is_gentle_{seed % 2 == 0 && !with_steps}, with_steps_{with_steps}, keeps_losing_{
-                                                                                                     seed % 2 == 0} {
+    : world_{seed}, ids_{seed}, is_gentle_{seed % 2 == 0 && !with_steps}, with_steps_{with_steps},
+      keeps_losing_(seed % 2 == 0) {
     constexpr host_id first_program = 1'000'000;
     world_.fault = fault;
     world_.with_sessions = true;
