@@ -11,6 +11,31 @@ void output_queue::add(const attempt_name& name, std::shared_ptr<attempt_report>
   position->second->ended = ended;
 }
 
+void output_queue::add_kept(const attempt_name& name, std::vector<output_command> chunks) {
+  add(name, std::make_shared<attempt_report>(), true);
+  for (auto& x : chunks)
+    positions_.at(key_of(name))->kept.push_back(std::move(x.chunk));
+}
+
+std::optional<output_chunk> output_queue::stream::take() {
+  if (kept.empty())
+    return report->take_output();
+  auto first = std::move(kept.front());
+  kept.pop_front();
+  return first;
+}
+
+std::vector<output_command> output_queue::take_unstored(const attempt_name& name, uint64_t limit) {
+  std::vector<output_command> result;
+  for (const auto& x : in_flight_)
+    if (stream_key{x.id, x.attempt} == key_of(name))
+      result.push_back(x);
+  if (const auto position = positions_.find(key_of(name)); position != positions_.end())
+    while (auto chunk = position->second->take())
+      result.push_back({name.id, name.fence.attempt, limit, false, std::move(*chunk)});
+  return result;
+}
+
 bool output_queue::has(const attempt_name& name) const { return positions_.count(key_of(name)) > 0; }
 
 const std::vector<output_command>& output_queue::batch(uint64_t limit, time_point now) {
@@ -20,7 +45,7 @@ const std::vector<output_command>& output_queue::batch(uint64_t limit, time_poin
   for (auto turns = streams_.size(); turns > 0 && bytes < batch_bytes; --turns) {
     auto& x = streams_.front();
     streams_.splice(streams_.end(), streams_, streams_.begin());
-    auto chunk = x.ended || now >= x.next_at ? x.report->take_output() : std::nullopt;
+    auto chunk = x.ended || now >= x.next_at ? x.take() : std::nullopt;
     if (!chunk)
       continue;
     bytes += chunk->size.bytes;
@@ -38,7 +63,7 @@ std::vector<attempt_name> output_queue::acknowledge() {
   in_flight_.clear();
   std::vector<attempt_name> complete;
   streams_.remove_if([&](const stream& x) {
-    if ((x.floods && !x.ended) || x.report->pending_output() > 0)
+    if ((x.floods && !x.ended) || !x.kept.empty() || x.report->pending_output() > 0)
       return false;
     if (x.ended)
       complete.push_back(x.name);

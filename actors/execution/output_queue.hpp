@@ -5,9 +5,11 @@
 
 #include <chrono>
 #include <cstdint>
+#include <deque>
 #include <list>
 #include <map>
 #include <memory>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -29,6 +31,12 @@ public:
 
   /// The attempt has output. `ended`: `acknowledge` names it once all its output is stored.
   void add(const attempt_name& name, std::shared_ptr<attempt_report> report, bool ended);
+
+  /// Like `add` for an attempt that ended before the node's restart, with its chunks that were not stored.
+  void add_kept(const attempt_name& name, std::vector<output_command> chunks);
+
+  /// The attempt's chunks that are not acknowledged, in order. For a stop: the queue sends no further one of them.
+  std::vector<output_command> take_unstored(const attempt_name& name, uint64_t limit);
 
   /// True if chunks of the attempt are in flight, or may wait here.
   bool has(const attempt_name& name) const;
@@ -52,6 +60,9 @@ private:
     bool floods = false; // has written more than it keeps
     time_point next_at{};
     uint64_t sent_lines = 0;
+    std::deque<output_chunk> kept{}; // from before the restart
+
+    std::optional<output_chunk> take();
   };
   using stream_key = std::pair<task_id, uint32_t>;
 

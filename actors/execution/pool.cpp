@@ -36,7 +36,7 @@ void pool_state::set_up(pointer self, pool_options options, journal_actor journa
   journal_ = std::move(journal);
   if (options_.kept)
     for (auto& x : options_.kept->take(options_.task_type))
-      conclude(std::move(x.outcome)).last_output = std::move(x.last_output);
+      conclude_kept(std::move(x));
   if (!options_.places)
     return;
   auto wake = [address = self->address()] {

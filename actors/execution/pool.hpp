@@ -110,6 +110,8 @@ private:
   bool may_be_prefetched(const assignment& what) const;
   unsettled_outcomes::entry& conclude(attempt_outcome&& x, uint64_t worker = 0);
   void conclude_with_output(attempt_outcome&& x, const std::shared_ptr<attempt_report>& report, uint64_t worker = 0);
+  void keep_outcomes();
+  void conclude_kept(kept_outcome x);
   void send_output(partition_id partition);
   void output_stored(partition_id partition);
   void send_with_output(const leader& to, output_batch x);

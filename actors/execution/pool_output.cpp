@@ -33,6 +33,23 @@ void pool_state::conclude_with_output(attempt_outcome&& x, const std::shared_ptr
     ended.last_output.push_back({name.id, name.fence.attempt, options_.output_limit, false, std::move(*chunk)});
 }
 
+// Each outcome is kept with all output of its attempt that no leader has confirmed.
+void pool_state::keep_outcomes() {
+  auto all = outcomes_.to_keep();
+  for (auto& [ended, output] : all)
+    if (output.empty())
+      output = leaders_[ended.partition].output.take_unstored({ended.id, ended.fence}, options_.output_limit);
+  options_.kept->put({{options_.task_type, std::move(all)}});
+}
+
+// That output may be large, so it goes first.
+void pool_state::conclude_kept(kept_outcome x) {
+  const auto has_output = !x.last_output.empty();
+  if (has_output)
+    leaders_[x.outcome.partition].output.add_kept({x.outcome.id, x.outcome.fence}, std::move(x.last_output));
+  conclude(std::move(x.outcome)).waits_for_output = has_output;
+}
+
 void pool_state::send_output(partition_id partition) {
   auto& to = leaders_[partition];
   if (!to.handle || to.output_request != 0 || to.output.empty())

@@ -210,7 +210,7 @@ void pool_state::finish_drain() {
     return;
   }
   if (!outcomes_.empty() && options_.kept)
-    options_.kept->put({{options_.task_type, outcomes_.to_keep()}});
+    keep_outcomes();
   drain_.promise->deliver(drain_.reply);
 }
 

@@ -1,6 +1,7 @@
 """A command that ends while the whole cluster stops does not run again: cluster_stop.py OVERWATCH."""
 
 import os
+import re
 import sys
 import unittest
 
@@ -12,13 +13,29 @@ OVERWATCH = os.path.abspath(sys.argv[1])
 
 
 class ClusterStopTest(unittest.TestCase):
+    cluster: Machines
+
+    @classmethod
+    def setUpClass(cls) -> None:
+        cls.cluster = Machines(OVERWATCH, restore_limit="10m", edge_allowance="1h")
+        cls.addClassCleanup(cls.cluster.remove)
+        cls.addClassCleanup(cls.cluster.print_logs)
+        cls.cluster.start()
+
     def test_an_outcome_without_a_majority_is_stored_after_the_restart(self) -> None:
-        cluster = Machines(OVERWATCH, restore_limit="10m", edge_allowance="1h")
-        self.addCleanup(cluster.remove)
-        self.addCleanup(cluster.print_logs)
-        cluster.start()
+        self.assertIn("finished", self.log_after_a_stop("echo finished"))
+
+    def test_output_that_was_on_its_way_is_stored_too(self) -> None:
+        log = self.log_after_a_stop("echo begun; sleep 0.5; seq -f 'line %g' 50000; echo finished")
+        expected = ["begun", *(f"line {n}" for n in range(1, 50001)), "finished"]
+        found = re.findall(r"begun|line \d+|finished", log)
+        self.assertTrue(found == expected, f"{len(found)} of {len(expected)} lines, from {found[:2]} to {found[-2:]}")
+
+    def log_after_a_stop(self, script: str) -> str:
+        """Runs the script while the last server stops, checks that it has run once, and returns its log."""
+        cluster = self.cluster
         barrier = cluster.barrier()
-        task = cluster.submit(cluster.command(f"{barrier.script}\necho finished", "s3"))
+        task = cluster.submit(cluster.command(f"{barrier.script}\n{script}", "s3"))
         eventually(barrier.arrivals)
         for server in cluster.servers:
             if server.name == "s3":
@@ -29,7 +46,7 @@ class ClusterStopTest(unittest.TestCase):
             server.start()
         record = cluster.outcome(task)
         self.assertEqual((record["status"], record["attempt"], barrier.arrivals()), ("completed", 1, 1))
-        self.assertIn("finished", cluster.cli("logs", task))
+        return cluster.cli("logs", task)
 
 
 if __name__ == "__main__":
