@@ -25,14 +25,19 @@ std::optional<output_chunk> output_queue::stream::take() {
   return first;
 }
 
-std::vector<output_command> output_queue::take_unstored(const attempt_name& name, uint64_t limit) {
+std::vector<output_command> output_queue::unstored(const attempt_name& name, uint64_t limit) {
   std::vector<output_command> result;
   for (const auto& x : in_flight_)
     if (stream_key{x.id, x.attempt} == key_of(name))
       result.push_back(x);
-  if (const auto position = positions_.find(key_of(name)); position != positions_.end())
-    while (auto chunk = position->second->take())
-      result.push_back({name.id, name.fence.attempt, limit, false, std::move(*chunk)});
+  const auto position = positions_.find(key_of(name));
+  if (position == positions_.end())
+    return result;
+  auto& own = *position->second;
+  while (auto chunk = own.report->take_output())
+    own.kept.push_back(std::move(*chunk));
+  for (const auto& chunk : own.kept)
+    result.push_back({name.id, name.fence.attempt, limit, false, chunk});
   return result;
 }
 

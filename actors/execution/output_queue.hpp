@@ -35,8 +35,8 @@ public:
   /// Like `add` for an attempt that ended before the node's restart, with its chunks that were not stored.
   void add_kept(const attempt_name& name, std::vector<output_command> chunks);
 
-  /// The attempt's chunks that are not acknowledged, in order. For a stop: the queue sends no further one of them.
-  std::vector<output_command> take_unstored(const attempt_name& name, uint64_t limit);
+  /// Copies of an ended attempt's chunks that are not acknowledged, in order. The queue goes on sending them.
+  std::vector<output_command> unstored(const attempt_name& name, uint64_t limit);
 
   /// True if chunks of the attempt are in flight, or may wait here.
   bool has(const attempt_name& name) const;
@@ -60,7 +60,7 @@ private:
     bool floods = false; // has written more than it keeps
     time_point next_at{};
     uint64_t sent_lines = 0;
-    std::deque<output_chunk> kept{}; // from before the restart
+    std::deque<output_chunk> kept{}; // in front of the report's output
 
     std::optional<output_chunk> take();
   };

@@ -38,7 +38,7 @@ void pool_state::keep_outcomes() {
   auto all = outcomes_.to_keep();
   for (auto& [ended, output] : all)
     if (output.empty())
-      output = leaders_[ended.partition].output.take_unstored({ended.id, ended.fence}, options_.output_limit);
+      output = leaders_[ended.partition].output.unstored({ended.id, ended.fence}, options_.output_limit);
   options_.kept->put({{options_.task_type, std::move(all)}});
 }
 

@@ -10,6 +10,8 @@ from machines import Machines
 from waiting import eventually
 
 OVERWATCH = os.path.abspath(sys.argv[1])
+LISTENING = '"message":"listening"'
+MANY_LINES = "echo begun; sleep 0.5; seq -f 'line %g' 50000; echo finished"
 
 
 class ClusterStopTest(unittest.TestCase):
@@ -26,12 +28,17 @@ class ClusterStopTest(unittest.TestCase):
         self.assertIn("finished", self.log_after_a_stop("echo finished"))
 
     def test_output_that_was_on_its_way_is_stored_too(self) -> None:
-        log = self.log_after_a_stop("echo begun; sleep 0.5; seq -f 'line %g' 50000; echo finished")
+        self.assert_whole(self.log_after_a_stop(MANY_LINES))
+
+    def test_a_second_stop_without_a_majority_keeps_the_output(self) -> None:
+        self.assert_whole(self.log_after_a_stop(MANY_LINES, stops_again=True))
+
+    def assert_whole(self, log: str) -> None:
         expected = ["begun", *(f"line {n}" for n in range(1, 50001)), "finished"]
         found = re.findall(r"begun|line \d+|finished", log)
         self.assertTrue(found == expected, f"{len(found)} of {len(expected)} lines, from {found[:2]} to {found[-2:]}")
 
-    def log_after_a_stop(self, script: str) -> str:
+    def log_after_a_stop(self, script: str, *, stops_again: bool = False) -> str:
         """Runs the script while the last server stops, checks that it has run once, and returns its log."""
         cluster = self.cluster
         barrier = cluster.barrier()
@@ -42,6 +49,13 @@ class ClusterStopTest(unittest.TestCase):
                 barrier.open()
             server.process.terminate()
             self.assertEqual(server.process.wait(), 0)
+        if stops_again:
+            last = cluster.servers[-1]
+            starts = last.log().count(LISTENING)
+            last.start()
+            eventually(lambda: last.log().count(LISTENING) > starts)
+            last.process.terminate()
+            self.assertEqual(last.process.wait(), 0)
         for server in reversed(cluster.servers):
             server.start()
         record = cluster.outcome(task)

@@ -20,6 +20,21 @@ protected:
     return report;
   }
 
+  static uint64_t lines_of(const std::vector<output_command>& chunks) {
+    uint64_t result = 0;
+    for (const auto& x : chunks)
+      result += x.chunk.size.lines;
+    return result;
+  }
+
+  // Returns the number of lines that are stored before the queue names the attempt.
+  uint64_t store_until_complete() {
+    uint64_t result = lines_of(queue.batch(limit, time));
+    while (queue.acknowledge().empty() && !queue.empty())
+      result += lines_of(queue.batch(limit, time));
+    return result;
+  }
+
   output_queue queue;
   output_queue::time_point time;
 };
@@ -66,6 +81,24 @@ TEST_F(OutputQueueTest, FloodIsPacedUntilItsAttemptEnds) {
   queue.add(name(1), report, true);
   EXPECT_TRUE(queue.has_backlog());
   EXPECT_FALSE(queue.batch(limit, time).empty());
+}
+
+TEST_F(OutputQueueTest, LeaderThatReturnsDuringAStopGetsAllOutputBeforeTheOutcome) {
+  add(1, 500'000, true);
+  queue.batch(limit, time);
+  EXPECT_EQ(lines_of(queue.unstored(name(1), limit)), 500U);
+  EXPECT_EQ(store_until_complete(), 500U);
+}
+
+TEST_F(OutputQueueTest, KeptOutputIsKeptAgainAtTheNextStop) {
+  add(1, 500'000, true);
+  for (int stops = 0; stops < 2; ++stops) {
+    queue.batch(limit, time);
+    auto kept = queue.unstored(name(1), limit);
+    queue = {};
+    queue.add_kept(name(1), std::move(kept));
+  }
+  EXPECT_EQ(store_until_complete(), 500U);
 }
 
 } // namespace overwatch::test
