@@ -128,7 +128,8 @@ std::vector<std::string> ready_queue::types_among(const std::set<std::string>& s
 
 void ready_queue::set_aside(const std::string& task_type, const ready_queue_id& id) {
   auto& own = types_.at(task_type);
-  const auto& queue = own.aside.insert(own.all.extract(id)).position->second;
+  auto& queue = own.aside.insert(own.all.extract(id)).position->second;
+  queue.fall_behind();
   own.aside_lanes += queue.tenants();
   own.aside_tasks += queue.size();
   types_with_aside_.insert(task_type);

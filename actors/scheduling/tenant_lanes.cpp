@@ -190,4 +190,10 @@ void tenant_lanes::page_failed() {
     own.tasks.page_failed();
 }
 
+void tenant_lanes::fall_behind() {
+  is_caught_up_ = false;
+  for (auto& [tenant, own] : lanes_)
+    own.caught_up = false;
+}
+
 } // namespace overwatch

@@ -71,6 +71,9 @@ public:
                 size_t lane_limit);
   void page_failed();
 
+  /// It gets no page for a while, so the tasks that it lacks no longer count as submitted just now.
+  void fall_behind();
+
   /// Whether `is_low` may have become true since the last call.
   bool take_shortage() { return std::exchange(has_shortage_, false); }
 

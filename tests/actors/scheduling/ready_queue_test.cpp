@@ -217,6 +217,23 @@ TEST_F(ReadyQueueTest, PageThatFailsIsAskedForAgain) {
   EXPECT_THAT(start_all(), testing::ElementsAre(5, 6, 7, 8));
 }
 
+TEST_F(ReadyQueueTest, QueueThatWasSetAsideAwaitsThePageOfItsBacklog) {
+  begin(8);
+  add("a", 9);
+  for (int i = 0; i < 8; ++i)
+    start_next();
+  const auto last_page = read(queue->wanted_pages().at(0));
+  add("a", 20);
+  queue->add_page(last_page);
+  const auto id = queue->queues_of("noop")->begin()->first;
+  queue->set_aside("noop", id);
+  EXPECT_TRUE(queue->wanted_pages().empty());
+  queue->wake_queues();
+  EXPECT_EQ(start_next(), 9U);
+  EXPECT_TRUE(queue->queues_of("noop")->at(id).awaits_page());
+  EXPECT_EQ(start_all().size(), 20U);
+}
+
 TEST_F(ReadyQueueTest, WaitingRaisesUpToHighAndAQueueByItsOldestTask) {
   begin(16);
   const auto early = partition.time;
