@@ -550,6 +550,7 @@ void scheduler_state::applied(const applied_entry& entry) {
 
 void scheduler_state::react(const task_change& change, uint64_t index) {
   lead_->waiting.follow(change, index);
+  lead_->starts.follow(change);
   if (const auto reason = wait_of(change.state); reason.cause == wait_cause::node)
     release_parked(reason.name); // it may have come back meanwhile
   lead_->driven.watch(change.spec, change.state);

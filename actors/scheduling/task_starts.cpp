@@ -2,6 +2,7 @@
 
 #include "actors/seams/notification.hpp"
 #include "actors/state/machine/partition_state.hpp"
+#include "actors/state/tasks/ready_index.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -53,8 +54,8 @@ std::vector<const attempts::attempt*> find_slots_to_keep(const std::vector<conte
   return result;
 }
 
-uint64_t group_hash_of(const start_candidate& x, const ready_limit& limit) {
-  return stable_hash{}.add(queue_hash_of(x.task_type, x.queue)).add(limit.name).value();
+uint64_t group_hash_of(const std::string& task_type, const ready_queue_id& queue, const ready_limit& limit) {
+  return stable_hash{}.add(queue_hash_of(task_type, queue)).add(limit.name).value();
 }
 
 } // namespace
@@ -98,7 +99,7 @@ double task_starts::risen(const contenders::queue& x, timestamp now) const {
   if (!id.is_contested)
     return result;
   for (const auto& limit : x.lanes->next()->limits)
-    if (const auto aged = aged_groups_.find(group_hash_of(x.next(), limit));
+    if (const auto aged = aged_groups_.find(group_hash_of(*x.task_type, id, limit));
         aged != aged_groups_.end() && now - aged->second.second <= ready_.ageing_step())
       result = std::min(result, ready_.risen(id.importance, aged->second.first, now));
   return result;
@@ -111,7 +112,16 @@ void task_starts::note_age(const start_candidate& x, timestamp now) {
   if (aged_groups_.size() >= max_aged_groups)
     aged_groups_.clear();
   for (const auto& limit : x.task.limits)
-    aged_groups_[group_hash_of(x, limit)] = {x.task.queued, now};
+    aged_groups_[group_hash_of(x.task_type, x.queue, limit)] = {x.task.queued, now};
+}
+
+void task_starts::follow(const task_change& x) {
+  if (x.backlog_since == timestamp{} || aged_groups_.empty())
+    return;
+  const auto queue = ready_position_of(*x.spec, x.state.order).queue;
+  for (const auto& limit : ready_limits_of(*x.spec))
+    if (const auto aged = aged_groups_.find(group_hash_of(x.spec->task_type, queue, limit)); aged != aged_groups_.end())
+      aged->second.first = std::max(aged->second.first, x.backlog_since);
 }
 
 // Returns those whose next task has a pool. `to` gets them, and those without a task in memory.

@@ -40,6 +40,9 @@ public:
   /// submits. What starts has its slot from now on.
   void add_to(command_batch& entry, size_t limit, timestamp now, standstill still = standstill::none);
 
+  /// A backlog is no older than the tasks that a start has left in it.
+  void follow(const task_change& x);
+
   /// The state machine has applied or refused the task's start.
   void settle(const task_id& id, bool started);
 
@@ -87,7 +90,7 @@ private:
   uint32_t format_ = 0;
   start_turns turns_{nodes_};
   limit_races races_{turns_, running_};
-  // By a hash of a contested queue and a limit: when their last aged task was queued, and when that one started.
+  // By a hash of a contested queue and a limit: when their backlog began, and when its last aged task started.
   std::map<uint64_t, std::pair<timestamp, timestamp>> aged_groups_;
   bool has_reserved_ = false;
   uint64_t fleet_changes_ = 0; // when the queues that fit no pool were last woken

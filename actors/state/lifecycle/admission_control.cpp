@@ -343,6 +343,14 @@ wait_reason admission_control::blocked_from_start(const task_entry& x, const std
   return is_direct && queues_.has(*x.spec) ? wait_reason::from_text(queues_.contested_limit(*x.spec)) : wait_reason{};
 }
 
+timestamp admission_control::backlog_since(const task_entry& x) {
+  if ((x.state.order & contested_order_bits) == 0 || !queues_.has(*x.spec))
+    return {};
+  const auto offset = context_.clock().offset;
+  const auto since = queues_.others_since(*x.spec, context_.now() - offset);
+  return since ? *since + offset : timestamp{};
+}
+
 void admission_control::start(const task_entry& x) {
   const auto& spec = *x.spec;
   if (context_.format >= reservation_format && queues_.has(spec))

@@ -69,6 +69,9 @@ public:
   /// Finds only the keys that have been flushed, but their records are current.
   limit_page list_limits(const limits_request& x) const;
 
+  /// See `task_change::backlog_since`. Must precede `start`.
+  timestamp backlog_since(const task_entry& x);
+
   /// An attempt holds its names, keys and scopes from `start` to `release`.
   /// Both go by the task's `state.node`. If its restore is overdue, its files there stay held after `release`.
   void start(const task_entry& x);

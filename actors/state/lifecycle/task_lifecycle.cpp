@@ -220,6 +220,7 @@ failure task_lifecycle::begin_attempt(task_entry& x, std::string node, std::stri
   auto& state = x.state;
   auto before = state.status;
   state.node = std::move(node);
+  const auto backlog_since = admission_.backlog_since(x);
   admission_.start(x);
   tasks_.set_status(x, task_status::running);
   state.fence = {context_.totals.epoch, state.fence.attempt + 1};
@@ -235,6 +236,7 @@ failure task_lifecycle::begin_attempt(task_entry& x, std::string node, std::stri
   auto& change = tasks_.touch_and_report(change_kind::started, x, before, out);
   change.payload = tasks_.payload_of(x);
   change.parents = dependencies_.results_of_parents(*x.spec);
+  change.backlog_since = backlog_since;
   return {};
 }
 

@@ -237,6 +237,10 @@ public:
   /// True if other tenants may wait behind the offered task. It must then not wait for its own tenant's backlog.
   bool is_contested(const task_spec& spec);
 
+  /// No other task in the groups of this one has joined before the result, which is at most `now`. Nothing if one is
+  /// not offered, because a group does not know the age of such tasks.
+  std::optional<timestamp> others_since(const task_spec& spec, timestamp now);
+
   /// The task is about to start and to use its limits' capacity.
   void reserve_for_overtaken(const task_spec& spec);
 

@@ -346,6 +346,20 @@ bool limit_queues::is_contested(const task_spec& spec) {
   });
 }
 
+std::optional<timestamp> limit_queues::others_since(const task_spec& spec, timestamp now) {
+  const auto& own = seats_of(spec, *places_.find(row_of(spec.id)));
+  auto result = now;
+  for (size_t i = 0; i < own.limits.size(); ++i) {
+    const auto& group = *find_group(own.all[i].reason, own.all[i].group);
+    if (group.tasks > group.offered.size())
+      return std::nullopt;
+    for (const auto& other : group.offered)
+      if (other.id != spec.id)
+        result = std::min(result, other.since);
+  }
+  return result;
+}
+
 // Only the first groups are woken, so one tenant's many sizes or types must not fill them. `groups` are sorted by
 // age. Afterwards each tenant's oldest group comes first, with the tenants in an order that changes with each entry.
 void limit_queues::spread_over_tenants(const limit_queue& queue,

@@ -36,6 +36,8 @@ struct task_change {
   std::shared_ptr<const task_spec> old; ///< only of `patched`
   uint64_t old_order = 0;               ///< likewise
   std::vector<parent_result> parents;   ///< only of `started`
+  /// Only of a contested task that has `started`: no task that remains in its groups was queued before this time.
+  timestamp backlog_since{};
 };
 
 /// A document that changed.
