@@ -175,6 +175,7 @@ typename Inspector::result_type inspect(Inspector& f, line_rebuild& x) {
 /// limit's capacity has none, because that task usually fills the limit. If it does not, the limit's timer is due.
 /// If slots are as scarce as the limit, offers are never refused, and stay for many rounds. So a tenant that has missed
 /// a round does not wait for the offers of earlier entries: it claims free capacity, and needs no budget.
+/// A group whose offers never get a slot has no rounds, so its first offer after the limit was full needs none either.
 ///
 /// Tasks with the same several limits form a line. Only each tenant's first task is parked under the limit that blocks
 /// it, so when another limit becomes the blocker, a few tasks move instead of the backlog.

@@ -266,12 +266,14 @@ size_t limit_queues::room_for_tenants(const std::string& reason, uint64_t group,
   const auto& queue = *queues_.find(reason);
   if (const auto sharing = queue.sharing.find(group); sharing == queue.sharing.end() || !sharing->second.is_mixed)
     return 0;
-  if (standing_of(queue, group).narrow_until <= context_.steady_now())
+  const auto narrow_until = standing_of(queue, group).narrow_until;
+  if (narrow_until <= context_.steady_now())
     return max_offered;
   const auto spent = spent_surplus_.find(reason);
   if (spent == spent_surplus_.end() || spent->second.surplus < max_offered_while_narrow)
     return max_offered_while_narrow;
-  return has_missed_round && spent->second.groups.count(group) == 0 ? max_offered_while_narrow : 0;
+  const auto was_just_full = narrow_until == context_.steady_now() + narrow_time;
+  return (was_just_full || has_missed_round) && spent->second.groups.count(group) == 0 ? max_offered_while_narrow : 0;
 }
 
 // Call it before the task is offered.

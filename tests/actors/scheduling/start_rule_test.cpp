@@ -603,11 +603,11 @@ INSTANTIATE_TEST_SUITE_P(TenantsTypesLimitAndConcurrency, SharedKeyTest,
 // offered tasks expired before their turn, a turn went to the holder of a lock or was lost between two limits, a task
 // passed its line or was refused without end, and tenants were hidden behind another limit, an earlier offer, a lock or
 // a line, a task with two limits lost every slot to a backlog under one of them, a contested task lost every race
-// to its own tenant, a freed slot and a freed limit always went to two other tenants, and one limit of a task was
-// always taken in the entry that freed its other one.
+// to its own tenant, a freed slot and a freed limit always went to two other tenants, one limit of a task was
+// always taken in the entry that freed its other one, and an offer that never got a slot hid its group's other tenant.
 TEST_F(StartRuleTest, SeedsThatFoundFaultsPass) {
   for (const uint64_t seed : {70, 110, 259, 645, 864, 1216, 1382, 10002, 20097, 32228, 40323, 40678, 50351, 614001246,
-                              105000878, 105001879, 270104631, 247910041}) {
+                              105000878, 105001879, 270104631, 247910041, 266829824}) {
     SCOPED_TRACE("seed " + std::to_string(seed));
     run_seed(seed);
   }

@@ -64,6 +64,17 @@ TEST_P(SharedOffersTest, FreePlaceIsOfferedToOneTaskOfEachWokenGroup) {
   EXPECT_EQ(count_offers(), woken_groups);
 }
 
+TEST_P(SharedOffersTest, GroupWhoseOfferHasLostThePlaceOffersTheNextOneToAFurtherTenant) {
+  ASSERT_NO_FATAL_FAILURE(fill_limit(shared_offers_format));
+  x.finish(1);
+  uint64_t winner = 3;
+  while (!x.waits_for(winner).empty())
+    ++winner;
+  ASSERT_TRUE(x.starts(winner));
+  x.finish(2);
+  EXPECT_GE(count_offers(), 2 * woken_groups - 1);
+}
+
 TEST_P(SharedOffersTest, FurtherTenantsFollowInSlicesWhileThePlaceStaysFree) {
   ASSERT_NO_FATAL_FAILURE(fill_limit(shared_offers_format));
   x.finish(1);
