@@ -20,8 +20,6 @@ size_t offered_before(const limit_group& group, const limit_turn& turn) {
                              group.offered.begin());
 }
 
-bool has_numbers_of(const limit_group& x, const limit_group& y) { return x.limit == y.limit && x.per == y.per; }
-
 } // namespace
 
 const size_t limit_queues::max_offered_while_narrow = 8;
@@ -120,7 +118,7 @@ bool limit_queues::yields_to_reservation(const std::string& reason, const limit_
     return false;
   const auto* owner = find_group(reason, *queue->reserved_by);
   invariant(owner != nullptr && owner->first && owner->offered.empty(), "a key is reserved for a parked task");
-  return !has_numbers_of(group, *owner) &&
+  return !group.has_numbers_of(*owner) &&
          (group.importance != priority::critical || owner->importance == priority::critical) &&
          !is_behind_front(reason, *queue->reserved_by, *owner, *owner->first);
 }
@@ -135,7 +133,7 @@ void limit_queues::reserve_for_overtaken(const task_spec& spec) {
     const auto& passing = edit_group(x);
     const limit_group* oldest = nullptr;
     for (const auto& [hash, group] : queue.groups) {
-      if (!group.first || !group.offered.empty() || has_numbers_of(group, passing) ||
+      if (!group.first || !group.offered.empty() || group.has_numbers_of(passing) ||
           (oldest && oldest->first->since <= group.first->since))
         continue;
       const auto is_overtaken = group.first->since < x.turn.since || group.importance < passing.importance;

@@ -42,6 +42,7 @@ struct limit_group {
   std::optional<limit_turn> first; ///< of those that are parked here
 
   bool is_serial() const { return shared_limit{{}, limit, per}.is_serial(); }
+  bool has_numbers_of(const limit_group& y) const { return limit == y.limit && per == y.per; }
 };
 
 template <class Inspector>
@@ -176,6 +177,8 @@ typename Inspector::result_type inspect(Inspector& f, line_rebuild& x) {
 /// If slots are as scarce as the limit, offers are never refused, and stay for many rounds. So a tenant that has missed
 /// a round does not wait for the offers of earlier entries: it claims free capacity, and needs no budget.
 /// A group whose offers never get a slot has no rounds, so its first offer after the limit was full needs none either.
+/// The budget does not apply while the groups state different numbers. A group without an offer reserves the key at the
+/// next start, so the larger number would get only one start for each of the smaller one.
 ///
 /// Tasks with the same several limits form a line. Only each tenant's first task is parked under the limit that blocks
 /// it, so when another limit becomes the blocker, a few tasks move instead of the backlog.

@@ -280,7 +280,11 @@ size_t limit_queues::room_for_tenants(const std::string& reason, uint64_t group,
 void limit_queues::spend_surplus(const seat& x) {
   if (!settling_ || context_.format < shared_offers_format || is_line_name(x.reason))
     return;
-  const auto is_surplus = !has_room(x.reason, x.group, *find_group(x.reason, x.group), x.turn, false);
+  const auto& groups = queues_.find(x.reason)->groups;
+  const auto& own = groups.at(x.group);
+  if (!std::all_of(groups.begin(), groups.end(), [&](const auto& y) { return y.second.has_numbers_of(own); }))
+    return;
+  const auto is_surplus = !has_room(x.reason, x.group, own, x.turn, false);
   auto& spent = spent_surplus_[x.reason];
   spent.surplus += is_surplus ? 1 : max_offered_while_narrow;
   spent.groups.insert(x.group);

@@ -320,6 +320,27 @@ TEST_F(StartBoundsTest, SmallerNumberOfAKeyIsNotStarvedByALargerOne) {
   });
 }
 
+TEST_F(StartBoundsTest, LargerNumberGetsSeveralStartsForEachOfASmallerOneThatTenantsShare) {
+  constexpr size_t backlog = 100;
+  begin(3);
+  pool = offer("noop", 10);
+  for (const uint32_t limit : {2, 10})
+    for (int i = 0; i < 5; ++i) {
+      auto& x = add("a backlog", std::to_string(sources.size()), 0, SIZE_MAX - 1);
+      x.spec.concurrency = {"database", limit};
+      x.is_steady = false;
+      arrive(x, backlog);
+      advance(1ms);
+    }
+  for (int i = 0; i < 200; ++i)
+    step(10ms);
+  std::map<uint32_t, size_t> starts;
+  for (const auto& x : sources)
+    starts[x.spec.concurrency.limit] += backlog - x.waiting;
+  EXPECT_GE(starts[2], 20U);
+  EXPECT_GE(starts[10], 2 * starts[2]);
+}
+
 TEST_F(StartBoundsTest, GroupThatFillsItsOwnNumberReservesNothing) {
   begin(3);
   auto& import = add("the import", "", 8, 0).spec;
