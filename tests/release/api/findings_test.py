@@ -11,13 +11,14 @@ from unittest import mock
 
 from findings import FILLED, FOUND, compare, read_intended, report
 from operations import send_to_both
-from programs import lines_of
+from programs import COMMANDS, lines_of
 
 INTENDED = Path(__file__).with_name("intended.txt").read_text()
 RELEASES = {line.split()[0] for line in INTENDED.splitlines() if line[:1].isdigit()}
 MASKED = [  # operation, variant, the response around a member, and two forms of that member
     ("GET /config", "", '{"restart_settings": {%s}}', '"http.port": "27001"', '"http.port": "27003"'),
     ("PUT /gates/{name}", "#2 valid", '{"reading": {%s}}', '"value": null', '"value": 1.0'),
+    ("`gates set c --kind health` (--json)", "", '{"reading": {%s}}', '"value": 100.0', '"value": null'),
     ("POST /monitors/values", "#1 valid", '{"resources": [{"readings": [{%s}]}]}', '"value": 2.5', '"value": 2.4'),
     ("PUT /cluster/nodes/{name}", "#0 valid", '{"nodes": [{%s}]}', '"problem": null', '"problem": "refused"'),
     ("`show $done` (--json)", "", '{"usage": {%s}}', '"peak_memory_bytes": 4096', '"peak_memory_bytes": null'),
@@ -53,6 +54,11 @@ class NoiseTest(unittest.TestCase):
     def test_a_long_hold_must_have_its_end(self) -> None:
         old, new = ({"held_until": x} for x in ("2031-01-01T10:00:00Z", None))
         self.assertTrue(fails("POST /tasks/{id}/hold-limit", old, new, '#0 .for: "25h" (3)'))
+
+    def test_a_gate_must_have_its_reading_later(self) -> None:
+        old, new = ({"reading": {"value": x}} for x in (100.0, None))
+        self.assertIn("gates show c", COMMANDS)
+        self.assertTrue(fails("`gates show c` (--json)", old, new, ""))
 
     def test_an_unmeasured_peak_is_masked_but_no_other_null(self) -> None:
         for line in '"peak_memory_bytes": %s,', '{"peak_memory_bytes":%s,"read_bytes":0}':

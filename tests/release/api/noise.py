@@ -9,8 +9,9 @@ BRIEF_HOLD = r'#\d \.(for|hold): ("1ms"|0\.0004|0\.5|1) .*'
 MASKS = [
     # Each node has its own ports.
     ("GET /config", "", r"\.restart_settings\.(edge|http)\.port", r'"27\d{3}"'),
-    # A gate's reading is measured, and null before the first sample.
+    # A gate's reading is measured. Its first sample races with the response that saves the gate.
     ("PUT /gates/{name}", "#2 .*|written back", r"\.reading\.value", f"null|{NUMBER}"),
+    ("`gates set c .*", "", r"\.reading\.value", f"null|{NUMBER}"),
     # A heartbeat's value is its age.
     ("POST /monitors/values", "#1 .*", r"\.resources\[]\.readings\[]\.value", NUMBER),
     # A new member has no problem until the first connection has failed.
