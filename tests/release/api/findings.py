@@ -81,6 +81,11 @@ def has_new_difference(operation: str, variant: str, old: object, new: object) -
     return any((grade, f"{operation}: reply{at}") not in FOUND for grade, at, _ in found)
 
 
+def has_unfilled_field(operation: str) -> bool:
+    """Whether a field that OLD has filled has been null in all of NEW's responses to the operation."""
+    return any(grade == "NULL" and what.startswith(f"{operation}: ") and what not in FILLED for grade, what in FOUND)
+
+
 def refusal(status, reply):
     """What a program can act on: the status, the code, and each field with its type of error."""
     error = reply.get("error") if isinstance(reply, dict) else None

@@ -10,7 +10,7 @@ from types import SimpleNamespace
 from unittest import mock
 
 from findings import FILLED, FOUND, compare, read_intended, report
-from operations import send_to_both
+from operations import await_measurements, send_to_both
 from programs import COMMANDS, lines_of
 
 INTENDED = Path(__file__).with_name("intended.txt").read_text()
@@ -104,6 +104,26 @@ class SettlingTest(unittest.TestCase):
 
     def test_a_field_that_never_comes_shows(self) -> None:
         self.assertEqual(self.findings({}), [("BREAK?", "PUT: reply.heartbeat")])
+
+    def problems_after_waiting(self, *new_uptimes: object) -> int:
+        """Compares a measured value by shape. The new node repeats its last value."""
+        FOUND.clear()
+        FILLED.clear()
+        nodes = []
+        for values in [100.0], new_uptimes:
+            answers = ((200, {"uptime": x}) for x in itertools.chain(values, itertools.repeat(values[-1])))
+            nodes.append(SimpleNamespace(dir="", ask=mock.Mock(side_effect=answers)))
+        send_to_both(nodes, "GET /summary", "valid", ("GET", "/summary", None), only_shape=True)
+        with mock.patch("operations.time", monotonic=itertools.count().__next__):
+            await_measurements(nodes, "GET /summary", "/summary")
+        with contextlib.redirect_stdout(io.StringIO()):
+            return report([])
+
+    def test_a_late_measurement_is_awaited(self) -> None:
+        self.assertEqual(self.problems_after_waiting(None, None, None, 100.0), 0)
+
+    def test_a_measurement_that_never_comes_shows(self) -> None:
+        self.assertEqual(self.problems_after_waiting(None), 1)
 
 
 if __name__ == "__main__":

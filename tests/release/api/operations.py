@@ -7,12 +7,13 @@ import urllib.parse
 from typing import Any
 
 from bodies import BODIES, CHANGES_THE_NODE, DEFINITIONS, HAS_ONLY_A_SHAPE, PATH_VALUES, UPDATES
-from findings import COUNTS, add_finding, compare, has_new_difference, message
+from findings import COUNTS, add_finding, compare, has_new_difference, has_unfilled_field, message
 from fixtures import NUMBERS, Fixtures, hold_builtin_tasks, store_definitions
-from node import API
+from node import API, Node
 from sloppy import OMITTED, changed, field_names, variants
 
 SETTLE_SECONDS = 5
+MEASUREMENT_SECONDS = 30  # uptime is sampled every 10 s, and the status page caches it for 5 s more
 
 
 def operations(document):
@@ -91,6 +92,14 @@ def send_to_both(nodes, operation, label, *requests, only_shape=False, then_dele
         if "worker" in x:
             x.node.ask("DELETE", f"/workers/{x['worker']}")
     return answers
+
+
+def await_measurements(nodes: tuple[Node, Node], operation: str, path: str) -> None:
+    """Repeats a read while only OLD has filled a field, because each node takes its first samples at its own time."""
+    deadline = time.monotonic() + MEASUREMENT_SECONDS
+    while has_unfilled_field(operation) and time.monotonic() < deadline:
+        time.sleep(1)
+        send_to_both(nodes, operation, "read again", ("GET", path, None), only_shape=True)
 
 
 def write_back(nodes, kind, body):
@@ -175,3 +184,5 @@ def compare_api(nodes, only=""):
                 (method, path + "&?"["?" not in path] + query, bodies[0]),
                 only_shape=only_shape,
             )
+        if method == "GET":
+            await_measurements(nodes, name, path)
