@@ -24,6 +24,12 @@ uint64_t with_contested_bit(uint64_t order, uint32_t format) {
   return (order & ~contested_order_bits) | (format >= lock_order_format ? contested_order_bit : older_contested_bit);
 }
 
+// A gate numbers no task. Without a limit or a scope, the number of a task at a gate is thus from its ready queue.
+bool returns_to_position(const task_entry& x, uint32_t format) {
+  return format >= shared_offers_format && x.state.order != 0 && wait_of(x.state).cause == wait_cause::gate &&
+         !has_ordered_name(*x.spec) && !has_snapshot_scope(*x.spec);
+}
+
 // The ids of the tasks with `has_kept_locks` follow. The value is a `lock_keeper`.
 std::string lock_keepers_prefix(partition_id partition) { return keys::prefix(partition, 'S') + 'k'; }
 
@@ -169,7 +175,7 @@ change_kind admission_control::admit(task_entry& x, applied_entry& out) {
 
 // Only the queues of its limits can still park the task.
 change_kind admission_control::offer(task_entry& x) {
-  const auto before = standing_of(x);
+  const auto before = returns_to_position(x, context_.format) ? queue_standing::away : standing_of(x);
   enqueue(x);
   set_waits(x, queues_.has(*x.spec) ? wait_reason::from_text(queues_.assign(*x.spec)) : wait_reason{});
   update_order(x, before);

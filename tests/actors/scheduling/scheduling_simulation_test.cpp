@@ -623,15 +623,15 @@ TEST_F(SchedulingSimulationTest, TheSchedulerFollowsTheModel) {
 // that lost its lock while it waited for a scope, a start that was refused for a task without a worker, a returning
 // node whose slots were taken before its parked tasks were ready, a refused task of an earlier format that younger
 // ones passed, a task that was offered and refused without end, a ready task of an earlier format that its limit
-// did not know, a young task that took the age of another limit's tasks or of a backlog that had ended, and a critical
-// task that was passed because no page had been asked for it. The last seed has an order between sizes that is not
-// promised.
+// did not know, a young task that took the age of another limit's tasks or of a backlog that had ended, a critical
+// task that was passed because no page had been asked for it, and a task of an earlier format that lost its position at
+// a gate. The last seed has an order between sizes that is not promised.
 TEST_F(SchedulingSimulationTest, SeedsThatFoundFaultsPass) {
   for (const uint64_t seed :
        {2221,      2385,      770,       3301,      5743,      7509,      23108,     23627,     31709,
         33010,     33127,     476409127, 473511068, 478005188, 119060191, 783083098, 783083497, 783083646,
         783084334, 783084501, 783084763, 411000393, 411000671, 512000315, 512000542, 105000705, 105001530,
-        199210250, 897910905, 247910072, 247910405, 7005161,   363449531, 500239270, 613000747}) {
+        199210250, 897910905, 247910072, 247910405, 7005161,   363449531, 500239270, 449987689, 613000747}) {
     SCOPED_TRACE("seed " + std::to_string(seed));
     run_seed(seed);
   }
