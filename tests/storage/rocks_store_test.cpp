@@ -1,8 +1,10 @@
+#include "runtime/storage/rocks_database.hpp"
 #include "runtime/storage/staged_files.hpp"
 #include "runtime/storage/storage_failed.hpp"
 #include "tests/storage/temporary_directory.hpp"
 
 #include <gtest/gtest.h>
+#include <rocksdb/db.h>
 #include <rocksdb/status.h>
 
 namespace overwatch::test {
@@ -114,8 +116,11 @@ TEST(RocksLogTest, CuttingALongLogFreesItsFiles) {
   x->compact([] { return false; }, [](const char*, double) {});
   const key_range entries{key_space::log, "a", "q"};
   EXPECT_GT(x->approximate_bytes(entries), 15U << 20);
+  auto& db = *x->database().db;
+  ASSERT_TRUE(db.PauseBackgroundWork().ok()); // RocksDB does not delete a file that it is compacting
   write("a", "q", "q");
   EXPECT_LT(x->approximate_bytes(entries), 2U << 20);
+  EXPECT_TRUE(db.ContinueBackgroundWork().ok());
   EXPECT_TRUE(x->get(key_space::log, "q"));
 }
 
