@@ -26,16 +26,12 @@ class RunRetriesTest : public ::testing::TestWithParam<bool> {
 protected:
   RunRetriesTest() {
     partition.time = schedule_test::start;
-    use_format(run_retries_format);
+    partition.use_format(run_retries_format);
     for (const auto* name : {"a", "b"}) {
       census.servers.emplace_back(name);
       census.resources.emplace_back().node = name;
     }
     lead();
-  }
-
-  void use_format(uint32_t format) {
-    partition.apply({setting_command{std::string{format_setting}, std::to_string(format)}});
   }
 
   task_record find(const task_id& id) const { return partition.state->find(id).value(); }
@@ -228,11 +224,11 @@ TEST_P(RunRetriesTest, ThePresentPolicyDecidesAlsoForTheRetryOfARetry) {
 }
 
 TEST_P(RunRetriesTest, AnEarlierFormatGivesNoLockButItsRetriesAreRecognizedLater) {
-  use_format(run_retries_format - 1);
+  partition.use_format(run_retries_format - 1);
   put(overlap_policy::skip);
   const auto earlier = failed(retry(failed(next_slot())));
   EXPECT_TRUE(find(earlier).spec.resources.exclusive.empty());
-  use_format(run_retries_format);
+  partition.use_format(run_retries_format);
   retry(earlier);
   EXPECT_TRUE(next_slot().is_nil());
 }

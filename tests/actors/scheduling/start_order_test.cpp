@@ -169,18 +169,15 @@ TEST(GatedOrderTest, TaskOfAnEarlierFormatReturnsFromAGateInFrontOfYoungerOnes) 
     for (const auto closes_before_upgrade : {false, true}) {
       SCOPED_TRACE("format " + std::to_string(format) + (closes_before_upgrade ? ", closed before" : ", closed after"));
       played_partition x;
-      const auto use_format = [&](uint32_t y) {
-        x.apply({setting_command{std::string{format_setting}, std::to_string(y)}});
-      };
-      use_format(format);
+      x.use_format(format);
       x.apply({gate("deploy", true)});
       for (uint64_t n = 1; n <= 3; ++n)
         x.apply({submit(n, waits_for_gate("deploy"))});
-      use_format(closes_before_upgrade ? format : newest_format);
+      x.use_format(closes_before_upgrade ? format : newest_format);
       x.apply({gate("deploy", false)});
       ASSERT_FALSE(x.starts(2));
       ASSERT_EQ(x.waits_for(2), "gate:deploy");
-      use_format(newest_format);
+      x.use_format(newest_format);
       x.restart();
       x.apply({gate("deploy", true), promote_command{id_of(2)}});
       ASSERT_EQ(x.waits_for(2), "");

@@ -16,15 +16,11 @@ spec_change with_rank(priority importance, uint8_t rank) {
   };
 }
 
-void use_format(played_partition& partition, uint32_t format) {
-  partition.apply({setting_command{std::string{format_setting}, std::to_string(format)}});
-}
-
 } // namespace
 
 TEST(TaskRankTest, RankOrdersBeforeAgeAlsoAfterAStartAndARestart) {
   played_partition partition;
-  use_format(partition, ordering_format);
+  partition.use_format(ordering_format);
   const auto high = priority::high;
   partition.apply({submit(1, with_rank(high, 9)), submit(2, with_rank(high, 9)), submit(3, with_rank(high, 9))});
   ASSERT_TRUE(partition.starts(1));
@@ -37,7 +33,7 @@ TEST(TaskRankTest, RankOrdersBeforeAgeAlsoAfterAStartAndARestart) {
 
 TEST(TaskRankTest, RankHasNoEffectUntilAllNodesKnowIt) {
   played_partition partition;
-  use_format(partition, history_format);
+  partition.use_format(history_format);
   partition.apply({submit(1, with_rank(priority::high, 9)), submit(2, with_rank(priority::high, 2))});
   EXPECT_LT(partition.task(1).order, partition.task(2).order);
 }

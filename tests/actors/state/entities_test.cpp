@@ -19,7 +19,6 @@ class EntitiesTest : public SettlementTest {
 public:
   EntitiesTest() { use_format(entity_format); }
 
-  void use_format(uint32_t format) { apply({setting_command{"format", std::to_string(format)}}); }
   static void keyed(task_spec& x) { x.unique_key = "chat"; }
   static step_write reply(std::string name, size_t bytes = 1) {
     return {step_kind::value, std::move(name), std::string(bytes, '1')};

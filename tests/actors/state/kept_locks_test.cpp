@@ -20,8 +20,6 @@ using testing::IsEmpty;
 /// Each letter of a task's `locks` is an exclusive name.
 class KeptLocksTest : public testing::Test, public played_partition {
 protected:
-  void use_format(uint32_t format) { apply({setting_command{std::string{format_setting}, std::to_string(format)}}); }
-
   spec_change needs(const std::string& locks, bool keeps, uint64_t parent = 0) const {
     return [=](task_spec& x) {
       if (all_keep_order && !locks.empty())

@@ -8,10 +8,6 @@ namespace overwatch::test {
 
 class LargePayloadTest : public ::testing::Test {
 protected:
-  void use_format(uint32_t format) {
-    partition.apply({setting_command{std::string{format_setting}, std::to_string(format)}});
-  }
-
   /// Returns a pointer that expires once the state no longer has the payload in memory.
   std::weak_ptr<const std::string> submit_large(uint64_t n) {
     auto x = submit(n);
@@ -28,7 +24,7 @@ protected:
 };
 
 TEST_F(LargePayloadTest, LeavesMemoryOnceWrittenAndIsReadForAStart) {
-  use_format(large_values_format);
+  partition.use_format(large_values_format);
   const auto in_memory = submit_large(1);
   partition.flush();
   EXPECT_TRUE(in_memory.expired());
@@ -37,7 +33,7 @@ TEST_F(LargePayloadTest, LeavesMemoryOnceWrittenAndIsReadForAStart) {
 }
 
 TEST_F(LargePayloadTest, SurvivesAPatchAndARestartAndGoesWithItsTask) {
-  use_format(large_values_format);
+  partition.use_format(large_values_format);
   submit_large(1);
   partition.restart();
   partition.apply({patch_command{id_of(1), priority::high, {}, {}, {}}});
@@ -51,7 +47,7 @@ TEST_F(LargePayloadTest, SurvivesAPatchAndARestartAndGoesWithItsTask) {
 }
 
 TEST_F(LargePayloadTest, ANewTaskWithTheIdOfARemovedOneHasItsOwnPayload) {
-  use_format(large_values_format);
+  partition.use_format(large_values_format);
   submit_large(1);
   partition.complete(1);
   partition.flush();
@@ -62,13 +58,13 @@ TEST_F(LargePayloadTest, ANewTaskWithTheIdOfARemovedOneHasItsOwnPayload) {
 }
 
 TEST_F(LargePayloadTest, StaysWithItsSpecWhileAnOlderNodeMayReadIt) {
-  use_format(large_values_format - 1);
+  partition.use_format(large_values_format - 1);
   const auto in_memory = submit_large(1);
   submit_large(2);
   partition.flush();
   EXPECT_TRUE(in_memory.expired());
   EXPECT_EQ(payload_keys(), 0U);
-  use_format(large_values_format);
+  partition.use_format(large_values_format);
   partition.apply({patch_command{id_of(2), priority::high, {}, {}, {}}});
   partition.restart();
   EXPECT_EQ(payload_keys(), 1U) << "a spec that is written again gets the new form";

@@ -61,6 +61,7 @@ public:
     return state->apply(batch, state->applied() + 1);
   }
   command_result result(command x) { return apply({std::move(x)}).results.at(0); }
+  void use_format(uint32_t format) { apply({setting_command{std::string{format_setting}, std::to_string(format)}}); }
   ec code(command x) { return result(std::move(x)).error.code; }
 
   applied_entry start(uint64_t n) { return apply({start_command{id_of(n), "here", "noop"}}); }

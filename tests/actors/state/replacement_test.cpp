@@ -16,8 +16,6 @@ class ReplacementTest : public StepsTest {
 protected:
   ReplacementTest() { use_format(replacement_format); }
 
-  void use_format(uint32_t format) { apply({setting_command{std::string{format_setting}, std::to_string(format)}}); }
-
   static spec_change version(conflict_policy policy = conflict_policy::replace) {
     return [=](task_spec& x) {
       x.unique_key = "document";

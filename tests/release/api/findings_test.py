@@ -87,14 +87,17 @@ class ShapeTest(unittest.TestCase):
         self.assertEqual(self.problems(("ann", 1)), 1)
 
 
+def mock_node(*replies: object) -> SimpleNamespace:
+    """It answers with the replies in turn, and then repeats the last one."""
+    answers = ((200, x) for x in itertools.chain(replies, itertools.repeat(replies[-1])))
+    return SimpleNamespace(dir="", ask=mock.Mock(side_effect=answers))
+
+
 class SettlingTest(unittest.TestCase):
     def findings(self, *new_replies: object) -> list[tuple[str, str]]:
         """Reads a saved monitor from two mock nodes. The new one repeats its last reply."""
         FOUND.clear()
-        nodes = []
-        for replies in [{"heartbeat": {}}], new_replies:
-            answers = ((200, x) for x in itertools.chain(replies, itertools.repeat(replies[-1])))
-            nodes.append(SimpleNamespace(dir="", ask=mock.Mock(side_effect=answers)))
+        nodes = mock_node({"heartbeat": {}}), mock_node(*new_replies)
         with mock.patch("operations.time", monotonic=itertools.count().__next__):
             send_to_both(nodes, "PUT", "valid", ("GET", "/monitors/m", None), then_delete="/monitors/m")
         return list(FOUND)
@@ -109,10 +112,7 @@ class SettlingTest(unittest.TestCase):
         """Compares a measured value by shape. The new node repeats its last value."""
         FOUND.clear()
         FILLED.clear()
-        nodes = []
-        for values in [100.0], new_uptimes:
-            answers = ((200, {"uptime": x}) for x in itertools.chain(values, itertools.repeat(values[-1])))
-            nodes.append(SimpleNamespace(dir="", ask=mock.Mock(side_effect=answers)))
+        nodes = mock_node({"uptime": 100.0}), mock_node(*({"uptime": x} for x in new_uptimes))
         send_to_both(nodes, "GET /summary", "valid", ("GET", "/summary", None), only_shape=True)
         with mock.patch("operations.time", monotonic=itertools.count().__next__):
             await_measurements(nodes, "GET /summary", "/summary")
