@@ -24,7 +24,14 @@ uint64_t with_contested_bit(uint64_t order, uint32_t format) {
   return (order & ~contested_order_bits) | (format >= lock_order_format ? contested_order_bit : older_contested_bit);
 }
 
-// A gate numbers no task. Without a limit or a scope, the number of a task at a gate is thus from its ready queue.
+// An earlier format's number is no position if the task got it while parked.
+void number_by_arrival(task_entry& x, const partition_context& context) {
+  if (auto& order = x.state.order; arrival_in_order(order) < first_arrival)
+    order += arrival_at(*x.state.queued_at - context.clock().offset) - arrival_in_order(order);
+}
+
+// A gate numbers no task, and `park` replaces the number of one that comes from another wait. The earlier formats did
+// not, and a task with a limit or a scope often came from one.
 bool returns_to_position(const task_entry& x, uint32_t format) {
   return format >= shared_offers_format && x.state.order != 0 && wait_of(x.state).cause == wait_cause::gate &&
          !has_ordered_name(*x.spec) && !has_snapshot_scope(*x.spec);
@@ -121,9 +128,9 @@ void admission_control::update_order(task_entry& x, queue_standing before) {
   older_positions_.update(x, before);
   if (context_.format < arrival_format || before == queue_standing::ready || standing_of(x) != queue_standing::ready)
     return;
+  if (before == queue_standing::parked)
+    number_by_arrival(x, context_);
   auto& order = x.state.order;
-  if (before == queue_standing::parked && arrival_in_order(order) < first_arrival) // it has no position yet
-    order += arrival_at(*x.state.queued_at - context_.clock().offset) - arrival_in_order(order);
   order = queues_.is_contested(*x.spec) ? with_contested_bit(order, context_.format) : order & ~contested_order_bits;
 }
 
@@ -236,6 +243,9 @@ void admission_control::park(task_entry& x, wait_reason reason, applied_entry& o
     if (context_.format >= turns_format && !x.state.queued_at && !wait_of(x.state).parks() &&
         x.created_in != context_.totals.applied)
       tasks_.edit_spec(x).further.set(reached_gate_at, context_.now());
+    if (context_.format >= shared_offers_format && before == queue_standing::parked &&
+        wait_of(x.state).cause != wait_cause::gate)
+      number_by_arrival(x, context_);
     tasks_.set_status(x, task_status::pending);
     x.state.due.reset();
   } else {

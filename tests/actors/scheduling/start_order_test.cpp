@@ -186,6 +186,31 @@ TEST(GatedOrderTest, TaskOfAnEarlierFormatReturnsFromAGateInFrontOfYoungerOnes) 
     }
 }
 
+TEST(GatedOrderTest, TaskThatArrivedForAPausedTenantPassesNoOlderOneByWayOfAGate) {
+  played_partition x;
+  x.use_format(turns_format);
+  x.apply({gate("deploy", true), setting_command{"paused_tenants.acme", "1"}});
+  for (uint64_t n = 1; n <= 3; ++n) {
+    x.time += 1ms;
+    x.apply({submit(n, [n](task_spec& spec) {
+      spec.fairness_key = "acme";
+      if (n == 2)
+        waits_for_gate("deploy")(spec);
+    })});
+    ASSERT_EQ(x.waits_for(n), "tenant:acme");
+  }
+  x.use_format(newest_format);
+  x.apply({gate("deploy", false), setting_command{"paused_tenants.acme", ""}});
+  for (uint64_t n = 1; n <= 3; ++n)
+    x.apply({promote_command{id_of(n)}});
+  ASSERT_EQ(x.waits_for(2), "gate:deploy");
+  x.restart();
+  x.apply({gate("deploy", true), promote_command{id_of(2)}});
+  ASSERT_EQ(x.waits_for(1) + x.waits_for(2) + x.waits_for(3), "");
+  EXPECT_LT(x.task(1).order, x.task(2).order);
+  EXPECT_LT(x.task(2).order, x.task(3).order);
+}
+
 TEST(RateWindowTest, NoWindowHasMoreStartsThanTheLimitAndAlmostAllAreUsed) {
   for (uint32_t limit : {1U, 10U, 1'000U}) {
     const rate_limit rate{"sms", limit, 6s};
