@@ -33,7 +33,7 @@ void number_by_arrival(task_entry& x, const partition_context& context) {
 // A gate numbers no task, and `park` replaces the number of one that comes from another wait. The earlier formats did
 // not, and a task with a limit or a scope often came from one.
 bool returns_to_position(const task_entry& x, uint32_t format) {
-  return format >= shared_offers_format && x.state.order != 0 && wait_of(x.state).cause == wait_cause::gate &&
+  return format >= gate_position_format && x.state.order != 0 && wait_of(x.state).cause == wait_cause::gate &&
          !has_ordered_name(*x.spec) && !has_snapshot_scope(*x.spec);
 }
 
@@ -243,7 +243,7 @@ void admission_control::park(task_entry& x, wait_reason reason, applied_entry& o
     if (context_.format >= turns_format && !x.state.queued_at && !wait_of(x.state).parks() &&
         x.created_in != context_.totals.applied)
       tasks_.edit_spec(x).further.set(reached_gate_at, context_.now());
-    if (context_.format >= shared_offers_format && before == queue_standing::parked &&
+    if (context_.format >= gate_position_format && before == queue_standing::parked &&
         wait_of(x.state).cause != wait_cause::gate)
       number_by_arrival(x, context_);
     tasks_.set_status(x, task_status::pending);
