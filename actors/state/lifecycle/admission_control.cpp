@@ -24,17 +24,18 @@ uint64_t with_contested_bit(uint64_t order, uint32_t format) {
   return (order & ~contested_order_bits) | (format >= lock_order_format ? contested_order_bit : older_contested_bit);
 }
 
-// An earlier format's number is no position if the task got it while parked.
-void number_by_arrival(task_entry& x, const partition_context& context) {
-  if (auto& order = x.state.order; arrival_in_order(order) < first_arrival)
-    order += arrival_at(*x.state.queued_at - context.clock().offset) - arrival_in_order(order);
+bool has_limit(const task_entry& x) { return has_ordered_name(*x.spec); }
+
+// Such a number is from before `arrival_format`, and precedes every arrival.
+bool has_older_number(const task_entry& x) {
+  return x.state.order != 0 && arrival_in_order(x.state.order) < first_arrival;
 }
 
-// A gate numbers no task, and `park` replaces the number of one that comes from another wait. The earlier formats did
-// not, and a task with a limit or a scope often came from one.
-bool returns_to_position(const task_entry& x, uint32_t format) {
-  return format >= gate_position_format && x.state.order != 0 && wait_of(x.state).cause == wait_cause::gate &&
-         !has_ordered_name(*x.spec) && !has_snapshot_scope(*x.spec);
+bool has_gate_and_older_number(const task_entry& x) { return !x.spec->required_gates.empty() && has_older_number(x); }
+
+void number_by_arrival(task_entry& x, const partition_context& context) {
+  const auto queued_at = x.state.queued_at.value_or(x.spec->created_at);
+  x.state.order += arrival_at(queued_at - context.clock().offset) - arrival_in_order(x.state.order);
 }
 
 // The ids of the tasks with `has_kept_locks` follow. The value is a `lock_keeper`.
@@ -62,7 +63,9 @@ bool reserves_files(const task_spec& x) {
 
 } // namespace
 
-admission_control::admission_control(partition_context& context, task_table& tasks) : context_{context}, tasks_{tasks} {
+admission_control::admission_control(partition_context& context, task_table& tasks)
+  : context_{context}, tasks_{tasks}, older_ready_{context, tasks, {keys::limit_table::older_ready, has_limit, false}},
+    older_gated_{context, tasks, {keys::limit_table::older_gated, has_gate_and_older_number, true}} {
   for (const auto* spec : tasks.running())
     if (has_ordered_name(*spec))
       usage_.hold(*spec, tasks.peek(spec->id).value_or(task_entry{}).state.started_at.value_or(timestamp{}));
@@ -128,10 +131,22 @@ void admission_control::update_order(task_entry& x, queue_standing before) {
   older_positions_.update(x, before);
   if (context_.format < arrival_format || before == queue_standing::ready || standing_of(x) != queue_standing::ready)
     return;
-  if (before == queue_standing::parked)
+  if (before == queue_standing::parked && has_older_number(x)) // it has no position yet
     number_by_arrival(x, context_);
   auto& order = x.state.order;
   order = queues_.is_contested(*x.spec) ? with_contested_bit(order, context_.format) : order & ~contested_order_bits;
+}
+
+// A gate can open before it has parked a whole backlog. The parked front returns with its arrivals, so the rest would
+// overtake it with numbers from before `arrival_format`. The youngest tasks get theirs first, so that none passes an
+// older one meanwhile.
+void admission_control::renumber_gated(applied_entry& out) {
+  for (const auto& id : older_gated_.take_slice()) {
+    auto& task = *tasks_.lookup(id);
+    const auto old_order = task.state.order;
+    number_by_arrival(task, context_);
+    tasks_.touch_and_report(change_kind::parked, task, task_status::queued, out).old_order = old_order;
+  }
 }
 
 void admission_control::change_queue(task_entry& x, const task_spec& old) {
@@ -182,7 +197,10 @@ change_kind admission_control::admit(task_entry& x, applied_entry& out) {
 
 // Only the queues of its limits can still park the task.
 change_kind admission_control::offer(task_entry& x) {
-  const auto before = returns_to_position(x, context_.format) ? queue_standing::away : standing_of(x);
+  const auto before = standing_of(x);
+  if (context_.format >= gated_order_format && has_older_number(x) && wait_of(x.state).cause == wait_cause::gate &&
+      !older_gated_.has_work_left())
+    older_gated_.begin();
   enqueue(x);
   set_waits(x, queues_.has(*x.spec) ? wait_reason::from_text(queues_.assign(*x.spec)) : wait_reason{});
   update_order(x, before);
@@ -243,9 +261,6 @@ void admission_control::park(task_entry& x, wait_reason reason, applied_entry& o
     if (context_.format >= turns_format && !x.state.queued_at && !wait_of(x.state).parks() &&
         x.created_in != context_.totals.applied)
       tasks_.edit_spec(x).further.set(reached_gate_at, context_.now());
-    if (context_.format >= gate_position_format && before == queue_standing::parked &&
-        wait_of(x.state).cause != wait_cause::gate)
-      number_by_arrival(x, context_);
     tasks_.set_status(x, task_status::pending);
     x.state.due.reset();
   } else {
@@ -565,6 +580,7 @@ void admission_control::settle(applied_entry& out) {
   for (const auto& id : older) // the limit may have been contested before the task joined it
     if (const auto& task = *tasks_.lookup(id); task.state.waits_for.empty() && queues_.is_contested(*task.spec))
       mark_contested(id);
+  renumber_gated(out);
   queues_.watches().end_entry(out);
   for (const auto& tenant : std::exchange(resuming_tenants_, {}))
     if (paused_tenants_.count(tenant) == 0)

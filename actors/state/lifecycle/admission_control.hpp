@@ -56,7 +56,9 @@ public:
 
   /// Ends each log entry: queues the parked tasks whose limits have capacity now.
   void settle(applied_entry& out);
-  bool has_work_left() const { return queues_.has_work_left() || older_ready_.has_work_left(); }
+  bool has_work_left() const {
+    return queues_.has_work_left() || older_ready_.has_work_left() || older_gated_.has_work_left();
+  }
 
   /// The order under locks; see `limit_queues` and `lock_watches`.
   void begin_lock_order(uint32_t previous_format);
@@ -122,6 +124,7 @@ private:
   void release_scopes(const std::vector<std::string>& scopes, applied_entry& out);
   uint64_t next_place(const task_spec& spec);
   void update_order(task_entry& x, queue_standing before);
+  void renumber_gated(applied_entry& out);
   change_kind offer(task_entry& x);
   void park(task_entry& x, wait_reason reason, applied_entry& out);
   bool is_in_parked_order(const task_spec& spec, const wait_reason& reason);
@@ -141,7 +144,8 @@ private:
   limit_queues queues_{context_, tasks_, usage_, parked_,
                        kept_locks_}; // its tasks are not in `parked_`, `parked_order_`
   older_positions older_positions_{context_, tasks_, queues_};
-  older_ready_tasks older_ready_{context_, tasks_};
+  older_ready_tasks older_ready_; // with limits that may not know them, because they were ready before `queue_format`
+  older_ready_tasks older_gated_; // with a gate, and a number from before `arrival_format`
   queued_limit_waits queued_waits_{queues_};
   older_limit_waits older_waits_{context_, usage_, parked_, parked_order_};
   std::map<std::string, gate_record, std::less<>> gates_; // closed ones, without history

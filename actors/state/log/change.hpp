@@ -34,7 +34,7 @@ struct task_change {
   task_status before = task_status::pending;
   task_state state;                     ///< after the change
   std::shared_ptr<const task_spec> old; ///< only of `patched`
-  uint64_t old_order = 0;               ///< likewise
+  uint64_t old_order = 0;               ///< likewise, and of a ready task that has got another number
   std::vector<parent_result> parents;   ///< only of `started`
   /// Only of a contested task that has `started`: no task that remains in its groups was queued before this time.
   timestamp backlog_since{};

@@ -349,23 +349,32 @@ std::vector<task_count> task_table::counts() const {
   return result;
 }
 
-std::vector<std::string> task_table::queued_from(const std::string& first, size_t limit) const {
+std::vector<std::string> task_table::queued_in(const std::string& first, const std::string& last, size_t limit,
+                                               bool reverse) const {
   std::vector<std::string> found;
-  for (const auto& [task_type, table] : counts_) {
-    const auto prefix = keys::index_prefix(context_.partition, task_type, task_status::queued);
-    const auto last = keys::after_prefix(prefix);
-    if (first >= last || found.size() == limit)
-      continue;
-    for (auto i = context_.base.scan(key_space::state, std::max(first, prefix), last);
-         i->valid() && found.size() < limit; i->next())
+  const auto read_type = [&](const auto& counted) {
+    const auto prefix = keys::index_prefix(context_.partition, counted.first, task_status::queued);
+    const auto from = std::max(first, prefix);
+    const auto to = std::min(last, keys::after_prefix(prefix));
+    if (from >= to || found.size() == limit)
+      return;
+    for (auto i = context_.base.scan(key_space::state, from, to, reverse); i->valid() && found.size() < limit;
+         i->next())
       if (entries_.count(keys::id_of(i->key())) == 0)
         found.emplace_back(i->key());
-  }
+  };
+  if (reverse)
+    std::for_each(counts_.rbegin(), counts_.rend(), read_type);
+  else
+    std::for_each(counts_.begin(), counts_.end(), read_type);
   for (const auto& [id, x] : entries_)
     if (!x.removed && x.state.status == task_status::queued)
-      if (auto key = keys::index(context_.partition, id, x.spec->task_type, task_status::queued); key >= first)
+      if (auto key = keys::index(context_.partition, id, x.spec->task_type, task_status::queued);
+          key >= first && key < last)
         found.push_back(std::move(key));
   std::sort(found.begin(), found.end());
+  if (reverse)
+    std::reverse(found.begin(), found.end());
   found.resize(std::min(found.size(), limit));
   return found;
 }

@@ -126,8 +126,10 @@ public:
   std::vector<const task_spec*> running() const;
   std::vector<task_count> counts() const;
 
-  /// The sorted `keys::index` of up to `limit` queued tasks, from `first` on, whether they have been flushed or not.
-  std::vector<std::string> queued_from(const std::string& first, size_t limit) const;
+  /// The first `limit` `keys::index` of queued tasks in [first, last), upwards or (`reverse`) downwards, whether the
+  /// tasks have been flushed or not.
+  std::vector<std::string> queued_in(const std::string& first, const std::string& last, size_t limit,
+                                     bool reverse) const;
 
   /// The task whose outcome counts for a replaced one. Nothing if the task was not replaced, or that one was deleted.
   std::optional<task_entry> continuation_of(const task_entry& x) const;

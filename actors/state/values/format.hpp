@@ -64,7 +64,7 @@ inline constexpr uint32_t undo_paths_format = 16;    ///< a later undo reverts o
 inline constexpr uint32_t child_keys_format = 16;    ///< a retry keeps the keys of children and of a workflow's tasks
 inline constexpr uint32_t run_retries_format = 16;   ///< the retries of a schedule's runs start one at a time
 inline constexpr uint32_t shared_offers_format = 16; ///< the groups under one limit share its surplus offers
-inline constexpr uint32_t gate_position_format = 16; ///< a task of an earlier format keeps its position at a gate
+inline constexpr uint32_t gated_order_format = 16;   ///< tasks of earlier formats keep their order when a gate opens
 inline constexpr uint32_t newest_format = 16;
 
 inline constexpr std::string_view format_setting = "format";

@@ -112,6 +112,7 @@ enum class limit_table : char {
   conversion = 'y',
   rebuild = 'z',
   older_ready = 'r',
+  older_gated = 'R',
   successors = 's',
   class_turns = 'C',
   tenant_turns = 'T',

@@ -10,6 +10,7 @@
 #include <algorithm>
 #include <numeric>
 #include <random>
+#include <set>
 
 namespace overwatch::test {
 
@@ -164,27 +165,107 @@ TEST(InterruptedOrderTest, AttemptKeepsItsPositionAtAClosedGateAcrossARestart) {
   EXPECT_LT(position, x.task(20).order);
 }
 
-TEST(GatedOrderTest, TaskOfAnEarlierFormatReturnsFromAGateInFrontOfYoungerOnes) {
-  for (const auto format : {queue_format - 1, queue_format, turns_format})
-    for (const auto closes_before_upgrade : {false, true}) {
-      SCOPED_TRACE("format " + std::to_string(format) + (closes_before_upgrade ? ", closed before" : ", closed after"));
-      played_partition x;
-      x.use_format(format);
-      x.apply({gate("deploy", true)});
-      for (uint64_t n = 1; n <= 3; ++n)
-        x.apply({submit(n, waits_for_gate("deploy"))});
-      x.use_format(closes_before_upgrade ? format : newest_format);
-      x.apply({gate("deploy", false)});
-      ASSERT_FALSE(x.starts(2));
-      ASSERT_EQ(x.waits_for(2), "gate:deploy");
-      x.use_format(newest_format);
-      x.restart();
-      x.apply({gate("deploy", true), promote_command{id_of(2)}});
-      ASSERT_EQ(x.waits_for(2), "");
-      EXPECT_LT(x.task(1).order, x.task(2).order);
-      EXPECT_LT(x.task(2).order, x.task(3).order);
+// Tasks 1 to 4 of one lane were queued in an earlier format.
+class OlderLaneTest : public ::testing::TestWithParam<uint32_t> {
+protected:
+  void queue_four(const spec_change& first_two = [](task_spec&) {}) {
+    x.use_format(GetParam());
+    x.apply({gate("deploy", true)});
+    for (uint64_t n = 1; n <= 4; ++n) {
+      x.time += 1ms;
+      x.apply({submit(n, [&](task_spec& spec) {
+        waits_for_gate("deploy")(spec);
+        if (n <= 2)
+          first_two(spec);
+      })});
     }
+  }
+
+  // Wakes the parked tasks, and then always proposes the lane's first ready task, as the scheduler does.
+  std::vector<uint64_t> starts() {
+    std::vector<uint64_t> result;
+    for (uint64_t n = 1; n <= 4; ++n)
+      x.apply({promote_command{id_of(n)}});
+    x.restart();
+    for (int proposals = 0; proposals < 4; ++proposals) {
+      std::set<std::pair<uint64_t, uint64_t>> ready;
+      for (uint64_t n = 1; n <= 4; ++n)
+        if (x.status(n) == task_status::queued && x.waits_for(n).empty())
+          ready.emplace(x.task(n).order, n);
+      if (!ready.empty() && x.starts(ready.begin()->second)) {
+        result.push_back(ready.begin()->second);
+        x.finish(result.back());
+      }
+    }
+    return result;
+  }
+
+  void expect_order_after_gate(uint64_t parked) {
+    x.apply({gate("deploy", false)});
+    for (uint64_t n = 1; n <= parked; ++n) {
+      ASSERT_FALSE(x.starts(n));
+      ASSERT_EQ(x.waits_for(n), "gate:deploy");
+    }
+    x.use_format(newest_format);
+    x.apply({gate("deploy", true)});
+    EXPECT_THAT(starts(), testing::ElementsAre(1, 2, 3, 4));
+  }
+
+  played_partition x;
+};
+
+TEST_P(OlderLaneTest, KeepsItsOrderWhenAGateHasParkedItsFront) {
+  queue_four();
+  x.use_format(newest_format);
+  expect_order_after_gate(2);
 }
+
+TEST_P(OlderLaneTest, KeepsItsOrderWhenTheGateHasClosedBeforeTheUpgrade) {
+  queue_four();
+  expect_order_after_gate(2);
+}
+
+TEST_P(OlderLaneTest, TasksWithALimitStayInFrontOfYoungerOnesAtAGate) {
+  queue_four(keyed("account", 2));
+  x.use_format(newest_format);
+  expect_order_after_gate(4);
+}
+
+TEST_P(OlderLaneTest, TasksWithASnapshotStayInFrontOfYoungerOnesAtAGate) {
+  queue_four([](task_spec& spec) { spec.snapshot.keys = {"app/"}; });
+  x.use_format(newest_format);
+  expect_order_after_gate(3);
+}
+
+TEST_P(OlderLaneTest, LongBacklogIsRenumberedInSlicesWhateverHasBeenFlushed) {
+  constexpr uint64_t count = 2 * older_ready_tasks::tasks_per_entry + 100;
+  std::set<uint64_t> digests;
+  for (const auto restarts : {false, true}) {
+    played_partition y;
+    y.use_format(GetParam());
+    y.apply({gate("deploy", true)});
+    for (uint64_t n = 1; n <= count; ++n) {
+      y.time += 1ms;
+      y.apply({submit(n, waits_for_gate("deploy"))});
+    }
+    y.use_format(newest_format);
+    y.apply({gate("deploy", false)});
+    ASSERT_FALSE(y.starts(1));
+    auto entry = y.apply({gate("deploy", true), promote_command{id_of(1)}});
+    for (; entry.has_work_left; entry = y.apply({continue_command{}})) {
+      ASSERT_LE(entry.changes.size(), older_ready_tasks::tasks_per_entry + 1);
+      ASSERT_LT(y.task(2).order, y.task(count).order);
+      if (restarts)
+        y.restart();
+    }
+    for (uint64_t n = 1; n < count; ++n)
+      ASSERT_LT(y.task(n).order, y.task(n + 1).order) << n;
+    digests.insert(y.digest());
+  }
+  EXPECT_EQ(digests.size(), 1U);
+}
+
+INSTANTIATE_TEST_SUITE_P(Formats, OlderLaneTest, ::testing::Values(queue_format - 1, queue_format, turns_format));
 
 TEST(GatedOrderTest, TaskThatArrivedForAPausedTenantPassesNoOlderOneByWayOfAGate) {
   played_partition x;
