@@ -192,6 +192,12 @@ void ready_queue::erase(const task_spec& spec, uint64_t order, bool started) {
   }
 }
 
+void ready_queue::erase_former(const task_spec& spec, uint64_t order) {
+  erase(spec, order);
+  if (const auto own = types_.find(spec.task_type); own != types_.end() && own->second.is_loading)
+    own->second.former.emplace(order, spec.id);
+}
+
 double ready_queue::risen(priority importance, timestamp queued, timestamp now) const {
   auto level = static_cast<double>(importance);
   if (importance == priority::critical || options_.ageing_step.count() <= 0)
@@ -336,13 +342,14 @@ void ready_queue::add_page(const ready_page& page) {
   auto& own = activate(page.task_type);
   own.is_loading = false;
   own.may_be_low = true;
+  const auto former = std::exchange(own.former, {});
   for (const auto& part : page.parts) // the lanes of one page share the window too
     own.lanes += part.asked.by == ready_request::step::lane ? part.positions.size() : 0;
   auto item = page.items.begin();
   for (const auto& part : page.parts) {
     std::vector<std::optional<ready_key>> keys(part.positions.size());
     for (size_t i = 0; i < keys.size(); ++i, ++item)
-      if (item->task.spec) {
+      if (item->task.spec && former.count({part.positions[i].at.order, item->id}) == 0) {
         keys[i] = key_of(*item->task.spec, item->state);
         keys[i]->order = part.positions[i].at.order;
         keys[i]->tenant = part.positions[i].at.tenant;
@@ -367,6 +374,7 @@ void ready_queue::page_failed(const ready_request& request) {
   auto& own = activate(request.task_type);
   own.is_loading = false;
   own.may_be_low = true;
+  own.former.clear();
   wake_all(own);
   for (auto& [id, queue] : own.all)
     queue.page_failed();

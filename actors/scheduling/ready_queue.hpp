@@ -61,6 +61,10 @@ public:
   void insert(const task_spec& spec, const task_state& state, uint64_t index);
   void erase(const task_spec& spec, uint64_t order, bool started = false);
 
+  /// Erases the former position of a task that is still ready, also from the page that is on its way. The task's start
+  /// would not be refused, so it would pass the tasks that are in front of it now.
+  void erase_former(const task_spec& spec, uint64_t order);
+
   /// Null if the type has no tasks, or a page has yet to list its queues. The caller may `pop` and `postpone`. Valid
   /// until the next call of another function that is not const.
   queues* queues_of(const std::string& task_type);
@@ -131,6 +135,7 @@ private:
     bool is_listed = true; // `all` and `aside` have every queue of the store
     std::optional<ready_queue_id> listed_to{};
     bool is_loading = false;
+    std::set<std::pair<uint64_t, task_id>> former{}; // the orders and ids that `erase_former` got while it is loading
     bool may_be_low = false;
     size_t lanes = 0; // as of the last `wanted_pages`, and those that `insert` has added since
   };

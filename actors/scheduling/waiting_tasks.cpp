@@ -58,7 +58,8 @@ void waiting_tasks::place(const task_change& change, uint64_t index) {
     if (change.before == task_status::queued)
       ready_.erase(spec, state.order);
   } else if (state.status == task_status::queued) {
-    ready_.erase(spec, change.old_order);
+    if (change.old_order != 0)
+      ready_.erase_former(spec, change.old_order);
     ready_.insert(spec, state, index);
     paused_.note(spec);
   }

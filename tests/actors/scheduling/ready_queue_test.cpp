@@ -4,9 +4,11 @@
 #include "actors/state/tasks/ready_index.hpp"
 #include "actors/state/values/task_codec.hpp"
 #include "tests/actors/state/played_partition.hpp"
+#include "tests/actors/state/spec_changes.hpp"
 
 #include <gmock/gmock.h>
 
+#include <numeric>
 #include <random>
 
 namespace overwatch::test {
@@ -106,6 +108,40 @@ protected:
 };
 
 } // namespace
+
+// The parameter is the number of pages that a new leader has got in time.
+class LatePageTest : public ReadyQueueTest, public ::testing::WithParamInterface<size_t> {};
+
+TEST_P(LatePageTest, PageThatWasReadBeforeTasksGotOtherNumbersKeepsTheirOrder) {
+  begin(8, turns_format);
+  partition.apply({gate("deploy", true)});
+  for (int i = 0; i < 20; ++i, partition.time += 1ms)
+    add("", 1, waits_for_gate("deploy"));
+  partition.use_format(newest_format);
+  partition.apply({gate("deploy", false)});
+  ASSERT_FALSE(partition.starts(1));
+  change_leader(8);
+  std::optional<ready_page> late;
+  for (size_t i = 0; i <= GetParam(); ++i) {
+    if (late)
+      queue->add_page(*late);
+    const auto wanted = queue->wanted_pages();
+    late = wanted.empty() ? std::nullopt : std::optional{read(wanted.at(0))};
+  }
+  const auto entry = partition.apply({gate("deploy", true), promote_command{id_of(1)}});
+  for (const auto& change : entry.changes) {
+    if (change.old_order != 0)
+      queue->erase_former(*change.spec, change.old_order);
+    queue->insert(*change.spec, change.state, entry.index);
+  }
+  if (late)
+    queue->add_page(*late);
+  std::vector<uint64_t> all(20);
+  std::iota(all.begin(), all.end(), 1);
+  EXPECT_EQ(start_all(), all);
+}
+
+INSTANTIATE_TEST_SUITE_P(Pages, LatePageTest, ::testing::Range<size_t>(0, 4));
 
 TEST_F(ReadyQueueTest, TenantsTakeTurnsWithTheirOldestTasks) {
   begin(16);
