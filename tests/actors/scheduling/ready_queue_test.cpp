@@ -24,7 +24,7 @@ protected:
 
   void begin(size_t window, uint32_t format = newest_format) {
     queue.emplace(ready_queue::options{window, 60s});
-    partition.apply({setting_command{std::string{format_setting}, std::to_string(format)}});
+    partition.use_format(format);
   }
 
   void add(const std::string& tenant, size_t count = 1, const spec_change& change = {}) {

@@ -225,6 +225,17 @@ TEST_P(OlderLaneTest, KeepsItsOrderWhenTheGateHasClosedBeforeTheUpgrade) {
   expect_order_after_gate(2);
 }
 
+TEST_P(OlderLaneTest, KeepsItsOrderWhenAGateHasParkedATaskBehindItsFront) {
+  queue_four();
+  x.apply({gate("deploy", false)});
+  ASSERT_FALSE(x.starts(2));
+  ASSERT_EQ(x.waits_for(2), "gate:deploy");
+  x.use_format(newest_format);
+  x.restart();
+  x.apply({gate("deploy", true)});
+  EXPECT_THAT(starts(), testing::ElementsAre(1, 2, 3, 4));
+}
+
 TEST_P(OlderLaneTest, TasksWithALimitStayInFrontOfYoungerOnesAtAGate) {
   queue_four(keyed("account", 2));
   x.use_format(newest_format);
