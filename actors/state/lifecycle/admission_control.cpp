@@ -138,8 +138,8 @@ void admission_control::update_order(task_entry& x, queue_standing before) {
 }
 
 // A gate can open before it has parked a whole backlog. The parked front returns with its arrivals, so the rest would
-// overtake it with numbers from before `arrival_format`. The youngest tasks get theirs first, so that none passes an
-// older one meanwhile.
+// overtake it with numbers from before `arrival_format`. The youngest tasks get theirs first, so that the rest keeps
+// its own order meanwhile. It precedes the front until the search has reached its oldest task.
 void admission_control::renumber_gated(applied_entry& out) {
   for (const auto& id : older_gated_.take_slice()) {
     auto& task = *tasks_.lookup(id);
@@ -366,7 +366,7 @@ wait_reason admission_control::blocked_from_start(const task_entry& x, const std
   if (const auto* other = scope_in_the_way(*x.spec, node))
     return {wait_cause::snapshot, *other};
   // An earlier format's position precedes that of every task that was parked since. Parking gives it a new one too.
-  if (context_.format >= lock_order_format && arrival_in_order(x.state.order) < first_arrival && queues_.has(*x.spec))
+  if (context_.format >= lock_order_format && has_older_number(x) && queues_.has(*x.spec))
     for (const auto& id : queues_.offered_in_front(*x.spec))
       if (const auto other = tasks_.peek(id); other && arrival_in_order(other->state.order) >= first_arrival)
         return wait_reason::from_text(shared_limits_of(*x.spec).front().reason);
