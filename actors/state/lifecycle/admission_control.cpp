@@ -27,15 +27,28 @@ uint64_t with_contested_bit(uint64_t order, uint32_t format) {
 bool has_limit(const task_entry& x) { return has_ordered_name(*x.spec); }
 
 // Such a number is from before `arrival_format`, and precedes every arrival.
-bool has_older_number(const task_entry& x) {
-  return x.state.order != 0 && arrival_in_order(x.state.order) < first_arrival;
+bool has_older_number(const task_state& x) { return x.order != 0 && arrival_in_order(x.order) < first_arrival; }
+
+bool has_gate_and_older_number(const task_spec& spec, const task_state& state) {
+  return !spec.required_gates.empty() && has_older_number(state);
 }
 
-bool has_gate_and_older_number(const task_entry& x) { return !x.spec->required_gates.empty() && has_older_number(x); }
+bool needs_renumbering(const task_entry& x) { return has_gate_and_older_number(*x.spec, x.state); }
 
 void number_by_arrival(task_entry& x, const partition_context& context) {
   const auto queued_at = x.state.queued_at.value_or(x.spec->created_at);
   x.state.order += arrival_at(queued_at - context.clock().offset) - arrival_in_order(x.state.order);
+}
+
+// A slice of the renumbering delays its log entry, so most entries have none. A task that runs with its older
+// number has passed the parked front, so its start and its end raise the share of the entries that have one.
+bool is_due_for_renumbering(const applied_entry& entry) {
+  constexpr uint64_t entries_per_slice = 64;
+  const auto passing = std::count_if(entry.changes.begin(), entry.changes.end(), [](const task_change& x) {
+    return (x.kind == change_kind::started || x.kind == change_kind::ended) &&
+           has_gate_and_older_number(*x.spec, x.state);
+  });
+  return entry.index % entries_per_slice <= static_cast<uint64_t>(passing);
 }
 
 // The ids of the tasks with `has_kept_locks` follow. The value is a `lock_keeper`.
@@ -65,7 +78,7 @@ bool reserves_files(const task_spec& x) {
 
 admission_control::admission_control(partition_context& context, task_table& tasks)
   : context_{context}, tasks_{tasks}, older_ready_{context, tasks, {keys::limit_table::older_ready, has_limit, false}},
-    older_gated_{context, tasks, {keys::limit_table::older_gated, has_gate_and_older_number, true}} {
+    older_gated_{context, tasks, {keys::limit_table::older_gated, needs_renumbering, true}} {
   for (const auto* spec : tasks.running())
     if (has_ordered_name(*spec))
       usage_.hold(*spec, tasks.peek(spec->id).value_or(task_entry{}).state.started_at.value_or(timestamp{}));
@@ -131,7 +144,7 @@ void admission_control::update_order(task_entry& x, queue_standing before) {
   older_positions_.update(x, before);
   if (context_.format < arrival_format || before == queue_standing::ready || standing_of(x) != queue_standing::ready)
     return;
-  if (before == queue_standing::parked && has_older_number(x)) // it has no position yet
+  if (before == queue_standing::parked && has_older_number(x.state)) // it has no position yet
     number_by_arrival(x, context_);
   auto& order = x.state.order;
   order = queues_.is_contested(*x.spec) ? with_contested_bit(order, context_.format) : order & ~contested_order_bits;
@@ -141,6 +154,8 @@ void admission_control::update_order(task_entry& x, queue_standing before) {
 // overtake it with numbers from before `arrival_format`. The youngest tasks get theirs first, so that the rest keeps
 // its own order meanwhile. It precedes the front until the search has reached its oldest task.
 void admission_control::renumber_gated(applied_entry& out) {
+  if (!older_gated_.has_work_left() || !(older_gated_.is_at_first_slice() || is_due_for_renumbering(out)))
+    return;
   for (const auto& id : older_gated_.take_slice()) {
     auto& task = *tasks_.lookup(id);
     const auto old_order = task.state.order;
@@ -198,8 +213,8 @@ change_kind admission_control::admit(task_entry& x, applied_entry& out) {
 // Only the queues of its limits can still park the task.
 change_kind admission_control::offer(task_entry& x) {
   const auto before = standing_of(x);
-  if (context_.format >= gated_order_format && has_older_number(x) && wait_of(x.state).cause == wait_cause::gate &&
-      !older_gated_.has_work_left())
+  if (context_.format >= gated_order_format && has_older_number(x.state) &&
+      wait_of(x.state).cause == wait_cause::gate && !older_gated_.has_work_left())
     older_gated_.begin();
   enqueue(x);
   set_waits(x, queues_.has(*x.spec) ? wait_reason::from_text(queues_.assign(*x.spec)) : wait_reason{});
@@ -366,7 +381,7 @@ wait_reason admission_control::blocked_from_start(const task_entry& x, const std
   if (const auto* other = scope_in_the_way(*x.spec, node))
     return {wait_cause::snapshot, *other};
   // An earlier format's position precedes that of every task that was parked since. Parking gives it a new one too.
-  if (context_.format >= lock_order_format && has_older_number(x) && queues_.has(*x.spec))
+  if (context_.format >= lock_order_format && has_older_number(x.state) && queues_.has(*x.spec))
     for (const auto& id : queues_.offered_in_front(*x.spec))
       if (const auto other = tasks_.peek(id); other && arrival_in_order(other->state.order) >= first_arrival)
         return wait_reason::from_text(shared_limits_of(*x.spec).front().reason);

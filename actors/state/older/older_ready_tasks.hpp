@@ -11,7 +11,7 @@ namespace overwatch {
 
 /// Finds ready tasks that an earlier format has left in a state which today's rules must convert.
 ///
-/// It reads every queued task once, a slice in each log entry. Its position is part of the replicated state.
+/// It reads every queued task once, at most one slice in a log entry. Its position is part of the replicated state.
 class older_ready_tasks {
 public:
   static constexpr size_t tasks_per_entry = 1'000;
@@ -26,6 +26,7 @@ public:
 
   void begin() { next_.emplace(); }
   bool has_work_left() const { return next_.has_value(); }
+  bool is_at_first_slice() const { return next_ && next_->empty(); }
 
   /// The wanted ready tasks in the next slice, oldest first.
   std::vector<task_id> take_slice();

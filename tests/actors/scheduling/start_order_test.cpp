@@ -276,6 +276,35 @@ TEST_P(OlderLaneTest, LongBacklogIsRenumberedInSlicesWhateverHasBeenFlushed) {
   EXPECT_EQ(digests.size(), 1U);
 }
 
+TEST_P(OlderLaneTest, RenumberingLeavesMostEntriesToOtherWorkUntilTheBacklogStarts) {
+  constexpr uint64_t count = 5 * older_ready_tasks::tasks_per_entry;
+  x.use_format(GetParam());
+  x.apply({gate("deploy", true)});
+  for (uint64_t n = 1; n <= count; ++n) {
+    x.time += 1ms;
+    x.apply({submit(n, waits_for_gate("deploy"))});
+  }
+  x.use_format(newest_format);
+  x.apply({gate("deploy", false)});
+  ASSERT_FALSE(x.starts(1));
+  x.apply({gate("deploy", true), promote_command{id_of(1)}});
+  size_t changes = 0;
+  for (uint64_t n = count + 1; n <= count + 32; ++n) {
+    changes += x.apply({submit(n)}).changes.size();
+    changes += x.start(n).changes.size();
+  }
+  EXPECT_EQ(changes, 64 + older_ready_tasks::tasks_per_entry);
+
+  uint64_t next = 2;
+  for (int claims = 0; claims < 3; ++claims) {
+    std::vector<command> claim;
+    while (claim.size() < 100)
+      claim.emplace_back(start_command{id_of(next++), "here", "noop"});
+    x.apply(std::move(claim));
+  }
+  EXPECT_LT(x.task(1).order, x.task(next).order);
+}
+
 INSTANTIATE_TEST_SUITE_P(Formats, OlderLaneTest, ::testing::Values(queue_format - 1, queue_format, turns_format));
 
 TEST(GatedOrderTest, TaskThatArrivedForAPausedTenantPassesNoOlderOneByWayOfAGate) {
