@@ -181,6 +181,19 @@ protected:
     }
   }
 
+  // Queues `count` tasks in the earlier format, upgrades, and closes their gate, which parks only the first.
+  static void park_first_of_backlog(played_partition& partition, uint64_t count) {
+    partition.use_format(GetParam());
+    partition.apply({gate("deploy", true)});
+    for (uint64_t n = 1; n <= count; ++n) {
+      partition.time += 1ms;
+      partition.apply({submit(n, waits_for_gate("deploy"))});
+    }
+    partition.use_format(newest_format);
+    partition.apply({gate("deploy", false)});
+    ASSERT_FALSE(partition.starts(1));
+  }
+
   // Wakes the parked tasks, and then always proposes the lane's first ready task, as the scheduler does.
   std::vector<uint64_t> starts() {
     std::vector<uint64_t> result;
@@ -253,15 +266,7 @@ TEST_P(OlderLaneTest, LongBacklogIsRenumberedInSlicesWhateverHasBeenFlushed) {
   std::set<uint64_t> digests;
   for (const auto restarts : {false, true}) {
     played_partition y;
-    y.use_format(GetParam());
-    y.apply({gate("deploy", true)});
-    for (uint64_t n = 1; n <= count; ++n) {
-      y.time += 1ms;
-      y.apply({submit(n, waits_for_gate("deploy"))});
-    }
-    y.use_format(newest_format);
-    y.apply({gate("deploy", false)});
-    ASSERT_FALSE(y.starts(1));
+    ASSERT_NO_FATAL_FAILURE(park_first_of_backlog(y, count));
     auto entry = y.apply({gate("deploy", true), promote_command{id_of(1)}});
     for (; entry.has_work_left; entry = y.apply({continue_command{}})) {
       ASSERT_LE(entry.changes.size(), older_ready_tasks::tasks_per_entry + 1);
@@ -278,15 +283,7 @@ TEST_P(OlderLaneTest, LongBacklogIsRenumberedInSlicesWhateverHasBeenFlushed) {
 
 TEST_P(OlderLaneTest, RenumberingLeavesMostEntriesToOtherWorkUntilTheBacklogStarts) {
   constexpr uint64_t count = 5 * older_ready_tasks::tasks_per_entry;
-  x.use_format(GetParam());
-  x.apply({gate("deploy", true)});
-  for (uint64_t n = 1; n <= count; ++n) {
-    x.time += 1ms;
-    x.apply({submit(n, waits_for_gate("deploy"))});
-  }
-  x.use_format(newest_format);
-  x.apply({gate("deploy", false)});
-  ASSERT_FALSE(x.starts(1));
+  ASSERT_NO_FATAL_FAILURE(park_first_of_backlog(x, count));
   x.apply({gate("deploy", true), promote_command{id_of(1)}});
   size_t changes = 0;
   for (uint64_t n = count + 1; n <= count + 32; ++n) {
