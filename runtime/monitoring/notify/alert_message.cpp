@@ -23,7 +23,7 @@ namespace json = boost::json;
 
 constexpr size_t told_steps = 8; // of a story, the newest
 
-/// What texts and labels are made of; the rest of a story is in the alert itself.
+/// The steps that a payload lists; the rest of a story is in the alert itself.
 bool is_told(alert_step x) {
   switch (x) {
   case alert_step::escalated:

@@ -11,7 +11,6 @@
 #include <boost/json.hpp>
 
 #include <algorithm>
-#include <array>
 #include <cctype>
 
 namespace overwatch {
@@ -85,14 +84,6 @@ json::object api_alert(const alert_record& x, const label_map& labels, timestamp
   return result;
 }
 
-/// When its severity changed last; none: it is as it was raised.
-std::optional<timestamp> severity_changed_at(const alert_record& x) {
-  auto found = std::find_if(x.story.rbegin(), x.story.rend(), [](const alert_entry& entry) {
-    return entry.step == alert_step::escalated || entry.step == alert_step::eased;
-  });
-  return found == x.story.rend() ? std::nullopt : std::optional{found->time};
-}
-
 } // namespace
 
 label_map labels_of(const alert_record& x, health_status severity, label_style style, const alert_context& context) {
@@ -159,17 +150,14 @@ std::string webhook_body(const alert_message& x, const std::string& api, label_s
 }
 
 std::string alertmanager_body(const alert_message& x, timestamp now, const std::string& api, label_style style) {
-  constexpr std::array<health_status, 4> severities{health_status::degraded, health_status::unhealthy,
-                                                    health_status::critical, health_status::no_data};
   json::array result;
   for (const auto& alert : x.alerts) {
     const auto& context = x.context_of(alert);
     auto end = is_over(alert) ? alert.resolved_at.value_or(now) : now + alertmanager_patience;
     result.push_back(api_alert(alert, labels_of(alert, alert.severity, style, context), end, api, context));
-    if (auto changed = severity_changed_at(alert); changed && *changed + alertmanager_echo > now)
-      for (auto other : severities)
-        if (other != alert.severity)
-          result.push_back(api_alert(alert, labels_of(alert, other, style, context), *changed, api, context));
+    if (auto earlier = x.earlier_severity.find(alert.id); earlier != x.earlier_severity.end())
+      result.push_back(
+        api_alert(alert, labels_of(alert, earlier->second, style, context), alert.changed_at, api, context));
   }
   return json_of(result);
 }

@@ -27,8 +27,8 @@ std::string fingerprint_of(const label_map& labels);
 /// the released labels, so an alert that is open while the style or its tags change is still resolved.
 std::string webhook_body(const alert_message& x, const std::string& api, label_style style = label_style::released);
 
-/// What `POST /api/v2/alerts` takes. Firing alerts end four minutes after `now` unless they are said again. For five
-/// minutes after its severity changed, an alert is also said to be over with each other severity.
+/// What `POST /api/v2/alerts` takes. Firing alerts end four minutes after `now` unless they are said again. An alert
+/// that the receiver last got with another severity is also resolved with that one.
 std::string alertmanager_body(const alert_message& x, timestamp now, const std::string& api,
                               label_style style = label_style::released);
 

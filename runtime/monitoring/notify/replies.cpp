@@ -51,7 +51,7 @@ public:
 
   int status;
   std::string_view text;
-  std::string_view url; ///< as configured
+  std::string_view url; ///< as requested
 
 private:
   boost::json::value json_;
@@ -94,7 +94,7 @@ service_verdict slack_verdict(const parsed_reply& x) {
 }
 
 // With `wait=true` the response is the stored message, and without it 204. Pauses are in milliseconds before API
-// version 8, and the URL that Discord hands out has no version, which means 6.
+// version 8, and otherwise in seconds.
 service_verdict discord_verdict(const parsed_reply& x) {
   constexpr int no_content = 204;
   constexpr long first_with_seconds = 8;
@@ -102,7 +102,7 @@ service_verdict discord_verdict(const parsed_reply& x) {
   service_verdict result{x.status == no_content || !x.text_at("/id").empty()};
   const auto at = x.url.find(versioned);
   const auto version = at == std::string_view::npos
-                         ? 0
+                         ? first_with_seconds
                          : std::strtol(std::string{x.url.substr(at + versioned.size())}.c_str(), nullptr, 10);
   if (const auto pause = x.number_at("/retry_after"))
     result.pause_ms = version >= first_with_seconds ? *pause * ms_per_second : *pause;

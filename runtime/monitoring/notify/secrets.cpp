@@ -82,6 +82,9 @@ std::string read_secret(const std::string& direct, const std::string& file, std:
 receiver_secrets read_secrets(const receiver_settings& x) {
   receiver_secrets result;
   result.url = read_secret(x.url, x.url_file, result.problem);
+  // Discord's default version is deprecated, and the unit of its pauses has changed over time.
+  if (const auto at = result.url.find("/api/webhooks/"); x.kind == "discord" && at != std::string::npos)
+    result.url.insert(result.url.find("/webhooks/", at), "/v10");
   if (x.kind == "ntfy") {
     auto end = result.url.substr(0, result.url.find('?')).find_last_not_of('/') + 1;
     auto begin = result.url.rfind('/', end - 1) + 1;

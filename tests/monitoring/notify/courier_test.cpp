@@ -368,6 +368,17 @@ TEST(CourierTest, QueriesOfChatAddressesAreKept) {
   EXPECT_EQ(text_at(told.at(2), "path"), "/hook?thread_id=7&wait=true");
 }
 
+TEST(CourierTest, DiscordUrlWithoutAVersionIsRequestedAsVersion10) {
+  outside server{{"web"}};
+  deliver(receiver("discord", server.url() + "/api/webhooks/1/a?thread_id=7"));
+  deliver(receiver("discord", server.url() + "/api/v9/webhooks/1/a"));
+  deliver(receiver("webhook", server.url() + "/api/webhooks/1/a"));
+  auto told = server.told(3);
+  EXPECT_EQ(text_at(told.at(0), "path"), "/api/v10/webhooks/1/a?thread_id=7&wait=true");
+  EXPECT_EQ(text_at(told.at(1), "path"), "/api/v9/webhooks/1/a?wait=true");
+  EXPECT_EQ(text_at(told.at(2), "path"), "/api/webhooks/1/a");
+}
+
 TEST(CourierTest, MailGreetsWithAFullyQualifiedName) {
   outside server{{"mail"}};
   settings config;

@@ -76,7 +76,7 @@ TEST(RepliesTest, RefusalHasTheReasonOfTheService) {
 TEST(RepliesTest, PauseIsReadInTheUnitOfTheService) {
   auto pause = [](const delivery& x) { return x.again ? x.retry_after.count() : -1; };
   const std::string discord = "https://discord.com/api/";
-  EXPECT_EQ(pause(classified("discord", 429, R"({"retry_after":1500})", discord + "webhooks/1/a", 600s)), 1'500);
+  EXPECT_EQ(pause(classified("discord", 429, R"({"retry_after":40.5})", discord + "webhooks/1/a", 41s)), 40'500);
   EXPECT_EQ(pause(classified("discord", 429, R"({"retry_after":1500})", discord + "v6/webhooks/1/a", 600s)), 1'500);
   EXPECT_EQ(pause(classified("discord", 429, R"({"retry_after":1.5})", discord + "v10/webhooks/1/a", 2s)), 1'500);
   EXPECT_EQ(pause(classified("discord", 429, "error code: 1015", discord + "webhooks/1/a", 90s)), 90'000);

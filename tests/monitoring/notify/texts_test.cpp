@@ -160,16 +160,19 @@ TEST(AlertmanagerTest, ApiIsToldWhenAnAlertEndsUnlessItIsSaidAgain) {
   EXPECT_THAT(json::serialize(body.at(0).at("labels")), Not(HasSubstr("96")));
 }
 
-TEST(AlertmanagerTest, AnotherSeverityEndsTheAlertThatWas) {
+TEST(AlertmanagerTest, AnotherSeverityEndsOnlyTheAlertThatWas) {
   auto alert = full_disk();
-  alert.story = {{time_of(night + 60), alert_step::escalated, "", {}, {}}};
-  auto soon = json::parse(alertmanager_body(message_of({alert}), time_of(night + 90), "")).as_array();
-  ASSERT_EQ(soon.size(), 4u);
-  for (size_t i = 1; i < soon.size(); ++i) {
-    EXPECT_NE(text_at(soon[i], "/labels/severity"), "critical");
-    EXPECT_EQ(text_at(soon[i], "/endsAt"), "2026-12-24T03:11:00.000000Z");
-  }
-  EXPECT_EQ(json::parse(alertmanager_body(message_of({alert}), time_of(night + 600), "")).as_array().size(), 1u);
+  alert.changed_at = time_of(night + 60);
+  alert.story = {{alert.changed_at, alert_step::escalated, "", {}, {}}};
+  auto message = message_of({alert});
+  EXPECT_EQ(json::parse(alertmanager_body(message, time_of(night + 90), "")).as_array().size(), 1u)
+    << "the receiver never got another severity";
+  message.earlier_severity[alert.id] = health_status::degraded;
+  auto sent = json::parse(alertmanager_body(message, time_of(night + 90), "")).as_array();
+  ASSERT_EQ(sent.size(), 2u);
+  EXPECT_EQ(text_at(sent[0], "/labels/severity"), "critical");
+  EXPECT_EQ(text_at(sent[1], "/labels/severity"), "degraded");
+  EXPECT_EQ(text_at(sent[1], "/endsAt"), "2026-12-24T03:11:00.000000Z");
 }
 
 TEST(ChatTest, TextOfUsersStaysText) {
