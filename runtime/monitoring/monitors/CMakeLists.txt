@@ -34,6 +34,7 @@ overwatch_library(monitors
     nagios_output.cpp
     ping.cpp
     service_options.cpp
+    request_url.cpp
     dns_query.cpp
     known_mounts.cpp
     own_certificates.cpp

@@ -7,6 +7,7 @@
 #include "runtime/monitoring/monitors/dns_look.hpp"
 #include "runtime/monitoring/monitors/metrics.hpp"
 #include "runtime/monitoring/monitors/options.hpp"
+#include "runtime/monitoring/monitors/request_url.hpp"
 #include "runtime/platform/system/curl_setup.hpp"
 
 #include <sys/un.h>
@@ -98,7 +99,6 @@ caf::error check_header_option(const std::string& option, const std::string& nam
 }
 
 caf::error read_http_request(const monitor_definition& x, http_question& request) {
-  request.address = x.target;
   request.redirects = static_cast<long>(number_option(x, "redirects"));
   request.body = text_option(x, "body");
   request.method = request.body.empty() || x.options.count("method") > 0 ? text_option(x, "method") : "POST";
@@ -220,6 +220,13 @@ caf::expected<service_check> read_service_check(const monitor_definition& x) {
   service_check result;
   result.protocol = scheme->protocol;
   result.endpoint = x.target.substr(scheme->prefix.size());
+  if (result.protocol == service_protocol::http) {
+    auto url = request_url(x.target);
+    if (!url)
+      return wrong_target(
+        x, "a valid URL: check its host and port, and write /, ? and # in a user name or password as %2F, %3F and %23");
+    result.request.address = std::move(*url);
+  }
   for (const auto& [name, value] : x.options)
     if (auto targets = targets_of_option(name, result.protocol);
         !targets.empty() && find_option(x.kind, name) != nullptr)

@@ -173,6 +173,29 @@ TEST(HttpCheckTest, SecretsStayWithTheirOrigin) {
               AllOf(HasSubstr("Accept: text/csv"), Not(HasSubstr("hidden")), Not(HasSubstr("Authorization"))));
 }
 
+TEST(HttpCheckTest, TargetIsEscapedAsInABrowser) {
+  answering_server server{redirecting_page};
+  const auto place = "127.0.0.1:" + server.port();
+  const auto found = check_service("http://ann@shop.example:a b:%2F@" + place + "/ü b/{%20}?q=\"a b\"&r={%41}#c d \n");
+  EXPECT_EQ(found.problem, "");
+  EXPECT_THAT(found.resource_id, StartsWith("http://" + place + "/ü b/"));
+  EXPECT_EQ(check_service(server.address("/health ")).problem, "");
+  ASSERT_EQ(server.requests().size(), 2u);
+  EXPECT_THAT(server.requests().at(0), AllOf(StartsWith("GET /%C3%BC%20b/%7B%20%7D?q=%22a%20b%22&r={%41} HTTP/"),
+                                             HasSubstr("Basic YW5uQHNob3AuZXhhbXBsZTphIGI6Lw==")));
+  EXPECT_THAT(server.requests().at(1), StartsWith("GET /health HTTP/"));
+}
+
+TEST(HttpCheckTest, TargetThatCannotBeRequestedIsRefused) {
+  for (const auto* target : {"http://me:hid/den@localhost/", "http://me:hid#den@localhost/", "http://local host/",
+                             "http://localhost:99999/", "http://localhost:port/", "https://[::1/", "http://me@/"})
+    EXPECT_THAT(refusal(definition_of(monitor_kind::service, target)),
+                AllOf(StartsWith("/target: "), HasSubstr("%2F"), Not(HasSubstr("hid"))))
+      << target;
+  for (const auto* target : {"https://[::1]:8443/a@b", "http://bücher.localhost?a=/", "http://localhost"})
+    EXPECT_EQ(refusal(definition_of(monitor_kind::service, target)), "");
+}
+
 TEST(HttpCheckTest, TextIsFoundInEveryCharacterSet) {
   const option_map greeting{{"text", "Grüße €"}};
   const std::string windows = "Gr\xfc\xdf\x65 \x80";
