@@ -300,11 +300,6 @@ std::optional<response> begin_wait(service& s, const request& x, const rpc_messa
   return hold_for_task(s, std::move(wait));
 }
 
-// Clients of later versions take this for the sign to greet first, as those before them do.
-response refuse_version() {
-  return json_response(rpc_error({}, rpc_code::server, "MCP-Protocol-Version is not one of " + known_versions()), 400);
-}
-
 // Since `single_version`.
 response answer_single(service& s, const request& x, const rpc_message& message, bool headers) {
   if (message.id.empty())
@@ -333,7 +328,7 @@ response serve_mcp(service& s, const request& x, bool headers) {
     if (is_message && (!message.version.empty() || x.mcp_version == single_version))
       return answer_single(s, x, message, headers);
     if (!x.mcp_version.empty() && !begins_with_greeting(x.mcp_version))
-      return refuse_version();
+      return refuse_unknown_version(message.id, x.mcp_version);
   }
   if (const auto* batch = value.if_array())
     return answer_batch(s, x, *batch);

@@ -34,14 +34,8 @@ std::string wrong_header(const request& x, const rpc_message& message) {
   return {};
 }
 
-response refuse_message(const rpc_message& x, rpc_code code, std::string_view text, std::string_view data = {}) {
-  return json_response(rpc_error(x.id, code, text, data), 400);
-}
-
-response refuse_unknown_version(const rpc_message& x) {
-  std::string data;
-  object_writer{data}.raw("supported", known_versions()).text("requested", x.version.substr(0, 100)).close();
-  return refuse_message(x, rpc_code::version, "Unsupported protocol version", data);
+response refuse_message(const rpc_message& x, rpc_code code, std::string_view text) {
+  return json_response(rpc_error(x.id, code, text), 400);
 }
 
 } // namespace
@@ -93,7 +87,9 @@ std::string rpc_result(std::string_view id, std::string_view result, std::string
 std::string rpc_error(std::string_view id, rpc_code code, std::string_view message, std::string_view data) {
   std::string out;
   object_writer json{out};
-  json.text("jsonrpc", "2.0").raw("id", id.empty() ? "null" : id);
+  json.text("jsonrpc", "2.0");
+  if (!id.empty() || code != rpc_code::version) // JSON-RPC has null for an unknown id, but this error's schema does not
+    json.raw("id", id.empty() ? "null" : id);
   object_writer error{json.member("error")};
   append_number(error.member("code"), static_cast<int64_t>(code));
   error.text("message", message);
@@ -114,11 +110,17 @@ std::string result_head(std::string_view server_version) {
   return out.substr(1); // it is the beginning of an object, and more follows
 }
 
+response refuse_unknown_version(std::string_view id, std::string_view requested) {
+  std::string data;
+  object_writer{data}.raw("supported", known_versions()).text("requested", requested.substr(0, 100)).close();
+  return json_response(rpc_error(id, rpc_code::version, "Unsupported protocol version", data), 400);
+}
+
 std::optional<response> check_message(const request& x, const rpc_message& message, bool headers) {
   if (auto wrong = headers ? wrong_header(x, message) : std::string{}; !wrong.empty())
     return refuse_message(message, rpc_code::headers, "Header mismatch: " + wrong);
   if (!message.version.empty() && message.version != single_version)
-    return refuse_unknown_version(message);
+    return refuse_unknown_version(message.id, message.version);
   const auto* abilities = member_of(message.meta, abilities_member);
   if (message.version.empty() || abilities == nullptr || !abilities->is_object())
     return refuse_message(message, rpc_code::parameters,

@@ -27,7 +27,6 @@ enum class rpc_code : int {
   request = -32600,
   method = -32601,
   parameters = -32602,
-  server = -32000,
   headers = -32020, ///< since `single_version`, like the next one
   version = -32022
 };
@@ -52,6 +51,9 @@ std::string rpc_error(std::string_view id, rpc_code code, std::string_view messa
 
 /// With what each result begins since `single_version`.
 std::string result_head(std::string_view server_version);
+
+/// MCP's UnsupportedProtocolVersionError. `id` is empty for a notification or a batch.
+response refuse_unknown_version(std::string_view id, std::string_view requested);
 
 /// Refuses a message of `single_version` or later that does not say what it must, or says something else than its
 /// `headers`; who passes on what a program wrote has none.

@@ -104,9 +104,15 @@ TEST_F(McpTest, AVersionThatIsNotSpokenIsRefused) {
   const std::string ping = R"({"jsonrpc":"2.0","id":1,"method":"ping"})";
   auto refused = post(ping, "MCP-Protocol-Version: 2031-01-01\r\n");
   EXPECT_EQ(refused.status, 400);
-  EXPECT_EQ(json_of(refused).at("error").at("code").as_int64(), -32000)
-    << "another code would mean that no greeting helps";
-  EXPECT_THAT(refused.body, HasSubstr("2025-11-25"));
+  const auto error = json_of(refused);
+  EXPECT_EQ(error.at("id").as_int64(), 1);
+  EXPECT_EQ(error.at_pointer("/error/code").as_int64(), -32022);
+  EXPECT_EQ(error.at_pointer("/error/data/requested").as_string(), "2031-01-01");
+  EXPECT_EQ(error.at_pointer("/error/data/supported/1").as_string(), "2025-11-25");
+  auto notified =
+    post(R"({"jsonrpc":"2.0","method":"notifications/initialized"})", "MCP-Protocol-Version: 2031-01-01\r\n");
+  EXPECT_EQ(notified.status, 400);
+  EXPECT_FALSE(json_of(notified).as_object().contains("id")) << "the schema allows no null";
   EXPECT_EQ(post(ping, "MCP-Protocol-Version: 2025-06-18\r\n").status, 200);
   auto greeting = R"({"jsonrpc":"2.0","id":1,"method":"initialize","params":{"protocolVersion":"2031-01-01"}})";
   EXPECT_EQ(post(greeting, "MCP-Protocol-Version: 2031-01-01\r\n").status, 200);
