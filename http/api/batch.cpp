@@ -43,7 +43,7 @@ entry read_entry(std::string_view text, timestamp time, const request& x, size_t
     add_trace_context(x.trace, *task);
     return refused ? entry{std::nullopt, std::move(*refused)} : entry{std::move(task), {}};
   }
-  return {std::nullopt, syntax ? to_problem(*syntax) : to_problem(errors)};
+  return {std::nullopt, syntax ? to_problem(entry_syntax_error(text, std::move(*syntax))) : to_problem(errors)};
 }
 
 // A task is an object, so what begins with a bracket is an array whatever it is called.
@@ -206,6 +206,14 @@ std::optional<std::vector<std::string_view>> split_batch(std::string_view body, 
   }
   problem = "not JSON: the array is not closed";
   return std::nullopt;
+}
+
+syntax_error entry_syntax_error(std::string_view text, syntax_error found) {
+  if (text.empty())
+    return {"not JSON: the array has an extra comma, such as one after its last task; remove it. No task is missing"};
+  if (text.back() == ',')
+    return {"not JSON: the line ends with a comma; write one whole task per line, without a comma after it"};
+  return found;
 }
 
 std::vector<route> batch_routes() {

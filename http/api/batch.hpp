@@ -1,5 +1,7 @@
 #pragma once
 
+#include "config/text/json.hpp"
+
 #include <optional>
 #include <string>
 #include <string_view>
@@ -12,5 +14,8 @@ namespace overwatch::http {
 /// At most `limit` + 1 entries are returned.
 std::optional<std::vector<std::string_view>> split_batch(std::string_view body, bool lines, size_t limit,
                                                          std::string& problem);
+
+/// The error of an entry of `split_batch` that is not JSON: `found`, unless an extra comma explains it.
+syntax_error entry_syntax_error(std::string_view text, syntax_error found);
 
 } // namespace overwatch::http

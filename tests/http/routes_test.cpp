@@ -192,6 +192,14 @@ TEST_F(RoutesTest, BatchAsLines) {
   EXPECT_EQ(json_of(typed).at("accepted"), boost::json::value(2));
 }
 
+TEST_F(RoutesTest, BatchWithAnExtraCommaNamesIt) {
+  for (const auto* body : {"[{\"name\":\"a\"},\n]", "{\"name\":\"a\"}\n{\"name\":\"b\"},\n"}) {
+    auto reply = json_of(call("POST", "/tasks/batch", body));
+    EXPECT_EQ(reply.at("accepted"), 1) << body;
+    EXPECT_NE(reply.at_pointer("/tasks/1/error/message").as_string().find("comma"), std::string::npos) << body;
+  }
+}
+
 TEST_F(RoutesTest, BatchThatIsNoneIsRefused) {
   for (const auto* body : {"[", "[{\"name\":\"a\"}", "[{\"name\":\"a]", "[] x", "[}", "7", "\"a\""})
     EXPECT_EQ(call("POST", "/tasks/batch", body).status, 400) << body;

@@ -69,7 +69,7 @@ import_entry read_import_entry(std::string_view text, const import_terms& terms,
   import_entry out;
   json::value value;
   if (auto error = parse_bounded_json(text, {}, value)) {
-    out.refusal = to_problem(*error);
+    out.refusal = to_problem(entry_syntax_error(text, std::move(*error)));
     return out;
   }
   auto from = source_of(value);

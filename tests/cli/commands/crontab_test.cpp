@@ -176,6 +176,8 @@ TEST(CrontabTest, EachBadLineIsNamedWithItsReason) {
          {"* * * *", "five time fields"},
          {"* * * * *", "command is missing"},
          {"0\u00A00 * * * x y", "no-break space"},
+         {"@daily\u00A0x", "no-break space"},
+         {"MAILTO\u00A0ann", "no-break space"},
          {"@DAILY x", "unknown nickname"},
          {"@daily x \\", "does not continue"},
          {"@daily caf\xE9", "not UTF-8"},
@@ -187,6 +189,13 @@ TEST(CrontabTest, EachBadLineIsNamedWithItsReason) {
                 ElementsAre(testing::AllOf(testing::StartsWith("2: "), HasSubstr(reason), Not(HasSubstr("secret")))));
     EXPECT_EQ(parsed.entries.size(), 1U) << line;
   }
+}
+
+TEST(CrontabTest, NoBreakSpaceAfterTheTimesIsNamed) {
+  const auto parsed = parse_crontab("@daily root\u00A0backup\n@daily root backup\u00A0--all\n# a\u00A0b\n", true);
+  EXPECT_THAT(remark_lines(parsed.errors), ElementsAre(HasSubstr("1: the line has a no-break space")));
+  EXPECT_THAT(remark_lines(parsed.notes), ElementsAre(HasSubstr("2: the line has a no-break space")));
+  EXPECT_EQ(parsed.entries.size(), 1U);
 }
 
 TEST(CrontabTest, CommandsGetTheEnvironmentOfCron) {

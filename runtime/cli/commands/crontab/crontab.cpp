@@ -64,7 +64,14 @@ public:
       skip_crontab_blanks(line);
       if (const auto visible = trim_whitespace(line); visible.empty() || visible.front() == '#')
         continue;
-      if (auto error = read_line(line); !error.empty())
+      auto error = read_line(line);
+      if (line.find("\u00A0") != std::string_view::npos) {
+        const std::string cause = "the line has a no-break space, which cron does not read as a space: retype it";
+        notes_.push_back(cause);
+        if (!error.empty())
+          error.insert(0, cause + ". As written: ");
+      }
+      if (!error.empty())
         result_.errors.push_back({line_, std::move(error)});
       else
         for (auto& note : notes_)
