@@ -36,7 +36,7 @@ export interface Task {
   replaced_by: string | null;
   compensates: string | null;
   rollback_of: string | null;
-  settling?: boolean;
+  settling: boolean;
   running_steps?: {name: string; since: string}[];
   /** Absent in lists, like `changes`. */
   attempts?: Attempt[];
@@ -103,8 +103,7 @@ export interface Stats {
   currently_running: number;
   by_status: Record<string, number>;
   by_type: Record<string, number>;
-  /** Absent from a node of the previous release, like the percentiles. */
-  counts?: {task_type: string; status: string; priority: string; count: number}[];
+  counts: {task_type: string; status: string; priority: string; count: number}[];
   p95_execution_time?: Record<string, number>;
 }
 

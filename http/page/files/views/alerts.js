@@ -31,7 +31,7 @@ function Buttons({alert, reload, primary}) {
 const suppression = (x) => html`Notifications suppressed by ${x.held_by.startsWith('silence ') ? html`<a href=${link(['health', 'silences'])}>a silence</a>` : x.held_by}`;
 
 /** The periods in which an alert was open, the newest first. The current one has no `resolved_at`. */
-const outagesOf = (x) => [...x.earlier_outages ?? [], x].reverse();
+const outagesOf = (x) => [...x.earlier_outages, x].reverse();
 const secondsOf = (outage) => Math.max(1, ((outage.resolved_at ? Date.parse(outage.resolved_at) : Date.now()) - Date.parse(outage.started_at)) / 1000);
 const shownOutages = 5;
 

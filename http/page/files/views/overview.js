@@ -51,7 +51,7 @@ async function loadTypes(signal) {
   const heldGroups = stats.by_status.pending ? (await get('failures', {held: true, limit: 1000}, signal)).groups : [];
   const types = [...new Set(used)].sort((a, b) => (stats.by_type[b] ?? 0) - (stats.by_type[a] ?? 0)).map((id) => {
     const type = declared.find((other) => other.task_type === id);
-    const counts = stats.counts?.filter((entry) => entry.task_type === id) ?? [];
+    const counts = stats.counts.filter((entry) => entry.task_type === id);
     /** @type {(...statuses: string[]) => number} */
     const sum = (...statuses) => counts.reduce((n, entry) => n + (statuses.includes(entry.status) ? entry.count : 0), 0);
     const held = heldGroups.reduce((n, group) => n + (group.task_type === id ? group.held : 0), 0);

@@ -44,8 +44,8 @@ function Failure({task: x, step}) {
   const [tone, text] = outcomes[retry?.status] ?? ['quiet', 'The latest retry was cancelled.'];
   return html`${x.error && html`<${Notice} tone=${x.status === 'failed' || x.held ? 'bad' : 'warn'} label="Error">
       <p><strong>${step ? `Step ${step.name} ${step.status.replace('_', ' ')}` : `Error: ${x.error.kind.replace('_', ' ')}`}</strong></p><p class="mono message">${x.error.message}</p></${Notice}>`}
-    ${x.skipped_undos?.length > 0 && html`<${Notice} tone="warn" label="Skipped undos"><p>The rollback skipped the undo of ${x.skipped_undos.join(', ')}. Check that these steps had no effect.</p></${Notice}>`}
-    ${x.unreached_steps?.length > 0 && html`<${Notice} tone="warn" label="Unreached steps"><p>The handler ended without reaching the stored steps ${x.unreached_steps.join(', ')}. If they were renamed, their effects ran twice.</p></${Notice}>`}
+    ${x.skipped_undos.length > 0 && html`<${Notice} tone="warn" label="Skipped undos"><p>The rollback skipped the undo of ${x.skipped_undos.join(', ')}. Check that these steps had no effect.</p></${Notice}>`}
+    ${x.unreached_steps.length > 0 && html`<${Notice} tone="warn" label="Unreached steps"><p>The handler ended without reaching the stored steps ${x.unreached_steps.join(', ')}. If they were renamed, their effects ran twice.</p></${Notice}>`}
     ${retry && html`<${Notice} tone=${tone}><p>${text} ${task(retry.id, 'View the retry')}</p></${Notice}>`}`;
 }
 
@@ -61,7 +61,7 @@ const owed = {
 
 /** What the finished task still owes. */
 function Unsettled({task: x}) {
-  if (!x.unsettled?.length) return null;
+  if (!x.unsettled.length) return null;
   return html`<${Notice} tone=${x.settling ? 'busy' : 'warn'} label=${x.settling ? 'Settling' : 'Unsettled'}>
     <p><strong>${x.settling ? 'Cleaning up' : 'The task ended with unsettled work'}</strong></p>
     ${x.unsettled.map((y) => html`<p>${owed[y.kind]?.(y) ?? `${y.kind} ${y.name}`}</p>`)}

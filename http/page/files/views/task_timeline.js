@@ -27,8 +27,7 @@ const spawnedLimit = 20;
 async function loadHistory(id, pages, signal) {
   /** @type {(after: number) => Promise<StepPage>} */
   const read = (after) => get(`tasks/${id}/steps`, {after}, signal);
-  // A node of the previous release has no such route.
-  let page = await read(0).catch((error) => (error.status === 404 ? {steps: [], total: 0, next: null, rollback_task: null} : Promise.reject(error)));
+  let page = await read(0);
   /** @type {Step[]} */
   const steps = [...page.steps];
   let skipped = false;

@@ -128,7 +128,7 @@ function useStatusCounts({status: _, ...filter}, stats) {
   const found = useData(async (signal) => listed && {key, ...await page('tasks', {...filter, limit: countable}, signal)}, [key], {every: 10000}).data;
   if (key === '{}') return stats?.by_status;
   const matches = (x) => Object.entries(filter).every(([name, values]) => values.flatMap((y) => y.split(',')).includes(x[name]));
-  const entries = listed ? found?.key === key && !found.next && found.rows : stats?.counts?.filter(matches);
+  const entries = listed ? found?.key === key && !found.next && found.rows : stats?.counts.filter(matches);
   return entries ? Object.fromEntries(statuses.map((x) => [x, entries.reduce((n, y) => n + (y.status === x ? y.count ?? 1 : 0), 0)])) : null;
 }
 
