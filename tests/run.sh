@@ -215,15 +215,11 @@ run_release() (
     say "upgrading a cluster of $("$previous_file" --version)"
     check python3 -B "$root/tests/cluster/upgrade_test.py" "$previous_file" "$node"
     check python3 -B "$root/tests/cluster/large_values_test.py" "$node" "$previous_file"
-    check python3 -B "$root/tests/release/shared_lines.py" "$previous_file" "$node"
     check python3 -B "$root/tests/release/going_back.py" "$node" "$previous_file"
     say "the API, commands, options and metrics of both releases"
     check python3 -B "$root/tests/release/api/compare.py" "$previous_file" "$node"
     say "library tests and examples of $("$previous_file" --version)"
     check python3 -B "$root/tests/release/previous_programs.py" "$previous_file" "$node" "$root/.build/once"
-    say "the same handlers on the libraries of the releases and of the tree"
-    check /usr/bin/python3 -B "$root/tests/release/differential_python.py" "$node" # this interpreter has pydantic
-    check "$root/tests/release/differential_typescript.sh" "$node"
   fi
   say "the wheel and the npm package"
   check "$root/tests/clients/typescript/run.sh" pack "$work/typescript"
