@@ -138,6 +138,7 @@ class Proxy(http.server.ThreadingHTTPServer):
         self.target = target.removeprefix("http://")
         self.fault = fault
         self.on_claim = on_claim
+        self.hides_concurrency = False  # from the node, which then does not enforce it
         self.requests = []
         self.bodies = []
         self.url = f"http://127.0.0.1:{self.server_port}"
@@ -149,13 +150,6 @@ class Proxy(http.server.ThreadingHTTPServer):
     def __exit__(self, *_):
         self.shutdown()
         self.server_close()
-
-
-def without_field(name):
-    """A fault for `Proxy`: it refuses a registration with this field, as a node does that is older than the field."""
-    errors = [{"field": f"/{name}", "message": "unknown field"}]
-    refusal = {"error": {"code": "invalid", "message": "invalid", "errors": errors}}
-    return lambda _method, path, body: refusal if path == "/workers" and name in json.loads(body) else None
 
 
 class _ProxyHandler(http.server.BaseHTTPRequestHandler):
@@ -174,6 +168,9 @@ class _ProxyHandler(http.server.BaseHTTPRequestHandler):
         if isinstance(fault, dict):
             self.respond(422 if "error" in fault else 200, "application/json", json.dumps(fault).encode())
             return
+        if self.server.hides_concurrency and path == "/workers":
+            body = json.dumps({x: y for x, y in json.loads(body).items() if x != "concurrency"}).encode()
+            self.headers.replace_header("Content-Length", str(len(body)))
         with contextlib.closing(http.client.HTTPConnection(self.server.target, timeout=WAIT)) as node:
             node.request(self.command, self.path, body or None, dict(self.headers))
             if self.client_closes_before_response(node.sock):

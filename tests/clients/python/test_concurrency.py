@@ -6,7 +6,7 @@ import unittest
 from collections import Counter
 from types import SimpleNamespace
 
-from support import WAIT, NodeTestCase, Proxy, eventually, overwatch, without_field
+from support import WAIT, NodeTestCase, Proxy, eventually, overwatch
 
 from overwatch._slots import Claim, Slots  # isort: skip
 from overwatch._standing_claims import StandingClaims  # isort: skip
@@ -134,8 +134,10 @@ class WorkerTest(NodeTestCase):
     def test_all_types_share_the_concurrency_and_use_all_of_it(self):
         self.run_three_at_a_time()
 
-    def test_an_older_node_gets_turns_within_the_concurrency(self):
-        self.app.configure(self.enter(Proxy(self.node.url, without_field("concurrency"))).url, timeout=WAIT)
+    def test_types_take_turns_if_the_node_does_not_enforce_the_concurrency(self):
+        proxy = self.enter(Proxy(self.node.url))
+        proxy.hides_concurrency = True
+        self.app.configure(proxy.url, timeout=WAIT)
         self.run_three_at_a_time()
 
     def test_critical_tasks_of_an_idle_type_take_the_next_free_slots(self):
@@ -207,7 +209,3 @@ class WorkerTest(NodeTestCase):
         ):
             with self.assertRaisesRegex(ValueError, message):
                 overwatch.Worker(self.app, **options)
-        refusal = {"error": {"code": "invalid", "message": "1 to 64", "errors": [{"field": "/types", "message": ""}]}}
-        self.app.configure(self.enter(Proxy(self.node.url, lambda *_: refusal)).url)
-        with self.assertRaisesRegex(overwatch.ApiError, "1 to 64: a node before 0.5.0.*upgrade"):
-            overwatch.Worker(self.app, task_types=some).run()

@@ -45,11 +45,6 @@ def forbid_reads(method, path, _):
     return {"error": {"code": "forbidden", "message": "forbidden"}} if is_read else None
 
 
-def drop_counts(attempt):
-    for name in ("failed_attempts", "max_attempts"):
-        attempt.pop(name, None)
-
-
 class OutcomeTest(NodeTestCase):
     def failure(self, handle):
         self.assertRaises(overwatch.TaskFailedError, handle.result, WAIT)
@@ -116,22 +111,6 @@ class OutcomeTest(NodeTestCase):
         self.failure(self.client.submit("isolated", {"action": "crash"}, max_attempts=2, retry={"base": 0}))
         eventually(lambda: "attempt 2 of" in worker.output())
         self.assertEqual(re.findall(r"(\w+) overwatch.worker: attempt", worker.output()), ["WARNING", "ERROR"])
-
-    def test_with_an_older_node_the_counts_are_read_from_the_task(self):
-        self.app.configure(self.enter(Proxy(self.node.url, on_claim=drop_counts)).url, timeout=WAIT)
-        task = self.app.task("read", max_attempts=2, retry={"base": 0})(lambda ctx: fail(OSError(ctx.failed_attempts)))
-        self.start_worker(self.app)
-        with self.assertLogs("overwatch.worker", "WARNING") as logs:
-            self.assertEqual(self.failure(self.client.handle(task.submit().id)), ("OSError: 1", 2))
-        self.assertEqual([x.levelname for x in logs.records], ["WARNING", "ERROR"])
-
-    def test_with_an_older_node_a_worker_that_may_not_read_its_task_logs_each_failure_as_an_error(self):
-        self.app.configure(self.enter(Proxy(self.node.url, forbid_reads, drop_counts)).url, timeout=WAIT)
-        task = self.app.task("unreadable", max_attempts=2, retry={"base": 0})(lambda ctx: ctx.max_attempts)
-        self.start_worker(self.app)
-        with self.assertLogs("overwatch.worker", "ERROR") as logs:
-            self.assertIn("give the worker an operator key", self.failure(self.client.handle(task.submit().id))[0])
-        self.assertEqual([x.exc_info[0] for x in logs.records], [overwatch.AccessDeniedError] * 2)
 
     def test_an_eager_task_logs_its_failures_alike(self):
         task = overwatch.App(eager=True).task("eager", max_attempts=2)(lambda ctx: 1 / 0)

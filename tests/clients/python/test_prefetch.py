@@ -3,7 +3,7 @@
 import json
 import threading
 
-from support import WAIT, NodeTestCase, Proxy, eventually, overwatch, without_field
+from support import WAIT, NodeTestCase, Proxy, eventually, overwatch
 
 
 def released(proxy):
@@ -64,14 +64,6 @@ class PrefetchTest(NodeTestCase):
         self.opened.set()
         self.assertEqual(running.result(WAIT), 1)
         self.assertEqual(self.runs, [running.id])
-
-    def test_a_node_that_does_not_know_it_serves_the_worker_without(self):
-        self.proxy.fault = without_field("prefetch")
-        task = self.define("older-node")
-        with self.assertLogs("overwatch.worker", "WARNING") as logs:
-            self.start_worker(self.app, prefetch=4)
-            self.assertEqual(task.submit().result(WAIT), 1)
-        self.assertIn("running without prefetch", logs.output[0])
 
     def test_it_has_a_range(self):
         self.define("range")

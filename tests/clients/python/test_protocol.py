@@ -5,7 +5,7 @@ import json
 import time
 from unittest import mock
 
-from support import WAIT, NodeTestCase, Proxy, overwatch, without_field
+from support import WAIT, NodeTestCase, Proxy, overwatch
 
 from overwatch import _protocol  # isort: skip
 from overwatch._transport import Settings  # isort: skip
@@ -137,8 +137,8 @@ class SessionTest(NodeTestCase):
 
         asyncio.run(run())
 
-    def test_a_worker_that_stays_full_withdraws_its_claims_from_an_older_node(self):
-        self.proxy.fault = without_field("concurrency")
+    def test_a_worker_that_stays_full_withdraws_its_claims_if_the_node_does_not_enforce_its_concurrency(self):
+        self.proxy.hides_concurrency = True
         self.enter(mock.patch.object(_protocol, "_CLAIM_WAIT_SECONDS", 30))
 
         async def run():
@@ -158,8 +158,18 @@ class SessionTest(NodeTestCase):
     def test_a_node_of_an_earlier_release_is_named_as_the_problem(self):
         self.app.task("old")(lambda ctx: None)
         unknown_field = {"field": "/lease", "message": "unknown field; the nearest that are allowed: name"}
-        for response in ({"id": "a:1", "lease": 15}, {"error": {"code": "invalid", "errors": [unknown_field]}}):
+        refusal = {"error": {"code": "invalid", "errors": [unknown_field]}}
+        for response in ({"id": "a:1", "lease": 15, "sync": True}, refusal):
             self.proxy.fault = lambda *_, response=response: response
             self.app.configure(self.proxy.url)
             with self.assertRaisesRegex(overwatch.ApiError, "too old.*upgrade"):
                 overwatch.Worker(self.app).run()
+
+    def test_a_cluster_in_an_earlier_format_gets_its_attempts_back_unstarted(self):
+        task = self.app.task("early", max_attempts=1)(lambda ctx: ctx.step("charge", lambda: ctx.attempt))
+        self.proxy.on_claim = lambda attempt: attempt.update(can_keep_keys=attempt["attempt"] > 1)
+        self.app.configure(self.proxy.url, timeout=WAIT)
+        self.start_worker(self.app)
+        with self.assertLogs("overwatch.worker", "ERROR") as logs:
+            self.assertEqual(task.submit().result(WAIT), 2)
+        self.assertRegex(logs.output[0], "too old.*upgrade every node")

@@ -9,7 +9,7 @@ from concurrent.futures import ThreadPoolExecutor
 from datetime import datetime, timedelta, timezone
 from unittest import mock
 
-from support import WAIT, NodeTestCase, Proxy, TestCase, eventually, fail, overwatch
+from support import WAIT, NodeTestCase, TestCase, eventually, fail, overwatch
 
 from overwatch._steps import Steps  # isort: skip
 from overwatch.testing import FakeContext, replay_task, run_task  # isort: skip
@@ -538,13 +538,6 @@ class WithoutNodeTest(TestCase):
         self.assertRaises(overwatch.NotFoundError, handle.published, "other")
         keyless = self.chat.options(unique_key="").with_signal("message")
         self.assertRaisesRegex(overwatch.InvalidRequestError, "unique_key", keyless.submit)
-
-    def test_an_older_node_is_named_as_the_reason_for_an_unknown_field(self):
-        detail = {"field": "/signal", "message": "unknown field; the closest allowed fields: name"}
-        refusal = {"tasks": [{"error": {"code": "invalid", "message": "/signal: unknown field", "errors": [detail]}}]}
-        node = self.enter(Proxy(self.dead_url(), lambda *_: {"partitions": [0], **refusal}))
-        self.app.configure(node.url)
-        self.assertRaisesRegex(overwatch.InvalidRequestError, "0.5.0", self.chat.with_signal("message").submit)
 
     def test_a_defer_that_keeps_failing_is_listed(self):
         task = self.app.task("leaks")(lambda ctx: ctx.defer("close", lambda: fail(OSError("down"))))

@@ -139,8 +139,7 @@ class StepCasesTest(TestCase):
         app.task("case", rollback=hook)(handler.run)
         attempt = {"id": TASK_ID, "attempt": 1, "token": "1.1", "task_type": "case", "name": "case", "payload": {}}
         attempt |= {"subsystem": "core", "priority": "normal", "tags": [], "context": {}, "parents": [], "limit": 60}
-        attempt |= {"resumed": True, "steps_protocol": 2, "can_hold": True}
-        attempt |= {"can_settle": case.get("can_settle", True), "on_exhausted": case.get("on_exhausted")}
+        attempt |= {"resumed": True, "on_exhausted": case.get("on_exhausted")}
         attempt["rollback_of"] = TASK_ID if case.get("rollback") else None
         end, message = "completed", ""
         try:

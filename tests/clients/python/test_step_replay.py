@@ -733,15 +733,3 @@ class WithoutNodeTest(TestCase):
             return next(calls) / count
 
         self.assertLess(self.run_handler(wide, count=1000), 1.5 * self.run_handler(wide, count=50))
-
-    def test_a_cluster_of_the_previous_version_gets_no_new_field(self):
-        ctx = FakeContext(signals={"go": 1})
-        del ctx._fields["steps_protocol"]
-
-        def order(ctx):
-            ctx.step("charge", lambda: 1, undo=print)
-            with self.assertRaisesRegex(overwatch.NonRetryableError, "ctx.version needs Overwatch 0.3.0"):
-                ctx.version("a")
-
-        self.run_handler(order, ctx)
-        self.assertEqual([x.keys() & {"op", "note", "final"} for x in ctx.steps], [set()])

@@ -412,13 +412,3 @@ class WithoutNodeTest(TestCase):
         ):
             with self.subTest(pattern), self.assertRaisesRegex(Exception, pattern):
                 run_task(self.app, self.app.task(f"t{number}")(handler).spec())
-
-    def test_a_cluster_without_steps_is_reported_before_a_step_runs(self):
-        ctx = FakeContext()
-        del ctx._fields["resumed"]  # as in the claims of such a cluster
-        with self.assertRaisesRegex(overwatch.NonRetryableError, "too old"):
-            ctx.step("charge", self.fail)
-        no_route = {"error": {"code": "not_found", "message": "nothing is at /api/overwatch/tasks/1/steps"}}
-        old = self.enter(Proxy(self.dead_url(), lambda *_: no_route))
-        with self.assertRaisesRegex(overwatch.ApiError, "too old for GET /tasks/1/steps"):
-            next(overwatch.Client(old.url).handle("1").steps())

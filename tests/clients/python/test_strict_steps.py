@@ -11,7 +11,7 @@ import uuid
 from concurrent.futures import ThreadPoolExecutor
 from unittest import mock
 
-from support import WAIT, NodeTestCase, Proxy, TestCase, eventually, fail, messages, overwatch
+from support import WAIT, NodeTestCase, TestCase, eventually, fail, overwatch
 
 from overwatch.testing import FakeContext, replay_task, run_task  # isort: skip
 
@@ -327,30 +327,6 @@ class StrictTest(NodeTestCase):
         self.start_worker(self.app)
         handle.result(WAIT)
         self.assertEqual((seen[0], len(set(seen[0]))), (seen[1], 3))
-
-    def test_a_node_that_cannot_hold_fails_the_task_and_gets_no_new_write(self):
-        @self.app.middleware
-        def as_on_an_older_node(ctx):
-            ctx._steps.history.can_hold = False
-            yield
-
-        @self.app.task
-        def repeated(ctx):
-            ctx.step("a", int), ctx.step("a", int)
-
-        @self.app.task(max_attempts=2, retry={"base": 0.01})
-        def renamed(ctx):
-            ctx.step(f"charge {ctx.attempt}", int)
-            return 1 / (ctx.attempt - 1)
-
-        proxy = self.enter(Proxy(self.node.url))
-        self.app.configure(proxy.url, timeout=WAIT)
-        self.start_worker(self.app)
-        refused, completed = repeated.submit(), renamed.submit()
-        self.assertRaisesRegex(overwatch.TaskFailedError, "failed: step 'a' is called twice", refused.result, WAIT)
-        completed.result(WAIT)
-        self.assertIn("without reaching the stored steps 'charge 1'", messages(completed)[-1])
-        self.assertFalse([x for x in proxy.bodies if b'"hold"' in x or b'"unreached"' in x])
 
 
 class HeldTest(NodeTestCase):

@@ -37,9 +37,9 @@ class Attempt {
   }
 
   get claim() {
-    const { rollback, can_settle = true, on_exhausted } = this.definition;
-    const task = { id: this.id, task_type: typeOf(this.definition), tags: [], context: {}, payload: {}, parents: [], can_settle, on_exhausted };
-    return { ...task, token: '1.2', attempt: 2, limit: 60, resumed: true, rollback_of: rollback ? this.id : null, steps_protocol: 2, can_hold: true };
+    const { rollback, on_exhausted } = this.definition;
+    const task = { id: this.id, task_type: typeOf(this.definition), tags: [], context: {}, payload: {}, parents: [], on_exhausted };
+    return { ...task, token: '1.2', attempt: 2, limit: 60, resumed: true, rollback_of: rollback ? this.id : null, can_keep_keys: true };
   }
 
   /** Returns the records for a write. */
@@ -100,7 +100,7 @@ class Attempt {
 function simulatedNode(t, attempts) {
   const unclaimed = [...attempts.values()];
   const routes = {
-    workers: () => ({ id: 'worker', lease: 60, sync: true }),
+    workers: () => ({ id: 'worker', lease: 60, prefetch: 0, concurrency: 0 }),
     steps: (body) => ({
       attempts: body.attempts.map(({ id, steps }) => {
         const attempt = attempts.get(id);

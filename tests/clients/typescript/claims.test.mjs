@@ -187,22 +187,6 @@ describe('prefetch', { concurrency: 4 }, () => {
     }
   });
 
-  test('is given up with a warning at a node that does not know it', async (t) => {
-    const old = await serve(t, async (incoming, outgoing) => {
-      const body = Buffer.concat(await collect(incoming)).toString();
-      const errors = [{ field: '/prefetch', message: 'unknown field' }];
-      const response = body.includes('"prefetch"')
-        ? Response.json({ error: { code: 'invalid', message: 'invalid', errors } }, { status: 422 })
-        : await fetch(node.url + incoming.url, { method: incoming.method, body: body || undefined });
-      outgoing.writeHead(response.status).end(await response.text());
-    });
-    const { app, warnings } = await createApp(t, old.url);
-    const task = app.task('older-node', () => 'done');
-    await start(t, app, { prefetch: 4 });
-    assert.equal(await (await task.submit()).result(), 'done');
-    assert.match(warnings[0], /running without prefetch/);
-  });
-
   test('has a range', () => {
     const app = new App({ url: node.url });
     app.task('range', () => {});

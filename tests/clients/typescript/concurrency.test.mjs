@@ -8,7 +8,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { App, Worker } from '@overwatch/client';
 import { LocalNode } from '@overwatch/client/testing';
-import { collect, defer, PATIENT_NODE, PATIENT_WORKER, proxy, serve, until } from './support.mjs';
+import { defer, PATIENT_NODE, PATIENT_WORKER, proxy, until } from './support.mjs';
 
 const ONCE = { maxAttempts: 1 };
 const range = (count) => [...Array(count).keys()];
@@ -46,10 +46,10 @@ function manual() {
 }
 
 describe('concurrency', { concurrency: 8 }, () => {
-  for (const [concurrency, unknownField] of [[1], [5], [5, 'concurrency']]) {
-    test(`${concurrency} bounds the attempts of 20 types${unknownField ? ' at an older node' : ''}, and none fails for lack of a slot`, async (t) => {
+  for (const [concurrency, isHidden] of [[1], [5], [5, true]]) {
+    test(`${concurrency} bounds the attempts of 20 types${isHidden ? ' without the bound at the node' : ''}, and none fails for lack of a slot`, async (t) => {
       let [running, most] = [0, 0];
-      const { front, tasks, start } = await define(t, `bound-${concurrency}-${Boolean(unknownField)}`, 20, async (type) => {
+      const { front, tasks, start } = await define(t, `bound-${concurrency}-${Boolean(isHidden)}`, 20, async (type) => {
         most = Math.max(most, ++running);
         await until(() => most >= concurrency);
         await sleep(5);
@@ -58,11 +58,11 @@ describe('concurrency', { concurrency: 8 }, () => {
       });
       const submits = range(60).map((index) => tasks[index % 20].submit());
       const handles = await Promise.all(submits);
-      front.unknownField = unknownField;
+      front.hidesConcurrency = isHidden;
       await start({ concurrency });
       assert.deepEqual(await results(submits), range(60).map((index) => index % 20));
       assert.equal(most, concurrency);
-      if (!unknownField) assert.ok(!handles.some((handle) => hasReleased(front, handle)));
+      if (!isHidden) assert.ok(!handles.some((handle) => hasReleased(front, handle)));
     });
   }
 
@@ -119,10 +119,10 @@ describe('concurrency', { concurrency: 8 }, () => {
     assert.deepEqual([started.map(({ type }) => type), (await other.info()).attempt], [['single', 0], 1]);
   });
 
-  test('at an older node, types with a backlog take turns, and one that was idle joins them', async (t) => {
+  test('without the bound at the node, types with a backlog take turns, and one that was idle joins them', async (t) => {
     const { started, handler, nth } = manual();
     const { front, tasks, start } = await define(t, 'turns', 3, handler);
-    front.unknownField = 'concurrency';
+    front.hidesConcurrency = true;
     const handles = await Promise.all(range(40).map((index) => tasks[index % 2].submit()));
     await start({ concurrency: 1 });
     await until(() => handles.some((handle) => hasReleased(front, handle)));
@@ -135,10 +135,10 @@ describe('concurrency', { concurrency: 8 }, () => {
     }
   });
 
-  test('at an older node, a full worker leaves new tasks to the others', async (t) => {
+  test('without the bound at the node, a full worker leaves new tasks to the others', async (t) => {
     const { handler, nth } = manual();
     const { front, tasks, start } = await define(t, 'full', 2, handler);
-    front.unknownField = 'concurrency';
+    front.hidesConcurrency = true;
     await start({ concurrency: 1 });
     await tasks[0].submit();
     const first = await nth(0);
@@ -150,10 +150,10 @@ describe('concurrency', { concurrency: 8 }, () => {
     assert.equal((await nth(1)).type, 1);
   });
 
-  test('at an older node, a type whose starts use up a rate does not starve behind long tasks', async (t) => {
+  test('without the bound at the node, a type whose starts use up a rate does not starve behind long tasks', async (t) => {
     const { started, handler, nth } = manual();
     const { app, front, tasks, start } = await define(t, 'long', 1, handler);
-    front.unknownField = 'concurrency';
+    front.hidesConcurrency = true;
     const limited = app.task('limited', { rate: { key: 'limited', limit: 1, per: '2500ms' } }, () => handler('limited'));
     await Promise.all(range(20).map(() => tasks[0].submit()));
     await start({ concurrency: 1 });
@@ -180,17 +180,6 @@ describe('concurrency', { concurrency: 8 }, () => {
 });
 
 describe('many task types', () => {
-  test('a node that accepts only 64 is named as the cause', async (t) => {
-    const { url } = await serve(t, async (request, response) => {
-      await collect(request);
-      const message = '65 task types; a worker serves 1 to 64';
-      response.writeHead(422).end(JSON.stringify({ error: { code: 'invalid', message, errors: [{ field: '/types', message }] } }));
-    });
-    const { app, start } = await define(t, 'old', 65, () => {});
-    app.configure({ url });
-    await assert.rejects(start(), { name: 'InvalidRequestError', message: /1 to 64; upgrade the node to 0.5.0, or divide/ });
-  });
-
   for (const concurrency of [undefined, 4]) {
     test(`a worker with ${concurrency ? 'a' : 'no'} concurrency serves 1,000, and a task renews the claims of few`, async (t) => {
       const { front, tasks, start } = await define(t, 'many', 1000, (type) => type);

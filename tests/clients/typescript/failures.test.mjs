@@ -4,10 +4,8 @@
 import assert from 'node:assert/strict';
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { execFile } from 'node:child_process';
-import { once } from 'node:events';
 import { after, before, describe, mock, test } from 'node:test';
 import { promisify } from 'node:util';
-import { Worker as Thread } from 'node:worker_threads';
 import { App, Client, NonRetryableError, TaskFailedError, Worker } from '@overwatch/client';
 import { LocalNode, runTask } from '@overwatch/client/testing';
 import { aborted, defer, first, PATIENT_NODE, PATIENT_WORKER, proxy, stepsProtocol, until } from './support.mjs';
@@ -42,13 +40,6 @@ async function logOf(t, type, definition, handler, { payload, options, end = (x)
 }
 
 const workerKey = async (name) => (await client.request('POST', '/access/keys', { name, role: 'worker' })).secret;
-
-/** Resolves with the address of `older-node.mjs`. */
-async function olderNode(t) {
-  const thread = new Thread('./older-node.mjs', { workerData: node.url });
-  defer(t, () => thread.terminate());
-  return (await once(thread, 'message'))[0];
-}
 
 describe('a failed attempt', { concurrency: true }, () => {
   test('is logged once, also if the response to its outcome is lost, and the last one has the exception', async (t) => {
@@ -99,12 +90,6 @@ describe('a failed attempt', { concurrency: true }, () => {
     };
     const { attempts } = await logOf(t, 'entity', {}, handler, { options: { uniqueKey: 'chat', withSignal: { name: 'ask' }, onExhausted: 'hold' }, end });
     assert.deepEqual(attempts[1], [last]);
-  });
-
-  test('at an older node has the right level, and counts as the last one if the key cannot read the task', async (t) => {
-    const url = await olderNode(t);
-    assert.deepEqual((await logOf(t, 'older', {}, assert.fail, { url })).attempts, [[1], [2]]);
-    assert.deepEqual((await logOf(t, 'keyed', {}, assert.fail, { url, key: await workerKey('older') })).attempts, [[], [1, 2]]);
   });
 
   test('of a saturated worker, whose event loop has claimed it, is logged like any other', async (t) => {
@@ -173,30 +158,19 @@ describe('a failed attempt', { concurrency: true }, () => {
 });
 
 describe('ctx.failedAttempts and ctx.maxAttempts', { concurrency: true }, () => {
-  const NODES = { new: async () => ({ key: await workerKey('counts') }), older: async (t) => ({ url: await olderNode(t) }) };
-  for (const [age, connect] of Object.entries(NODES)) {
-    test(`count failures but not suspensions at the ${age} node, also in a handler that is kept alive`, async (t) => {
-      const seen = [];
-      const handler = async (ctx) => {
-        await ctx.sleep('pause', '300ms');
-        assert.fail(seen.push([ctx.failedAttempts, ctx.maxAttempts]));
-      };
-      await logOf(t, `counts-${age}`, { keepAlive: true }, handler, await connect(t));
-      assert.deepEqual(seen, [[0, 2], [1, 2]]);
-    });
-  }
-
-  test('reach a child process', async (t) => {
-    for (const url of [node.url, await olderNode(t)]) {
-      const end = async (handle) => assert.deepEqual(await handle.result(), [0, 2]);
-      await logOf(t, 'isolated-counts', { process: true }, assert.fail, { url, end });
-    }
+  test('count failures but not suspensions, also in a handler that is kept alive', async (t) => {
+    const seen = [];
+    const handler = async (ctx) => {
+      await ctx.sleep('pause', '300ms');
+      assert.fail(seen.push([ctx.failedAttempts, ctx.maxAttempts]));
+    };
+    await logOf(t, 'counts', { keepAlive: true }, handler, { key: await workerKey('counts') });
+    assert.deepEqual(seen, [[0, 2], [1, 2]]);
   });
 
-  test('name the fix if an older node does not let the key read them', async (t) => {
-    const settings = { url: await olderNode(t), key: await workerKey('denied') };
-    const { errors } = await logOf(t, 'denied', {}, (ctx) => ctx.maxAttempts, settings);
-    assert.match(errors[0].cause.message, /upgrade.*or give the worker a key that can read tasks/);
+  test('reach a child process', async (t) => {
+    const end = async (handle) => assert.deepEqual(await handle.result(), [0, 2]);
+    await logOf(t, 'isolated-counts', { process: true }, assert.fail, { end });
   });
 
   test('follow the options of runTask', async () => {

@@ -9,7 +9,7 @@ import { App, ConflictError, NonRetryableError, NotFoundError, ReplayError, Task
 import { LocalNode, replayTask, runTask } from '@overwatch/client/testing';
 import ts from 'typescript';
 import * as z from 'zod';
-import { aborted, collect, defer, PATIENT_NODE, PATIENT_WORKER, proxy, serve, stepsProtocol, until } from './support.mjs';
+import { aborted, collect, defer, PATIENT_NODE, PATIENT_WORKER, proxy, stepsProtocol, until } from './support.mjs';
 
 const QUICKLY = { base: '10ms' };
 
@@ -467,19 +467,6 @@ describe('mistakes in code', { concurrency: true }, () => {
       assert.deepEqual(labels.sort(), ['Bergen', 'Bodø', 'Oslo']);
     });
   }
-
-  test('a node before version 0.5.0 is named as the cause', async (t) => {
-    const errors = [{ field: '/signal', message: 'unknown field' }];
-    const { url } = await serve(t, async (request, response) => {
-      await collect(request);
-      const isBatch = request.url.endsWith('/batch');
-      const error = isBatch ? { code: 'invalid', message: 'signal: unknown field', errors } : { code: 'not_found', message: 'nothing is at /' };
-      response.writeHead(isBatch ? 422 : 404).end(JSON.stringify({ error }));
-    });
-    const { client } = createApp({ url });
-    await assert.rejects(client.submit('chat', {}, { uniqueKey: 'ann', withSignal: { name: 'hi' } }), /withSignal needs Overwatch 0.5.0/);
-    await assert.rejects(client.handle(randomUUID()).published('reply'), /the node is too old for GET/);
-  });
 });
 
 describe("a handler's own submits", { concurrency: true }, () => {

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { App, ChildFailedError, Client, ConflictError, SignalTimeoutError, SuspendedError, Worker } from '@overwatch/client';
+import { App, ChildFailedError, ConflictError, SignalTimeoutError, SuspendedError, Worker } from '@overwatch/client';
 import { LocalNode, runTask } from '@overwatch/client/testing';
 import { app as isolatedApp } from './app.mjs';
-import { aborted, collect, defer, first, PATIENT_WORKER, proxy, serve, until } from './support.mjs';
+import { aborted, collect, defer, first, PATIENT_WORKER, proxy, until } from './support.mjs';
 
 const suspended = (handle, reason) => until(async () => (await handle.info()).waitsFor === reason);
 const stepsOf = async (handle) => Object.fromEntries((await collect(handle.steps())).map((step) => [step.name, step]));
@@ -217,20 +217,15 @@ describe('steps', { concurrency: 6 }, () => {
     assert.ok(pid !== process.pid && data === 7);
   });
 
-  test('a node without steps is reported as too old', async (t) => {
-    const old = await serve(t, async (incoming, outgoing) => {
-      const { method, url } = incoming;
-      const body = method === 'GET' ? undefined : Buffer.concat(await collect(incoming).catch(() => []));
-      const response = await fetch(node.url + url.replace('/signals/', '/unknown/'), { method, body });
-      const withoutSteps = (key, value) => (key === 'resumed' ? undefined : value);
-      outgoing.writeHead(response.status).end(JSON.stringify(await response.json().catch(() => null), withoutSteps));
-    });
-    const app = createApp(old.url);
-    const task = app.task('too-new', (ctx) => ctx.step('charge', () => fail('it must not run')));
+  test('a cluster in an earlier format gets its attempts back unstarted', async (t) => {
+    const front = await proxy(t, node.url);
+    front.edit = (json) => (json.includes('"attempt":1,') ? json.replace('"can_keep_keys":true', '"can_keep_keys":false') : json);
+    const errors = [];
+    const app = new App({ url: front.url, timeout: '90s', onError: (error) => errors.push(error) });
+    const task = app.task('early', { maxAttempts: 1 }, (ctx) => ctx.step('charge', () => ctx.attempt));
     await start(t, app);
-    const handle = await task.submit();
-    await assert.rejects(handle.result(), /step 'charge' needs durable steps, and the cluster is too old/);
-    await assert.rejects(new Client({ url: old.url }).handle(handle.id).signal('go'), /too old for POST/);
+    assert.equal(await (await task.submit()).result(), 2);
+    assert.match(errors[0].message, /too old.*upgrade every node/);
   });
 });
 

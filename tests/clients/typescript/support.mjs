@@ -61,9 +61,10 @@ export async function serve(t, listener) {
  * Forwards to a node. `served` lists the requests to which the node responded. If `lose` returns true for one of them,
  * its connection is closed instead. While `frozen` is set, requests get no response, nor do those for which `ignore` returns true.
  * If `reply` returns a status and a body for a request, that is the response. `edit` may change the text of the node's responses.
+ * With `hidesConcurrency`, the node does not learn a worker's concurrency, and so does not enforce it.
  */
 export async function proxy(t, target) {
-  const state = { served: [], lose: () => false, ignore: () => false, reply: () => false, edit: undefined, unknownField: undefined, frozen: false };
+  const state = { served: [], lose: () => false, ignore: () => false, reply: () => false, edit: undefined, hidesConcurrency: false, frozen: false };
   const server = await serve(t, async (incoming, outgoing) => {
     const body = Buffer.concat(await collect(incoming).catch(() => []));
     if (state.frozen || state.ignore(incoming)) return;
@@ -74,11 +75,7 @@ export async function proxy(t, target) {
       outgoing.writeHead(reply[0]).end(JSON.stringify(reply[1]));
       return;
     }
-    if (state.unknownField && url.endsWith('/workers') && state.unknownField in JSON.parse(request.body)) {
-      const errors = [{ field: `/${state.unknownField}`, message: 'unknown field' }]; // as an older node responds
-      outgoing.writeHead(422).end(JSON.stringify({ error: { code: 'invalid', message: 'invalid', errors } }));
-      return;
-    }
+    const hides = state.hidesConcurrency && url.endsWith('/workers');
     const forwarded = http.request(target + url, { method, headers, agent: false }, (response) => {
       state.served.push(request);
       response.on('error', () => outgoing.destroy());
@@ -87,7 +84,7 @@ export async function proxy(t, target) {
       else response.pipe(outgoing.writeHead(response.statusCode, response.headers));
     });
     outgoing.on('close', () => forwarded.destroy());
-    forwarded.on('error', () => outgoing.destroy()).end(body);
+    forwarded.on('error', () => outgoing.destroy()).end(hides ? request.body.replace(/,"concurrency":\d+/, (member) => ' '.repeat(member.length)) : body);
   });
   return Object.assign(state, server);
 }
@@ -110,7 +107,7 @@ export async function stepsProtocol(node) {
   await until(async () => {
     await post('/tasks', { name: 'probe', task_type: 'probe' });
     const { attempts } = await post(`/workers/${id}/claim`, { wait: '5s' });
-    return attempts?.some((attempt) => attempt.steps_protocol >= 2);
+    return attempts?.some((attempt) => attempt.can_keep_keys);
   });
 }
 

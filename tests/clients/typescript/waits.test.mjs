@@ -24,8 +24,8 @@ describe('many tasks', () => {
     await worker.start();
   }
 
-  /** A node of version 0.3.0, which cannot wait for many tasks. */
-  const olderNode = (t) =>
+  /** A proxy that refuses the route for many tasks. */
+  const narrowProxy = (t) =>
     serve(t, async (incoming, outgoing) => {
       const { method, url } = incoming;
       const body = method === 'GET' ? undefined : Buffer.concat(await collect(incoming).catch(() => []));
@@ -80,11 +80,11 @@ describe('many tasks', () => {
     });
   }
 
-  for (const isOlder of [false, true]) {
-    test(`each caller gets its own outcome from ${isOlder ? 'an older' : 'this'} node`, async (t) => {
+  for (const isRefused of [false, true]) {
+    test(`each caller gets its own outcome from ${isRefused ? 'a node whose shared route is refused' : 'this node'}`, async (t) => {
       const app = new App({ url: node.url, timeout: '90s' });
-      const square = app.task(`square-${isOlder}`, (_, { index }) => index * index);
-      const client = new Client({ url: isOlder ? (await olderNode(t)).url : node.url, timeout: '90s' });
+      const square = app.task(`square-${isRefused}`, (_, { index }) => index * index);
+      const client = new Client({ url: isRefused ? (await narrowProxy(t)).url : node.url, timeout: '90s' });
       const handles = (await Promise.all(range(300).map((index) => square.submit({ index })))).map(({ id }) => client.handle(id));
       const results = [...handles, client.handle(handles[299].id.toUpperCase())].map((handle) => handle.result());
 

@@ -480,7 +480,7 @@ describe('worker', { concurrency: 6 }, () => {
 
   test('a node of an earlier release is named as the problem', async (t) => {
     const errors = [{ field: '/lease', message: 'unknown field; the nearest that are allowed: name' }];
-    for (const body of [{ id: 'a:1', lease: 15 }, { error: { code: 'invalid', errors } }]) {
+    for (const body of [{ id: 'a:1', lease: 15, sync: true }, { error: { code: 'invalid', errors } }]) {
       const old = await serve(t, (_, response) => response.writeHead(body.error ? 422 : 200).end(JSON.stringify(body)));
       const app = createApp({ url: old.url });
       app.task('old', () => {});

@@ -5,7 +5,7 @@ import { after, before, describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { App, NonRetryableError, StepTimeoutError, Worker } from '@overwatch/client';
 import { exportTask, LocalNode, replayTask, runTask } from '@overwatch/client/testing';
-import { aborted, collect, defer, PATIENT_WORKER, serve, stepsProtocol, until } from './support.mjs';
+import { aborted, collect, defer, PATIENT_WORKER, stepsProtocol, until } from './support.mjs';
 
 const suspended = (handle, reason) => until(async () => (await handle.info()).waitsFor === reason);
 const hasStep = (handle, name) => until(async () => (await collect(handle.steps())).some((step) => step.name === name));
@@ -34,15 +34,6 @@ describe('workflows', { concurrency: 8 }, () => {
     await worker.start();
     return { app, task, worker };
   }
-
-  /** A node that does not announce protocol 2, so that the library stores what version 0.2.0 stored. */
-  const olderNode = (t) =>
-    serve(t, async (incoming, outgoing) => {
-      const { method, url } = incoming;
-      const body = method === 'GET' ? undefined : Buffer.concat(await collect(incoming).catch(() => []));
-      const response = await fetch(node.url + url, { method, body }).catch(() => new Response(null, { status: 503 }));
-      outgoing.writeHead(response.status).end((await response.text()).replaceAll('"steps_protocol"', '"unknown"'));
-    });
 
   test('a caught failure is final, and a replay throws it with its class, properties and cause', async (t) => {
     class Declined extends Error {
@@ -489,29 +480,6 @@ describe('workflows', { concurrency: 8 }, () => {
     });
     assert.equal(await (await task.submit({})).result(), 'caught');
     await assert.rejects((await task.submit({ forgets: true })).result(), /no price list/);
-  });
-
-  test('a task that was suspended without a journal keeps its results', async (t) => {
-    const ran = [];
-    const define = () => async (ctx) => {
-      const paid = await ctx.step('card', () => ran.push('card') && fail('down')).catch(() => ctx.step('wallet', () => sleep(5, 'wallet')));
-      return [paid, await ctx.waitForSignal('item'), await ctx.waitForSignal('go'), await ctx.waitForSignal('item')];
-    };
-    const { app, worker } = await deploy(t, 'upgraded', define, { url: (await olderNode(t)).url });
-    const handle = await app.client.submit('upgraded');
-    await handle.signal('item', 1);
-    await suspended(handle, 'signal:go');
-    await worker.stop();
-    await deploy(t, 'upgraded', define);
-    await handle.signal('item', 2);
-    await handle.signal('go');
-    assert.deepEqual(await handle.result(), ['wallet', 1, null, 2]);
-    assert.deepEqual(ran, ['card']);
-  });
-
-  test('a call that an older cluster lacks fails clearly', async (t) => {
-    const { task } = await deploy(t, 'older', () => (ctx) => ctx.version('new'), { url: (await olderNode(t)).url });
-    await assert.rejects((await task.submit()).result(), /ctx.version needs version 0.3.0 on every node/);
   });
 });
 

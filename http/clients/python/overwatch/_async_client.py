@@ -10,9 +10,9 @@ import logging
 import math
 import os
 import time
-from collections.abc import AsyncGenerator, Awaitable, Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import AsyncGenerator, Awaitable, Callable, Iterable, Mapping, Sequence
 from concurrent.futures import Future
-from contextlib import aclosing, contextmanager, suppress
+from contextlib import aclosing, suppress
 from typing import TYPE_CHECKING, Any, Generic, TypeVar, cast
 from urllib.parse import quote, urlencode
 
@@ -53,8 +53,6 @@ _MAX_REQUESTS = 32
 _ROLLBACK_POLL_SECONDS = 0.25
 _VALUE_WAIT_SECONDS = (0.25, 5.0)  # in a crowd, and otherwise
 _PAGE_SIZE = 1000
-_NO_ROUTE = "nothing is at "  # how the released nodes report an unknown route
-_CONTEXT_VALUE_BYTES = 256
 _FAILED_MARK = "failed "  # followed by the id of a task or workflow
 
 _logger = logging.getLogger("overwatch.client")
@@ -164,8 +162,7 @@ class AsyncTaskHandle(Generic[R]):
         held: TaskInfo | None = None
         while True:
             path = _path("tasks", task_id) + _path("values", name)
-            with _newer_route("GET", path):
-                page = await self._client._wait_for_value(path, after, 0 if held else deadline - time.monotonic())
+            page = await self._client._wait_for_value(path, after, 0 if held else deadline - time.monotonic())
             if page["values"] or page["status"] == "completed":
                 return page
             if held:
@@ -180,7 +177,7 @@ class AsyncTaskHandle(Generic[R]):
 
     async def published_values(self) -> dict[str, Any]:
         """Returns the values that the task has published so far, by name."""
-        return {x["name"]: x["value"] for x in (await self._client._newer("GET", f"{self._path}/values"))["values"]}
+        return {x["name"]: x["value"] for x in (await self._client._object("GET", f"{self._path}/values"))["values"]}
 
     async def info(self) -> TaskInfo:
         """Returns the task's current state."""
@@ -207,7 +204,7 @@ class AsyncTaskHandle(Generic[R]):
         if message_id is None and self._client._strict:
             message_id = new_message_id(self.id, name, body)
         path, query = self._path + _path("signals", name), {"message_id": message_id}
-        receipt = cast(SignalReceipt, await self._client._newer("POST", path, body, query=query))
+        receipt = cast(SignalReceipt, await self._client._object("POST", path, body, query=query))
         if message_id is None and receipt.get("existing"):
             _logger.warning(
                 "task %s already had the signal %r with this data, so it was not stored again; "
@@ -222,7 +219,7 @@ class AsyncTaskHandle(Generic[R]):
         `name` is like `rate:mail`; the default is the task's first rate, or else its first other limit.
         If the task's own handler calls it and then raises `RetryAfterError`, the attempt does not count as failed.
         """
-        await self._client._newer("POST", f"{self._path}/hold-limit", api_fields({"for": duration, "name": name}))
+        await self._client._object("POST", f"{self._path}/hold-limit", api_fields({"for": duration, "name": name}))
         if (ctx := current_context.get()) and ctx.id == self.id:
             ctx._has_held_limit = True
 
@@ -230,7 +227,7 @@ class AsyncTaskHandle(Generic[R]):
         """Yields the task's durable steps and signals, oldest first."""
         after = 0
         while after is not None:
-            page = await self._client._newer("GET", f"{self._path}/steps", query={"after": after})
+            page = await self._client._object("GET", f"{self._path}/steps", query={"after": after})
             for step in page["steps"]:
                 if step["kind"] not in ("value", "rollback"):
                     yield step
@@ -264,13 +261,10 @@ class AsyncTaskHandle(Generic[R]):
 
     async def logs(self) -> AsyncGenerator[LogEntry, None]:
         """Yields the lines that the task log has so far, oldest first."""
-        # The first request is one that every release understands; it is enough for a short log.
-        path = f"{self._path}/logs"
-        page = (await self._client._send("GET", path, query={"limit": _PAGE_SIZE})).body
-        if page.get("more"):
-            page = {"entries": [], "next": 0, "more": True}
+        query: dict[str, Any] = {"oldest": "true", "after": 0, "limit": _PAGE_SIZE}
         parts: list[str] = []  # of a line that the node split
         while True:
+            page = await self._client._object("GET", f"{self._path}/logs", query=query)
             for entry in page["entries"]:
                 parts.append(entry["message"])
                 if entry["data"] != {"continued": True} or (entry is page["entries"][-1] and not page.get("more")):
@@ -278,8 +272,7 @@ class AsyncTaskHandle(Generic[R]):
                     yield entry
             if not page.get("more"):
                 return
-            query = {"oldest": "true", "after": page["next"], "limit": _PAGE_SIZE}
-            page = (await self._client._send("GET", path, query=query)).body
+            query["after"] = page["next"]
 
 
 class AsyncClient:
@@ -348,7 +341,7 @@ class AsyncClient:
 
         `filters` are those of `GET /failures`, such as `task_type`, `created_from` and `q`.
         """
-        return await self._newer("GET", "/failures", query=filters)
+        return await self._object("GET", "/failures", query=filters)
 
     async def retry_failures(
         self, group_id: str, *, fresh: bool = False, force: bool = False, spread: Duration | None = None
@@ -361,7 +354,7 @@ class AsyncClient:
         report: dict[str, Any] = {"matched": 0, "done": 0, "skipped": 0, "failed": 0, "failures": []}
         body = api_fields({"fresh": fresh, "force": force, "spread": spread})
         while True:
-            page = await self._newer("POST", _path("failures", group_id) + "/retry", body, idempotent=False)
+            page = await self._object("POST", _path("failures", group_id) + "/retry", body, idempotent=False)
             if "superseded" in page:
                 report.setdefault("superseded", 0)
             for name in report:
@@ -434,7 +427,7 @@ class AsyncClient:
     async def retry_workflow(self, workflow_id: str, *, fresh: bool = False, force: bool = False) -> dict[str, Any]:
         """Reruns what failed, was cancelled or was undone, and what follows it. Rerun tasks get new ids."""
         body = {"fresh": fresh, "force": force}
-        return await self._newer("POST", _path("workflows", workflow_id) + "/retry", body, idempotent=False)
+        return await self._object("POST", _path("workflows", workflow_id) + "/retry", body, idempotent=False)
 
     async def set_schedule(
         self, /, name: str, task: TaskSpec, *, cron: str | None = None, interval: Duration | None = None, **fields: Any
@@ -637,11 +630,6 @@ class AsyncClient:
     async def _object(self, method: str, path: str, body: object = None, **options: Any) -> dict[str, Any]:
         return cast(dict[str, Any], (await self._send(method, path, body, **options)).body)
 
-    async def _newer(self, method: str, path: str, body: object = None, **options: Any) -> dict[str, Any]:
-        """Like `_object`, for a route that older releases lack."""
-        with _newer_route(method, path):
-            return await self._object(method, path, body, **options)
-
     async def _wait_for_value(self, path: str, after: int, seconds: float) -> dict[str, Any]:
         return cast(dict[str, Any], (await self._call(self._cluster.wait_for_value(path, after, seconds))).body)
 
@@ -663,8 +651,6 @@ class AsyncClient:
         if parent and "traceparent" in parent.context and "traceparent" not in fields.get("context", {}):
             trace = {name: parent.context[name] for name in ("traceparent", "tracestate") if name in parent.context}
             fields["context"] = {**fields.get("context", {}), **trace}
-        if isinstance(context := fields.get("context"), Mapping):
-            fields["context"] = _with_short_trace_lists(context)
         return fields
 
     async def _submit_fields(self, spec: TaskSpec, parses_payload: bool = True) -> dict[str, Any]:
@@ -767,16 +753,6 @@ class AsyncClient:
         return Subscription(asyncio.run_coroutine_threadsafe(delivery, io_loop()))
 
 
-@contextmanager
-def _newer_route(method: str, path: str) -> Iterator[None]:
-    try:
-        yield
-    except NotFoundError as error:
-        if str(error).startswith(_NO_ROUTE):
-            raise ApiError(f"the node is too old for {method} {path}; upgrade Overwatch", "unsupported") from None
-        raise
-
-
 def _is_failed(found: Mapping[str, Any]) -> bool:
     return found["status"] in ("failed", "cancelled") and not found.get("replaced_by")
 
@@ -805,21 +781,6 @@ async def _deliver_events(reader: EventReader, deliver: _Deliver) -> None:
         _logger.exception("the event subscription has ended")
     finally:
         reader.close()
-
-
-def _with_short_trace_lists(context: Mapping[str, Any]) -> dict[str, Any]:
-    """W3C Trace Context and Baggage allow dropping whole members. Nodes before 0.4.0 would refuse the task instead."""
-    result = dict(context)
-    for name in ("baggage", "tracestate"):
-        if isinstance(value := result.get(name), str) and len(value.encode()) > _CONTEXT_VALUE_BYTES:
-            kept = ""
-            for member in value.split(","):
-                if len((longer := f"{kept},{member}" if kept else member).encode()) <= _CONTEXT_VALUE_BYTES:
-                    kept = longer
-            result[name] = kept
-            if not kept:
-                del result[name]
-    return result
 
 
 def _path(collection: str, name: str) -> str:

@@ -15,8 +15,7 @@ from typing import TYPE_CHECKING, Any, Generic, NoReturn, TypeVar, cast, get_arg
 
 from . import _text
 from ._annotations import return_type
-from ._errors import AccessDeniedError
-from ._failures import Counts, claimed_counts, counts_of
+from ._failures import Counts, claimed_counts
 from ._records import Level
 from ._spec import Duration, TaskSpec
 from ._step_function import policy_of
@@ -92,7 +91,7 @@ class Context:
         self._report = report
         self._reader = reader  # None without a worker
         self._claimed_id: str = attempt["id"]
-        self._counts = claimed_counts(attempt) if reader else counts_of(attempt)
+        self._counts = claimed_counts(attempt)
         self._loop: asyncio.AbstractEventLoop | None = None  # of the worker
         self._has_result = False  # only the middleware is still running
         self._result: Any = None
@@ -113,11 +112,11 @@ class Context:
     @_Computed
     def failed_attempts(self) -> int:
         """How many earlier attempts count against `max_attempts`. Suspended, released and lost ones do not."""
-        return 0 if self.attempt == 1 else self._read_counts().failed_attempts
+        return self._read_counts().failed_attempts
 
     @_Computed
     def max_attempts(self) -> int:
-        """The task's attempt limit. With a node before 0.7.0, this and `failed_attempts` block for one request."""
+        """The task's attempt limit."""
         return self._read_counts().max_attempts
 
     @_Computed
@@ -301,13 +300,6 @@ class Context:
         return self._steps.replaying
 
     def _read_counts(self) -> Counts:
-        if not self._counts:
-            assert self._reader
-            try:
-                self._counts = counts_of(self._reader(self._claimed_id).result())
-            except AccessDeniedError as error:
-                fix = "for ctx.failed_attempts and ctx.max_attempts, upgrade nodes or give the worker an operator key"
-                raise AccessDeniedError(f"{error}; {fix}", error.code, error.errors) from None
         return self._counts
 
     def _warn(self, topic: str, message: str) -> None:

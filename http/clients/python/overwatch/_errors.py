@@ -9,7 +9,6 @@ from typing import Any
 from ._text import encode
 
 _RESULT_BYTES = 1 << 20
-_FIELDS_OF_0_5 = {"signal", "keep_locks"}
 
 
 class OverwatchError(Exception):
@@ -176,8 +175,4 @@ def error_from_problem(problem: Mapping[str, Any]) -> OverwatchError:
         return UnavailableError(message, code)
     if code == "timed_out":
         return OutcomeUnknownError(message, code)
-    errors = problem.get("errors") or ()
-    unknown = (x.get("field", "") for x in errors if x.get("message", "").startswith("unknown field"))
-    for name in _FIELDS_OF_0_5.intersection(x.rpartition("/")[2] for x in unknown):
-        message += f". The field {name} needs Overwatch 0.5.0 on all nodes; upgrade the cluster"
-    return _BY_CODE.get(code, ApiError)(message, code, errors)
+    return _BY_CODE.get(code, ApiError)(message, code, problem.get("errors") or ())

@@ -7,6 +7,7 @@ import contextlib
 import contextvars
 import ctypes
 import functools
+import logging
 import os
 import queue
 import socket
@@ -20,7 +21,7 @@ from typing import Any
 from . import _channel
 from ._app import App
 from ._async_client import AsyncClient
-from ._attempt import key_of
+from ._attempt import TOO_OLD, key_of
 from ._bridge import io_loop, run_inline
 from ._context import Context
 from ._errors import TaskFailedError
@@ -32,6 +33,8 @@ from ._registry import Registration
 from ._step_writer import StepWriter
 
 LOG_FORMAT = "%(asctime)s %(levelname)s %(name)s: %(message)s"
+
+_REFUSAL_SECONDS = 1.0  # so that a task is not claimed again at once
 
 
 class Run:
@@ -93,6 +96,7 @@ class Executor:
         self._outcomes: deque[bytes] = deque()
         self._writing_outcomes = threading.Lock()
         self._runs: dict[str, Run] = {}
+        self._has_refused = False
         self._kept = KeptHandlers(app._waiting_handlers if waiting_handlers is None else waiting_handlers)
         self._keeps_all = waiting_handlers is not None
         self._waiting: queue.SimpleQueue[Run | None] = queue.SimpleQueue()
@@ -161,6 +165,9 @@ class Executor:
         runs = []
         for attempt in attempts:
             key = key_of(attempt)
+            if not attempt.get("can_keep_keys") and attempt["task_type"] != "noop":  # its claim has no flags
+                self._refuse(key)
+                continue
             with self._kept.lock:
                 if kept := self._kept.hand_over(attempt):
                     self._runs[key] = kept
@@ -172,6 +179,13 @@ class Executor:
             run = self._runs[key] = Run(key, ctx, self._app._types[ctx.task_type])
             runs.append(run)
         self._dispatch(runs)
+
+    def _refuse(self, key: str) -> None:
+        """Hands back an attempt whose steps the cluster could not store."""
+        if not self._has_refused:
+            self._has_refused = True
+            logging.getLogger("overwatch.worker").error("tasks return to the queue: %s", TOO_OLD)
+        threading.Timer(_REFUSAL_SECONDS, self._send_outcome, ("done", key, True, '"status":"released"')).start()
 
     def _dispatch(self, runs: Sequence[Run]) -> None:
         if on_loop := [x for x in runs if x.registration.on_loop]:

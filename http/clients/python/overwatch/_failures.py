@@ -1,7 +1,4 @@
-"""How many attempts a task has left, and the one log record of each failed attempt.
-
-The claim of a node before 0.7.0 has neither the task's failures nor its limit, so they are then read from the task.
-"""
+"""How many attempts a task has left, and the one log record of each failed attempt."""
 
 from __future__ import annotations
 
@@ -27,18 +24,12 @@ class Counts(NamedTuple):
         return self.failed_attempts + 1 >= self.max_attempts
 
 
-def claimed_counts(attempt: Mapping[str, Any]) -> Counts | None:
-    return Counts(attempt["failed_attempts"], attempt["max_attempts"]) if "max_attempts" in attempt else None
+def claimed_counts(attempt: Mapping[str, Any]) -> Counts:
+    return Counts(attempt.get("failed_attempts", 0), attempt.get("max_attempts", 1))
 
 
 async def read_task(transport: Transport, task_id: str) -> Any:
     return (await transport.request("GET", f"/tasks/{task_id}")).body
-
-
-def counts_of(task: Mapping[str, Any]) -> Counts:
-    """A node before 0.5.0 has no `failed_attempts`, and lists only the newest 20 attempts."""
-    listed = sum(x["error"]["kind"] in ("exception", "timeout") for x in task.get("attempts", ()) if x["error"])
-    return Counts(task.get("failed_attempts", listed), task.get("retry", {}).get("max_attempts", 1))
 
 
 def is_last_attempt(task: Mapping[str, Any], attempt: int) -> bool:
@@ -47,7 +38,7 @@ def is_last_attempt(task: Mapping[str, Any], attempt: int) -> bool:
         return False
     if task["status"] != "running":
         return bool(task["status"] == "failed" or task.get("held"))
-    return counts_of(task).is_last
+    return Counts(task["failed_attempts"], task["retry"]["max_attempts"]).is_last
 
 
 def label_of(attempt: Mapping[str, Any]) -> str:

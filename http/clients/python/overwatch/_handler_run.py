@@ -117,5 +117,4 @@ async def _call_rollback_hook(handler: Handler, ctx: Context, error: BaseExcepti
         report["error"] = f"it was interrupted by {type(cause).__name__}"
         raise
     finally:
-        if history.has_journal:
-            await wait_at_most(history.post(report), None)
+        await wait_at_most(history.post(report), None)

@@ -17,7 +17,7 @@ from ._bridge import on_event_loop, run_inline
 from ._compat import resolve_strict
 from ._context import Context
 from ._errors import NonRetryableError
-from ._failures import Counts, counts_of
+from ._failures import Counts
 from ._handler_run import execute
 from ._log_capture import capture_logging
 from ._memory_steps import MemorySteps
@@ -78,9 +78,6 @@ class FakeContext(Context):
             "parents": [dict(parent) for parent in parents],
             "limit": 1800.0,
             "resumed": True,
-            "steps_protocol": 2,
-            "can_hold": True,
-            "can_settle": True,
         }
         self._fields = fields
         self._app: Registry | None = None
@@ -113,7 +110,7 @@ class FakeContext(Context):
         return False
 
     def _read_counts(self) -> Counts:
-        return counts_of(_fields_of(self))
+        return Counts(self.attempt - 1, self._retry.get("max_attempts", 1))
 
     def _new_steps(self, attempt: Mapping[str, Any], store: StepStore) -> Steps:
         steps = super()._new_steps(attempt, store)
@@ -270,7 +267,7 @@ def _describe_unsettled(ctx: FakeContext) -> str:
 
 def _fields_of(ctx: FakeContext) -> dict[str, Any]:
     fields = {name: getattr(ctx, name, value) for name, value in ctx._fields.items()}
-    fields.update(failed_attempts=ctx.attempt - 1, retry=ctx._retry)
+    fields.update(ctx._read_counts()._asdict())
     return {**fields, "context": {**ctx.context, CONTEXT_KEY: ctx._unset_entry}}
 
 

@@ -56,11 +56,10 @@ async def _failure(ctx: Context, end: BaseException, execution_time: float, retr
 
 
 async def _is_last(ctx: Context) -> bool:
-    if counts := ctx._counts:
-        may_count_anew = counts.failed_attempts and ctx._steps.took_signal  # an entity does, with each message
-        if not (counts.is_last and may_count_anew and ctx._reader):
-            return counts.is_last
-    assert ctx._reader
+    counts = ctx._counts
+    may_count_anew = counts.failed_attempts and ctx._steps.took_signal  # an entity does, with each message
+    if not (counts.is_last and may_count_anew and ctx._reader):
+        return counts.is_last
     try:
         task = ctx._reader(ctx._claimed_id)
         while not task.done():

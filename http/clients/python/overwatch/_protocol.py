@@ -10,7 +10,7 @@ from collections.abc import Callable, Collection, Coroutine, Mapping, Sequence
 from typing import Any, Protocol
 from urllib.parse import quote
 
-from ._attempt import Attempt, failure, key_of
+from ._attempt import TOO_OLD, Attempt, failure, key_of
 from ._errors import ApiError, InvalidRequestError, OutcomeUnknownError, OverwatchError, UnavailableError
 from ._failures import log_loss
 from ._slots import Claim, Slots
@@ -30,11 +30,7 @@ _LEAVE_SECONDS = 3.0
 _RETRY_SECONDS = 0.25
 _LEASE_MARGIN = 0.8  # the share of its lease after which an unconfirmed exclusive attempt is stopped
 _REQUEST_BYTES = 400_000  # a request is closed after this, to fit the default limit of nginx
-_TOO_OLD = "the node is too old for this library: it has no POST /workers/sync; upgrade Overwatch"
-_OPTIONAL_FIELDS = ("concurrency", "prefetch")  # of a registration: nodes know them since 0.6.0 and 0.3.0
-_OLD_TYPE_LIMIT = 64
-_TOO_MANY_TYPES = "a node before 0.5.0 accepts no more; upgrade it, or divide the types among workers with --task-type"
-_NO_PREFETCH = "running without prefetch: it needs a cluster with one partition and 0.3.0 or later on every node"
+_NO_PREFETCH = "running without prefetch: it needs a cluster with one partition"
 _LOSSES = {  # by the reason of a stop that a node sends
     "stale": "the cluster no longer assigns it to this worker, usually because its lease has expired",
     "shutdown": "the worker's node is stopping and queues the task again",
@@ -238,7 +234,7 @@ class Session:
             await asyncio.sleep(_RETRY_SECONDS)
         while not self._leaving:
             try:
-                registration = await self._request_registration(self._identity)
+                registration = await self._request_registration()
             except OverwatchError as error:
                 if isinstance(error, ApiError):
                     if not previous:
@@ -248,8 +244,8 @@ class Session:
                 await asyncio.sleep(2 * _RETRY_SECONDS)
                 continue
             self._id, self.lease, self._registered = registration["id"], float(registration["lease"]), True
-            self._prefetch = registration.get("prefetch", 0)
-            self._node_has_concurrency = bool(registration.get("concurrency"))
+            self._prefetch = registration["prefetch"]
+            self._node_has_concurrency = bool(registration["concurrency"])
             self._inherited = set(self.attempts.values())
             if self._identity.get("prefetch") and not self._prefetch:
                 self._warn(_NO_PREFETCH)
@@ -260,20 +256,17 @@ class Session:
                 self._flush_soon()
             return
 
-    async def _request_registration(self, identity: Mapping[str, Any]) -> Any:
+    async def _request_registration(self) -> Any:
+        body = encode(self._identity)
         try:
-            response = await self._transport.request("POST", "/workers", encode(identity), timeout=_REGISTER_SECONDS)
+            response = await self._transport.request("POST", "/workers", body, timeout=_REGISTER_SECONDS)
         except ApiError as error:
-            if len(identity["types"]) > _OLD_TYPE_LIMIT and any(x.get("field") == "/types" for x in error.errors):
-                raise InvalidRequestError(f"{error}: {_TOO_MANY_TYPES}", error.code, error.errors) from None
-            if not any(x["message"].startswith("unknown field") for x in error.errors):
-                raise
-            if not (newest := next((x for x in _OPTIONAL_FIELDS if x in identity), None)):
-                raise ApiError(_TOO_OLD, "unsupported") from error
-            return await self._request_registration({k: v for k, v in identity.items() if k != newest})
-        if not response.body.get("sync"):
+            if any(x["message"].startswith("unknown field") for x in error.errors):
+                raise ApiError(TOO_OLD, "unsupported") from error
+            raise
+        if "concurrency" not in response.body:
             await self._unregister(response.body["id"])
-            raise ApiError(_TOO_OLD, "unsupported")
+            raise ApiError(TOO_OLD, "unsupported")
         return response.body
 
     async def _unregister(self, worker_id: str) -> bool:

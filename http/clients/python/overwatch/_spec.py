@@ -198,10 +198,10 @@ def task_fields(spec: TaskSpec, parses_payload: bool = True) -> dict[str, Any]:
     fields.update(name=fields.get("name", spec.task_type), task_type=spec.task_type, payload=payload)
     if "max_attempts" in fields:
         fields["retry"] = {**fields.get("retry", {}), "max_attempts": fields.pop("max_attempts")}
-    # Nodes before 0.4.0 would refuse the default. For an entity, it differs from making no choice.
+    # A default must not change the id that a step derives. For an entity, `fail` differs from making no choice.
     if fields.get("on_exhausted") == "fail" and not spec._signal:
         del fields["on_exhausted"]
-    for name in ("keep_locks", "keep_order"):  # likewise before 0.5.0 and 0.7.0
+    for name in ("keep_locks", "keep_order"):
         if fields.get(name) is False:
             del fields[name]
     if spec._signal:

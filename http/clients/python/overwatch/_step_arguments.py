@@ -34,7 +34,7 @@ class Arguments:
 
     def __init__(self, history: History, stores: bool) -> None:
         self._history = history
-        self._stores = stores and history.has_journal
+        self._stores = stores
         self._lock = threading.Lock()
         self._fingerprints: set[str] = set()
         self._unmatched: set[str] = set()  # those for which this run has had no call yet

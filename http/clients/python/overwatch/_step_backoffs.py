@@ -48,7 +48,7 @@ class Backoffs:
 
     def _write(self, backoff: Record, seconds: float) -> Record:
         write = {"kind": "sleep", "name": backoff["name"], "duration": seconds, "note": {"backoff": True}}
-        return {**write, "keep_locks": True} if self._history.can_settle else write
+        return {**write, "keep_locks": True}
 
 
 def _seconds(time: str | None) -> float:

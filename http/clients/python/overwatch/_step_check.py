@@ -27,7 +27,7 @@ def check_replay(app: Registry, export: Mapping[str, Any]) -> list[str]:
         return [f"the app has no task type {task['task_type']!r}"]
     store = MemorySteps(task["id"], lambda *_: None)
     store.add_records(export["steps"])
-    fields = {**task, "attempt": 1, "token": "0.0", "parents": [], "limit": 0, "resumed": True, "steps_protocol": 2}
+    fields = {**task, "attempt": 1, "token": "0.0", "parents": [], "limit": 0, "resumed": True}
     ctx = Context({"context": {}, "tags": [], **fields, "rollback_of": None}, lambda *_: None, store)
     steps, run = ctx._steps, DryRun(None, True)
     lacks_result = False

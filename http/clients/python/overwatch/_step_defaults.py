@@ -24,7 +24,7 @@ class Defaults:
         """Like `from_json`. `source` tells the data from equal data of the same task."""
         generated: list[bool] = []
         value = from_json(data, annotation, what, reading._replace(on_generated=lambda: generated.append(True)))
-        if not (generated and self._history.has_journal):
+        if not generated:
             return value
         name = f"defaults {digest([source, data])}"
         if stored := self._history.records.get(("mark", name)):

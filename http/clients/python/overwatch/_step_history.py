@@ -34,7 +34,6 @@ _AFTER_ALL = 2**31  # as `since`: the call waits for no other delivery
 _ORDER_MARK = "order "
 _RESUMED_MARK = "resumed "  # the node has reopened a child of the held task
 _RECORD_BYTES = 1000  # in memory, apart from its result
-_FIELDS_OF_PROTOCOL_2 = {"note", "in_doubt", "position", "group"}
 _ONE_TRY = threading.Event()  # as `stopping`
 _ONE_TRY.set()
 
@@ -88,10 +87,6 @@ class History:
         self.store = store
         self.stopping = stopping
         self.scope: str = attempt["id"]
-        self.has_journal: bool = attempt.get("steps_protocol", 1) >= 2
-        self.can_hold: bool = attempt.get("can_hold", False)  # also for reports of skipped and unreached steps
-        self.can_settle: bool = attempt.get("can_settle", False)  # the cluster has 0.5.0 on every node
-        self.can_keep_keys: bool = attempt.get("can_keep_keys", False)  # likewise 0.7.0
         self.newest_time = ""  # at which a known record ended
         self.may_be_stale = False  # another attempt has run since the records were read
         self.records: dict[Key, Record] = {}
@@ -137,9 +132,7 @@ class History:
         Returns None if these have started the task over, or taken back something that the handler has seen.
         """
         is_next, scope, known = self.precedes(attempt), self.scope, len(self.records)
-        self._attempt, self.can_hold = attempt, attempt.get("can_hold", False)
-        self.can_settle = attempt.get("can_settle", False)
-        self.can_keep_keys = attempt.get("can_keep_keys", False)
+        self._attempt = attempt
         if is_next:
             return [], {}
         self.may_be_stale = True
@@ -218,8 +211,6 @@ class History:
 
     def journal(self, label: str, entry: Entry, required: bool) -> None:
         """A `required` entry is stored before the next effect. Any other one only accompanies a write."""
-        if not self.has_journal:
-            return
         with self._lock:
             self._new_entries[label] = entry
             if required:
@@ -241,10 +232,9 @@ class History:
             self._withholds = False
 
     def make_final(self, keys: Iterable[Key]) -> None:
-        if self.has_journal:
-            with self._lock:
-                for key in keys:
-                    self._new_finals[key] = {"kind": key[0], "name": key[1], "op": "update", "final": True}
+        with self._lock:
+            for key in keys:
+                self._new_finals[key] = {"kind": key[0], "name": key[1], "op": "update", "final": True}
 
     def reopen(self, label: str, keys: Iterable[Key], contested: bool) -> None:
         """Takes back the delivery of a failure, so that a later attempt or a retry repeats what failed."""
@@ -257,10 +247,7 @@ class History:
             for key in keys:
                 record = self.records[key]
                 write = {"kind": key[0], "name": key[1]}
-                if not self.has_journal:
-                    if key[0] == "run":  # see `infer_finals`
-                        self._new_finals[key] = {**write, "error": record["error"]}
-                elif not self._new_finals.pop(key, None) or record.get("final") or key[0] != "run":
+                if not self._new_finals.pop(key, None) or record.get("final") or key[0] != "run":
                     note = note_of(record) or {"reopened": True}
                     self._new_finals[key] = {**write, "op": "update", "final": False, "note": note}
 
@@ -295,7 +282,7 @@ class History:
 
     async def write(self, name: str, writes: Sequence[Write], specs: Mapping[int, TaskSpec] | None = None) -> None:
         """Stores the deferred writes and then these. `specs` has the new children, by their index in `writes`."""
-        items, done = [self._encode(write) for write in writes], 0
+        items, done = [_encode(write) for write in writes], 0
         with self._lock:
             self._seal()
             deferred_count = self._stored_count + len(self._unsent)
@@ -322,11 +309,11 @@ class History:
 
     async def write_alone(self, name: str, writes: Sequence[Write]) -> None:
         """Without the deferred writes, the node accepts a step's outcome even from an attempt that has ended."""
-        await self._reply(self._send(_steps_member(map(self._encode, writes))), name)
+        await self._reply(self._send(_steps_member(map(_encode, writes))), name)
 
     def post(self, write: Write) -> Future[dict[str, Any]]:
         """Like `write_alone`, but it neither waits nor acts on a refusal."""
-        return self._send(_steps_member([self._encode(write)]))
+        return self._send(_steps_member([_encode(write)]))
 
     def report_running(self, seconds: Mapping[str, float]) -> None:
         """Tells the node how long these steps have been running. The next report makes up for one that is lost."""
@@ -350,19 +337,13 @@ class History:
             if is_last:
                 self.post({**write, "duration": 0})
 
-        if self.has_journal:
-            with self._lock:
-                self._holds[name] += 1
-            threading.Thread(target=renew, name="overwatch-hold", daemon=True).start()
+        with self._lock:
+            self._holds[name] += 1
+        threading.Thread(target=renew, name="overwatch-hold", daemon=True).start()
 
     def raise_if_stopped(self) -> None:
         if self.stopping.is_set():
             raise asyncio.CancelledError
-
-    def _encode(self, write: Write) -> bytes:
-        if isinstance(write, bytes):
-            return write
-        return encode(write if self.has_journal else {x: write[x] for x in write if x not in _FIELDS_OF_PROTOCOL_2})
 
     def _send(
         self, members: bytes, specs: Sequence[TaskSpec] = (), reply: Future[Any] | None = None, deferred: int = 0
@@ -454,6 +435,10 @@ def _is_older(record: Record, known: Record | None) -> bool:
     if known is None or record["status"] == known["status"]:
         return False
     return bool(record["status"] == "waiting" or (record["kind"] == "run" and known["status"] == "completed"))
+
+
+def _encode(write: Write) -> bytes:
+    return write if isinstance(write, bytes) else encode(write)
 
 
 def _steps_member(writes: Iterable[bytes]) -> bytes:

@@ -56,7 +56,7 @@ async def roll_back(steps: Steps, handler: Callable[[], object]) -> dict[str, An
                     *(name, step["error"]),
                 )
                 skipped.append(name)
-                write |= {"op": "skip"} if history.can_hold else {}
+                write["op"] = "skip"
             await history.write(name, [write])
     if problems or doubts:
         raise (OverwatchError if problems else NonRetryableError)("; ".join(problems + doubts))

@@ -28,7 +28,6 @@ def warn_once(task_type: str, topic: str, message: str) -> None:
 class Rules(ABC):
     """Thread-safe. An instance serves one task. The defaults of the switches are those of strict mode."""
 
-    needs_journal = True  # calls are refused if the node has only protocol 1
     allows_reordering = True  # a replay may make the stored calls in another order
     shares_signals = False  # one signal may go to several waits
     queues_signals = True  # otherwise every wait gets the first signal

@@ -69,7 +69,7 @@ class StepRun:
     def _backoff(self, tries: int, delay: float) -> Record | None:
         """Returns the sleep for a delay that is too long to hold a slot."""
         history = self.history
-        if delay <= history.store.longest_pause or not history.has_journal:
+        if delay <= history.store.longest_pause:
             return None
         names = (derived_name(self.call.name, f" (retry {x})") for x in itertools.count(tries))
         return {"name": next(x for x in names if ("sleep", x) not in history.records), "duration": round(delay, 3)}
@@ -99,7 +99,7 @@ class StepRun:
             if history.records["run", name]["status"] == "completed":  # by an earlier attempt that ended late
                 return None
         else:
-            if history.has_journal and (claim := self.rules.claim(name, self.note)):
+            if claim := self.rules.claim(name, self.note):
                 history.defer(claim)
             await history.flush()
         execution = Execution(history.stopping, self.threads, self.rules)
@@ -115,16 +115,16 @@ class StepRun:
             failure = self._failure(write, error, execution, started_at, earlier if is_own else None)
             if "in_doubt" in failure and isinstance(error, Refused) and not earlier.get("in_doubt"):
                 failure["in_doubt"] = False
-            if history.can_keep_keys and isinstance(error, Refused) and not failure.get("in_doubt"):
+            if isinstance(error, Refused) and not failure.get("in_doubt"):
                 failure["refused"] = True
             return error, failure
         except BaseException as error:
-            if history.has_journal and (self.undo or not history.stopping.is_set()):
+            if self.undo or not history.stopping.is_set():
                 history.post(self._failure(write, error, execution, started_at))
             raise
         self.seconds = time.monotonic() - started_at
         completion: Record = {**write, "execution_time": round(self.seconds, 6)}
-        if history.has_journal and (self.note or self.call.contested or note_of(history.records.get(("run", name)))):
+        if self.note or self.call.contested or note_of(history.records.get(("run", name))):
             completion["note"] = {**self.note, **({"concurrent": True} if self.call.contested else {})}
         try:
             await history.write_alone(name, [b'%s,"result":%s}' % (encode(completion)[:-1], result)])
@@ -135,7 +135,7 @@ class StepRun:
     @property
     def _registers_undo(self) -> bool:
         """Whether the undo is stored before the effect. Otherwise only a step with a result has one."""
-        return bool(self.undo and self.history.has_journal and self.rules.registers_undo_first)
+        return bool(self.undo and self.rules.registers_undo_first)
 
     def _encode(self, value: object) -> bytes:
         what = f"the result of step {self.call.name!r}"

@@ -25,13 +25,12 @@ def watched(history: History, name: str) -> Iterator[None]:
     """The block is one try of the step."""
     global _timed_on
     token = object()
-    if history.can_keep_keys:
-        loop = io_loop()
-        with _lock:
-            _running[token] = history, name, time.monotonic()
-            if _timed_on is not loop:
-                _timed_on = loop
-                loop.call_soon_threadsafe(loop.call_later, _REPORT_SECONDS, _report)
+    loop = io_loop()
+    with _lock:
+        _running[token] = history, name, time.monotonic()
+        if _timed_on is not loop:
+            _timed_on = loop
+            loop.call_soon_threadsafe(loop.call_later, _REPORT_SECONDS, _report)
     try:
         yield
     finally:

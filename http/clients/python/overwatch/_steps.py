@@ -250,7 +250,7 @@ class Steps:
     async def hold_after(self, error: BaseException) -> bool:
         """Asks the node to hold the task if the error is a mistake in the code, which must not start the undos."""
         history = self.history
-        if not history.can_hold or self.suspended or history.stopping.is_set():
+        if self.suspended or history.stopping.is_set():
             return False
         is_mistake = self.rules.holds_on_refusal and any(isinstance(x, ReplayError) for x in leaves(error))
         is_covered = self._attempt.get("on_exhausted") == "hold" and any(map(is_refusal, causes(error).values()))
@@ -264,7 +264,7 @@ class Steps:
 
     def _hook_writes(self) -> list[Record]:
         """A task that ends while it waits or is held has no attempt that could call the hook."""
-        return [_HOOK_REGISTRATION] if self.has_hook and self.history.can_settle and not self.history.hook else []
+        return [_HOOK_REGISTRATION] if self.has_hook and not self.history.hook else []
 
     async def run_defers(self) -> None:
         """For a handler that has returned. The cluster gives what is left to a rollback task."""
@@ -319,8 +319,7 @@ class Steps:
         self.unreached = [key for key in self.uncalled if _may_have_had_effect(history.records[key])]
         if self.unreached:
             _logger.warning("%s", self.describe_unreached())
-            if history.can_hold:
-                await history.write("", [{"kind": x, "name": name, "op": "unreached"} for x, name in self.unreached])
+            await history.write("", [{"kind": x, "name": name, "op": "unreached"} for x, name in self.unreached])
 
     def describe_unreached(self) -> str:
         names = ", ".join(repr(name) for _, name in self.unreached[:_LISTED_NAMES])
@@ -365,8 +364,8 @@ class Steps:
             if not self._is_behind:
                 self._publications.release()
             # Until its delivery is stored, a signal counts as untaken, and a successor would fail on it again.
-            await (history.write("", []) if history.can_settle and self._signals.has_received else history.flush())
-        elif history.can_settle:
+            await (history.write("", []) if self._signals.has_received else history.flush())
+        else:
             self._abandon_waits(undelivered)  # so that the node lists their signals
             if self._publications.release() or self._has_abandoned:
                 await history.flush()
@@ -539,7 +538,7 @@ class Steps:
         return None
 
     def now(self, given: str, item: Item) -> Any:
-        self._check_strict(given, "ctx.now", needs_0_5=False)
+        self._check_strict(given, "ctx.now")
         key = "mark", derived_name("now:", self._name("now", given, item)[0])
 
         async def read() -> datetime:
@@ -564,7 +563,7 @@ class Steps:
         return self._aside("cancel_child", cancel, is_a_call=True)
 
     def sleep_until(self, name: str, when: datetime, item: Item) -> Any:
-        self._check_strict(name, "ctx.sleep_until", needs_0_5=False)
+        self._check_strict(name, "ctx.sleep_until")
         if isinstance(when, datetime) and when.utcoffset() is not None:
             return self.sleep(name, math.ceil((when.timestamp() - self.clock()) * 1000) / 1000, item)
         if isinstance(when, Unknown):
@@ -594,7 +593,7 @@ class Steps:
         """`signals` has the type of each signal's data."""
         if not (signals or children or timeout is not None):
             raise ValueError(f"wait_for_first {name!r} has nothing to wait for; give it signals, children or a timeout")
-        given, (name, note) = name, self._name("sleep", name, item, feature="wait_for_first")
+        given, (name, note) = name, self._name("sleep", name, item)
         writes = [self._child_wait(child.name, next(self._groups)) for child in children]
         for signal in signals:
             check_name(signal)
@@ -681,7 +680,7 @@ class Steps:
     def version(self, name: str, latest: int) -> int:
         if not isinstance(latest, int) or latest < 1:
             raise ValueError(f"the latest version of {name!r} is {latest!r}; give an integer from 1")
-        self._check_place(name, "version")
+        self._check_place(name, writes=False)
         self.order.raise_if_ended()
         if name not in self._versions:
             key = "mark", derived_name("version ", name)
@@ -698,7 +697,7 @@ class Steps:
         return version
 
     def continue_as_new(self, payload: Mapping[str, Any]) -> Any:
-        self._check_place("continue", "continue_as_new")
+        self._check_place("continue")
         encoded = encode_result(payload, "the new payload")
         call = self._new_call("continue", "continue_as_new", [])
         call.comes_last = True
@@ -719,18 +718,12 @@ class Steps:
 
     # Calls
 
-    def _check_place(self, name: str, feature: str = "") -> None:
+    def _check_place(self, name: str, writes: bool = True) -> None:
         if place := place_in(self.history):
             raise self._refuse(f"step {name!r} is called inside {place.description}; call it from the handler")
-        if "resumed" not in self._attempt:
-            raise NonRetryableError(f"step {name!r} needs durable steps, and the cluster is too old; upgrade Overwatch")
-        if feature and not self.history.has_journal:
-            raise NonRetryableError(f"ctx.{feature} needs Overwatch 0.3.0 on every node; upgrade the cluster")
-        if self.rules.needs_journal and not self.history.has_journal:
-            raise NonRetryableError("strict mode needs Overwatch 0.3.0 on every node; upgrade the cluster")
         if self._dry_run:
             return
-        if feature != "version" and self.in_transaction():
+        if writes and self.in_transaction():
             with self._checked():
                 self.rules.tolerate(
                     f"step {name!r} is called inside a database transaction, which a suspension or a failure rolls "
@@ -740,13 +733,11 @@ class Steps:
             while self._owed_marks:
                 self.history.defer(self._owed_marks.pop(0))
 
-    def _check_strict(self, name: str, feature: str, needs_0_5: bool = True, checks_place: bool = True) -> None:
+    def _check_strict(self, name: str, feature: str, checks_place: bool = True) -> None:
         if not self.rules.allows_strict_calls:
             raise self._refuse(f"{feature} needs strict mode; set `strict=True` on the task or app")
         if checks_place:
             self._check_place(name)
-        if needs_0_5 and not (self.history.can_settle or self._dry_run):
-            raise self._refuse(f"{feature} needs Overwatch 0.5.0 on all nodes; upgrade the cluster")
 
     def _warn(self, topic: str, message: str) -> None:
         if warn := self._warn_method():
@@ -782,9 +773,9 @@ class Steps:
             self.order.diverge(error)
             raise
 
-    def _name(self, kind: str, given: str, item: Item, feature: str = "") -> tuple[str, Record]:
+    def _name(self, kind: str, given: str, item: Item) -> tuple[str, Record]:
         """The name is taken when the call is made, not when it is awaited."""
-        self._check_place(given, feature)
+        self._check_place(given)
         with self._checked():
             return self.rules.name(kind, given, item)
 
@@ -907,7 +898,7 @@ class Steps:
     async def _wait_in_memory(self) -> None:
         """Suspends the task without unwinding the handler, and returns in its next attempt."""
         history, order, keeper = self.history, self.order, self.keeper
-        if not (keeper and history.has_journal) or self.in_transaction():
+        if not keeper or self.in_transaction():
             raise order.halt()
         self._publications.release()
         history.release()
@@ -1024,7 +1015,7 @@ class Steps:
         return key[0] != "child" and self.history.records.get(key, {}).get("status") == "cancelled"
 
     def _abandon_waits(self, keys: Iterable[Key]) -> None:
-        for key in keys if self.history.has_journal and not self._dry_run else ():
+        for key in () if self._dry_run else keys:
             if key[0] in ("sleep", "wait") and key in self.history.records and not self._is_abandoned(key):
                 if self._backoffs.release(key):
                     self.history.defer({"kind": key[0], "name": key[1], "op": "abandon"})

@@ -220,8 +220,8 @@ class Supervisor:
         async def log() -> None:
             task_id, number, reason = attempt.fields["id"], attempt.fields["attempt"], attempt.stop_reason
             text, is_last = message, attempt.refused or reason not in EXCUSED_STOPS
-            if is_last and text and (counts := claimed_counts(attempt.fields)):
-                is_last = attempt.refused or reason == "deadline" or counts.is_last
+            if is_last and text:
+                is_last = attempt.refused or reason == "deadline" or claimed_counts(attempt.fields).is_last
             elif is_last:
                 with suppress(OverwatchError):
                     task = await read_task(self._transport, task_id)

@@ -27,7 +27,6 @@ _GATHER_SECONDS_PER_ID = 0.000_05  # keeps the cost per second of repeating the 
 _LATE_RESPONSE_SECONDS = 2.0
 _FIRST_POLL_SECONDS = 0.1
 _POLLS_PER_SECOND = 500
-_ROUTE_CHECK_SECONDS = 60.0
 
 
 def is_settled(task: TaskInfo) -> bool:
@@ -48,7 +47,6 @@ class TaskWaits:
         self._asked: set[str] = set()
         self._requests: set[asyncio.Task[None]] = set()
         self._gathering: asyncio.TimerHandle | None = None
-        self._polls_until = 0.0  # the node has no route for many tasks
 
     async def wait(self, task_id: str, timeout: float | None) -> TaskInfo | None:
         """Returns the task once it has ended or is held, or None if it has not after `timeout` seconds."""
@@ -80,7 +78,7 @@ class TaskWaits:
             else:
                 if pause:
                     await asyncio.sleep(min(pause, deadline - time.monotonic()))
-                if self._polls_until <= time.monotonic() < deadline:
+                if time.monotonic() < deadline:
                     await self._until_reported(task_id.lower(), deadline)
                 async with self._reads:
                     task = await self._read(path, 0)
@@ -141,8 +139,8 @@ class TaskWaits:
             reported = {*reply["finished"], *reply["missing"]}
         except UnavailableError as error:
             failure = error
-        except (ApiError, KeyError, TypeError):  # an older node, or an invalid id, which its own read reports
-            self._polls_until = time.monotonic() + _ROUTE_CHECK_SECONDS
+        except ApiError:  # such as an invalid id, which its own read reports
+            pass
         finally:
             self._asked.difference_update(ids)
             self._unasked.update({x: None for x in ids if x not in reported and x in self._listeners})

@@ -18,7 +18,7 @@ from ._app import App
 from ._async_client import AsyncClient
 from ._bridge import on_event_loop, run_inline
 from ._client import Client, TaskHandle
-from ._errors import InvalidRequestError, OverwatchError, UnavailableError
+from ._errors import OverwatchError, UnavailableError
 from ._memory_run import FakeContext, off_the_loop, run_task
 from ._step_check import check_replay
 
@@ -46,12 +46,7 @@ def export_task(handle: TaskHandle[Any]) -> dict[str, Any]:
     steps: list[Any] = []
     query: dict[str, Any] = {"after": 0, "marks": "true"}
     while query["after"] is not None:
-        try:
-            page = run_inline(core._client._newer("GET", f"{core._path}/steps", query=query))
-        except InvalidRequestError:
-            if not query.pop("marks", None):  # version 0.2.0 has none
-                raise
-            continue
+        page = run_inline(core._client._object("GET", f"{core._path}/steps", query=query))
         steps += page["steps"]
         query["after"] = page["next"]
     return {"task": handle.info(), "steps": steps}

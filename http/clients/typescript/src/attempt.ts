@@ -1,6 +1,5 @@
 // What a worker has to report about one attempt, as JSON text.
 
-import type { AttemptCounts } from './attempt-counts';
 import type { Context, DurableSteps, StopReason } from './context';
 import type { Problem } from './errors';
 import { encode } from './json';
@@ -12,26 +11,21 @@ const ENTRIES_PER_REPORT = 1000;
 const LOG_BYTES_PER_REPORT = 400_000;
 const LOG_BUFFER_BYTES = 16 << 20;
 
+export const TOO_OLD = 'the cluster is too old for this library; upgrade every node to Overwatch 0.8.0 or later';
+
+export type AttemptCounts = Pick<Context, 'failedAttempts' | 'maxAttempts'>;
+
 /** What a handler is told about its attempt. `key` identifies the attempt within the worker. */
-export type Assignment = Omit<Context, 'signal' | 'progress' | 'log' | 'rollingBack' | 'payload' | keyof DurableSteps | keyof AttemptCounts> & {
+export type Assignment = Omit<Context, 'signal' | 'progress' | 'log' | 'rollingBack' | 'payload' | keyof DurableSteps> & {
   key: string;
-  /** A node before 0.7.0 sends neither. */
-  failedAttempts: number | undefined;
-  maxAttempts: number | undefined;
   /** A string is JSON that has not been parsed yet. */
   payload: Context['payload'] | string;
-  /** Whether it may have stored steps; `undefined` if the node has no steps. */
-  resumed: boolean | undefined;
+  /** Whether it may have stored steps. */
+  resumed: boolean;
   /** The task whose undos it runs. */
   rollbackOf: string | undefined;
-  /** The version of the steps protocol that the cluster speaks. */
-  stepsProtocol: number;
-  /** Whether the cluster accepts the writes that hold a task and report skipped undos and unreached steps. */
-  canHold?: boolean;
-  /** Whether the cluster has defers, published values, the undo of children and kept locks. */
-  canSettle?: boolean;
-  /** Whether it keeps the idempotency key of each step in a retry, and shows running steps. */
-  canKeepKeys?: boolean;
+  /** The cluster lacks a part of the steps protocol, so the attempt must not run. */
+  isTooOld?: boolean;
   onExhausted?: 'fail' | 'hold';
 };
 
@@ -64,18 +58,15 @@ export type Report =
 
 export type Named = { id: string; token: string };
 
-type Renamed = 'key' | 'taskType' | 'timeoutMs' | 'rollbackOf' | 'stepsProtocol' | 'canHold' | 'canSettle' | 'canKeepKeys' | 'onExhausted' | keyof AttemptCounts;
+type Renamed = 'key' | 'taskType' | 'timeoutMs' | 'rollbackOf' | 'isTooOld' | 'onExhausted' | keyof AttemptCounts;
 
 /** An attempt in the response to a claim. */
 export type Claimed = Omit<Assignment, Renamed> & {
   failed_attempts?: number;
   max_attempts?: number;
-  can_hold?: boolean;
-  can_settle?: boolean;
   can_keep_keys?: boolean;
   can_return_rate?: boolean;
   on_exhausted?: Assignment['onExhausted'];
-  steps_protocol?: number;
   rollback_of?: string | null;
   task_type: string;
   limit: number;
@@ -112,13 +103,10 @@ export function assignmentOf(claimed: Claimed): Assignment {
     timeoutMs: claimed.limit * 1000,
     resumed: claimed.resumed,
     rollbackOf: claimed.rollback_of ?? undefined,
-    stepsProtocol: claimed.steps_protocol ?? 1,
-    canHold: claimed.can_hold,
-    canSettle: claimed.can_settle,
-    canKeepKeys: claimed.can_keep_keys,
+    isTooOld: !claimed.can_keep_keys && claimed.task_type !== 'noop', // its claim has no flags
     onExhausted: claimed.on_exhausted,
-    failedAttempts: claimed.failed_attempts,
-    maxAttempts: claimed.max_attempts,
+    failedAttempts: claimed.failed_attempts ?? 0,
+    maxAttempts: claimed.max_attempts ?? 1,
     id,
     token,
     attempt,
@@ -145,7 +133,6 @@ function errorOfResult(json: string): { message: string; retryable: false } | un
 }
 
 function isLastByCount({ failedAttempts, maxAttempts }: Assignment, tookSignal = true): boolean | undefined {
-  if (failedAttempts === undefined || maxAttempts === undefined) return undefined;
   if (failedAttempts + 1 < maxAttempts) return false;
   return tookSignal && failedAttempts ? undefined : true; // an entity's count begins anew with each message
 }
@@ -156,8 +143,8 @@ export function packAssignments(assignments: readonly Assignment[]): unknown[] {
   for (const x of assignments) {
     values.push(x.id, x.token, x.attempt, x.taskType, x.name, x.subsystem, x.priority, x.timeoutMs, x.resumed);
     values.push(x.rollbackOf, x.payload, x.tags.length ? x.tags : undefined, x.parents.length ? x.parents : undefined);
-    values.push(Object.keys(x.context).length ? x.context : undefined, x.stepsProtocol, x.canHold, x.canSettle, x.onExhausted);
-    values.push(x.failedAttempts, x.maxAttempts, x.canKeepKeys);
+    values.push(Object.keys(x.context).length ? x.context : undefined, x.isTooOld, x.onExhausted);
+    values.push(x.failedAttempts, x.maxAttempts);
   }
   return values;
 }
@@ -184,13 +171,10 @@ export function unpackAssignments(values: readonly unknown[]): Assignment[] {
       tags: next() ?? [],
       parents: next() ?? [],
       context: next() ?? {},
-      stepsProtocol: next(),
-      canHold: next(),
-      canSettle: next(),
+      isTooOld: next(),
       onExhausted: next(),
       failedAttempts: next(),
       maxAttempts: next(),
-      canKeepKeys: next(),
     });
   }
   return assignments;

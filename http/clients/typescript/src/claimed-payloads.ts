@@ -35,7 +35,7 @@ function isInFrontOf(text: Buffer, bytes: Buffer, end: number): boolean {
   return true;
 }
 
-/** Returns N if `"payload_bytes":N,` precedes the payload at `start`, and otherwise 0. Nodes before 0.4.0 do not send it. */
+/** Returns N if `"payload_bytes":N,` precedes the payload at `start`, and otherwise 0. */
 function statedLength(bytes: Buffer, start: number): number {
   let length = 0;
   let end = start - PAYLOAD.length - 1;

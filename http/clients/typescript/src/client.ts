@@ -177,13 +177,13 @@ export class Client {
     warnOfUnknownOptions('retryWorkflow', options, RETRY_OPTIONS, this.connection.onWarning);
     const { fresh, force } = options;
     const call = { body: { fresh, force }, idempotent: false };
-    return fromApi(await this.connection.sendNew('POST', `${pathOf('workflows', id)}/retry`, call));
+    return fromApi(await this.connection.bodyOf('POST', `${pathOf('workflows', id)}/retry`, call));
   }
 
   /** Groups the failed tasks that have not recovered by task type and error, largest group first. */
   async listFailures(filter: api.FailureFilter = {}): Promise<api.Failures> {
     if (matchesNothing(filter)) return { groups: [], total: 0, totalGroups: 0, complete: true };
-    return fromApi(await this.connection.sendNew('GET', '/failures', { query: toApi(filter) }));
+    return fromApi(await this.connection.bodyOf('GET', '/failures', { query: toApi(filter) }));
   }
 
   /** Retries the tasks of a failure group. It skips those whose retry is under way or has succeeded. */
@@ -195,7 +195,7 @@ export class Client {
     let cursor: string | undefined;
     do {
       const call = { body: { fresh, force, spread: spread && checkDuration('spread', spread), cursor }, idempotent: false };
-      const page = await this.connection.sendNew<api.RetryReport & { next: string | null }>('POST', path, call);
+      const page = await this.connection.bodyOf<api.RetryReport & { next: string | null }>('POST', path, call);
       for (const count of ['matched', 'done', 'skipped', 'failed'] as const) report[count] += page[count];
       if (page.superseded) report.superseded = (report.superseded ?? 0) + page.superseded;
       report.failures.push(...page.failures);

@@ -12,7 +12,6 @@ import { type Reply, resolveSettings, type Settings, Transport } from './transpo
 import type { ClientOptions, TaskSpec } from './types';
 
 const MAX_REQUESTS = 32;
-const NO_ROUTE = /^nothing is at /; // how the released nodes report an unknown route
 
 /** Options of BullMQ: the field that each would become, its name, and what to use instead. */
 const BULLMQ_OPTIONS = [
@@ -26,12 +25,6 @@ export interface Call {
   body?: unknown;
   query?: Fields;
   idempotent?: boolean;
-}
-
-/** Returns the error, or a clearer one if the node lacks the route. */
-export function explainMissingRoute(error: unknown, method: string, path: string): unknown {
-  if (!(error instanceof NotFoundError && NO_ROUTE.test(error.message))) return error;
-  return new ApiError(`the node is too old for ${method} ${path}; upgrade Overwatch`, 'unsupported');
 }
 
 export class Connection {
@@ -110,13 +103,9 @@ export class Connection {
     }
   }
 
-  /** Like `send`, for a route that older releases lack. */
-  async sendNew<T>(method: string, path: string, call?: Call): Promise<T> {
-    try {
-      return (await this.send<T>(method, path, call)).body;
-    } catch (error) {
-      throw explainMissingRoute(error, method, path);
-    }
+  /** Like `send`, but returns only the body. */
+  async bodyOf<T>(method: string, path: string, call?: Call): Promise<T> {
+    return (await this.send<T>(method, path, call)).body;
   }
 
   /** Runs `action`, and runs it again after declaring the own task types if the cluster did not know one. */

@@ -230,8 +230,7 @@ export interface Context extends DurableSteps {
   readonly attempt: number;
   /**
    * The earlier attempts that count against `maxAttempts`. Lost, suspended and handed back ones do not, so this attempt is
-   * the last if `failedAttempts + 1 >= maxAttempts`. With a node before 0.7.0, the first use of either property in an
-   * attempt blocks for one request, and throws if the worker's key cannot read tasks.
+   * the last if `failedAttempts + 1 >= maxAttempts`.
    */
   readonly failedAttempts: number;
   /** The task's limit of failed attempts. */

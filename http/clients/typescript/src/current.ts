@@ -11,7 +11,7 @@ export interface InputKeeper {
 /** The part of an attempt's records that values and submits need. */
 export interface ScopeRecords {
   readonly rules: { readonly isLike02: boolean; readonly derivesTaskIds: boolean };
-  readonly assignment: { readonly resumed: boolean | undefined; readonly rollbackOf: string | undefined };
+  readonly assignment: { readonly resumed: boolean; readonly rollbackOf: string | undefined };
   get(kind: 'mark', name: string): object | undefined;
   write(name: string, writes: readonly string[]): Promise<void>;
 }

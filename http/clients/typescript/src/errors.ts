@@ -105,19 +105,13 @@ export interface Problem {
   errors?: readonly FieldError[];
 }
 
-/** Returns what to add to the refusal of a task field that the nodes before version 0.5.0 do not know. */
-function upgradeHint(errors: readonly FieldError[] = []): string {
-  const unknown = errors.find(({ field, message }) => /\/(signal|keep_locks)$/.test(field) && message.startsWith('unknown field'));
-  return unknown ? `; ${unknown.field.endsWith('signal') ? 'withSignal' : 'keepLocks'} needs Overwatch 0.5.0 on all nodes` : '';
-}
-
 export function errorFromProblem({ code, message, errors }: Problem): OverwatchError {
   switch (code) {
     case 'malformed':
     case 'invalid':
     case 'unknown_type':
     case 'too_large':
-      return new InvalidRequestError(message + upgradeHint(errors), code, errors);
+      return new InvalidRequestError(message, code, errors);
     case 'unauthorized':
     case 'forbidden':
       return new AccessDeniedError(message, code, errors);

@@ -3,11 +3,10 @@
 import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { App } from './app';
-import type { Assignment, Command, Outcome, Report } from './attempt';
-import { CountsReader } from './attempt-counts';
+import { type Assignment, type Command, type Outcome, type Report, TOO_OLD } from './attempt';
 import type { Connection } from './connection';
 import { AttemptStoppedError, describe, describeFully, RetryAfterError, type StopReason } from './context';
-import { NonRetryableError } from './errors';
+import { ApiError, NonRetryableError } from './errors';
 import type { Thrown } from './failure-log';
 import { isError } from './realms';
 import { Run, type RunHost } from './run';
@@ -15,25 +14,26 @@ import { noteUnsettledCalls, watchForStalls } from './step-stalls';
 import { StepWriter } from './step-writer';
 import { WaitingRuns } from './waiting-runs';
 
+const REFUSAL_MS = 1000; // so that a task is not claimed again at once
+
 export class Executor {
   readonly #running = new Map<string, Run>();
   readonly #waiting = new WaitingRuns();
   readonly #stallTimer = watchForStalls(this.#running);
   readonly #steps: StepWriter;
-  readonly #counts: CountsReader;
   readonly #host: RunHost;
+  #hasRefused = false;
 
   /** `poll` delivers the commands that wait for the event loop. `thrown` gets the errors of failed attempts, by key. */
   constructor(
     private readonly app: App,
-    connection: Connection,
+    private readonly connection: Connection,
     private readonly report: (report: Report) => void,
     poll = () => {},
     private readonly thrown?: Map<string, Thrown>,
   ) {
     this.#steps = new StepWriter(connection);
-    this.#counts = new CountsReader(connection.settings);
-    this.#host = { poll, readCounts: this.#counts.read };
+    this.#host = { poll };
   }
 
   /** Those that run and have not been stopped. */
@@ -57,6 +57,10 @@ export class Executor {
     // It must not start inside the code that polls. Beside others it needs a turn of its own, or it delays an outcome.
     const alone = this.idle && command.assignments.length === 1;
     for (const assignment of command.assignments) {
+      if (assignment.isTooOld) {
+        this.#refuse(assignment.key);
+        continue;
+      }
       const waiting = this.#waiting.take(assignment);
       const run = waiting ?? this.#newRun(assignment);
       this.#running.set(assignment.key, run);
@@ -69,8 +73,13 @@ export class Executor {
   stopAll(reason: StopReason): void {
     for (const run of this.#running.values()) run.stop(reason);
     this.#waiting.clear();
-    this.#counts.close();
     clearInterval(this.#stallTimer);
+  }
+
+  #refuse(key: string): void {
+    setTimeout(() => this.report({ kind: 'end', key, outcome: { released: true } }), REFUSAL_MS);
+    if (!this.#hasRefused) queueMicrotask(() => this.connection.onError(new ApiError(`tasks return to the queue: ${TOO_OLD}`, 'unsupported')));
+    this.#hasRefused = true;
   }
 
   #newRun(assignment: Assignment): Run {

@@ -15,7 +15,6 @@ const DURATIONS = new Set(
 );
 const UNIT_MS: Record<string, number> = { ms: 1, s: 1000, m: 60_000, min: 60_000, h: 3_600_000, d: 86_400_000, w: 604_800_000 };
 const DURATION_PART = /(\d*\.?\d+)(ms|s|min|m|h|d|w)/g;
-const CONTEXT_VALUE_BYTES = 256;
 const MAX_TIMER_MS = 24 * 86_400_000; // longer timers overflow
 
 export const snakeCase = (name: string) => name.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
@@ -92,22 +91,6 @@ export function mergeOptions(defaults: TaskOptions, options?: TaskOptions): Task
   return merged;
 }
 
-/** Shortens the W3C lists, which the application does not control, to the whole members that a node accepts. */
-function fitTracing(context: Record<string, string>): Record<string, string> {
-  const fitted = { ...context };
-  for (const key of ['baggage', 'tracestate']) {
-    const list = context[key];
-    if (typeof list !== 'string' || Buffer.byteLength(list) <= CONTEXT_VALUE_BYTES) continue;
-    const append = (kept: string, member: string) => {
-      const longer = kept ? `${kept},${member}` : member;
-      return Buffer.byteLength(longer) <= CONTEXT_VALUE_BYTES ? longer : kept;
-    };
-    fitted[key] = list.split(',').reduce(append, '');
-    if (!fitted[key]) delete fitted[key];
-  }
-  return fitted;
-}
-
 function signalFields(signal: NonNullable<TaskOptions['withSignal']>): Fields {
   const { name, data = null, messageId } = signal;
   if (typeof name !== 'string') throw new TypeError(`withSignal is ${inspect(signal)}; give { name, data }`);
@@ -120,11 +103,10 @@ export function taskFields({ taskType, payload, name, maxAttempts, prefixKeys = 
   if (maxAttempts !== undefined) options.retry = { ...options.retry, maxAttempts };
   if (prefixKeys && options.uniqueKey) options.uniqueKey = `${taskType}:${options.uniqueKey}`;
   if (prefixKeys && options.cache?.key) options.cache = { ...options.cache, key: `${taskType}:${options.cache.key}` };
-  // Older nodes do not know the default. For an entity, it differs from making no choice.
+  // A default must not change the id that a step derives. For an entity, `fail` differs from making no choice.
   if (options.onExhausted === 'fail' && !withSignal) options.onExhausted = undefined;
   if (options.keepLocks === false) options.keepLocks = undefined;
   if (options.keepOrder === false) options.keepOrder = undefined;
-  if (options.context) options.context = fitTracing(options.context);
   const fields = toApi(options);
   fields.name = name ?? taskType;
   fields.task_type = taskType;

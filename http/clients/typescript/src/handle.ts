@@ -17,7 +17,6 @@ let hasWarnedOfRepeat = false;
 
 const ROLLBACK_POLL_MS = 250;
 const LOG_PAGE = 10_000;
-const LEGACY_LOG_PAGE = 1000; // the maximum of nodes without `oldest`
 
 interface WaitOptions {
   timeout?: Duration;
@@ -81,7 +80,7 @@ export class TaskHandle<Result = unknown> {
 
   /**
    * Returns the value that the task or its successor has last stored with `ctx.publish`, and waits for the first. Options and
-   * errors are as for `result`. Throws `NotFoundError` if the task has completed without it, or has dropped it. Needs version 0.5.0.
+   * errors are as for `result`. Throws `NotFoundError` if the task has completed without it, or has dropped it.
    */
   async published<Value = unknown>(name: string, options: PublishedOptions<Value> = {}): Promise<Value> {
     return (await this.follow(name, options).next()).value as Value;
@@ -127,7 +126,7 @@ export class TaskHandle<Result = unknown> {
     return withinTimeout(`task ${this.id} has not published '${cursor.name}'`, options, wait, lastRead);
   }
 
-  /** Returns the values that the task has published so far, by name. Needs version 0.5.0. */
+  /** Returns the values that the task has published so far, by name. */
   async publishedValues(): Promise<Record<string, unknown>> {
     const { values } = await readValues(this.#connection, this.id);
     return Object.fromEntries(values.map(({ name, value }) => [name, fromJson(value, name)]));
@@ -147,7 +146,7 @@ export class TaskHandle<Result = unknown> {
    * this and then throws `RetryAfterError`, the attempt does not count against `maxAttempts`.
    */
   async holdLimit(duration: Duration, name?: string): Promise<void> {
-    await this.#connection.sendNew('POST', `${this.#path}/hold-limit`, { body: toApi({ for: duration, name }) });
+    await this.#connection.bodyOf('POST', `${this.#path}/hold-limit`, { body: toApi({ for: duration, name }) });
     const run = scopes.getStore()?.run;
     if (run?.ctx.id === this.id) run.holdsLimit = true;
   }
@@ -168,7 +167,7 @@ export class TaskHandle<Result = unknown> {
     const body = toJson(data, 'data');
     const id = options.messageId ?? (this.#connection.givesMessageIds ? newMessageId(this.id, name, body) : undefined);
     const path = this.#path + pathOf('signals', name);
-    const { existing = false } = await this.#connection.sendNew<{ existing?: boolean }>('POST', path, { body, query: { message_id: id } });
+    const { existing = false } = await this.#connection.bodyOf<{ existing?: boolean }>('POST', path, { body, query: { message_id: id } });
     if (existing && id === undefined && !hasWarnedOfRepeat) {
       hasWarnedOfRepeat = true;
       const fix = 'to send equal data twice, give each signal a messageId or set strict: true on the app';
@@ -181,7 +180,7 @@ export class TaskHandle<Result = unknown> {
   async *steps(): AsyncGenerator<Step, void> {
     type Page = { steps: { kind: string }[]; next: number | null };
     for (let after: number | null = 0; after !== null; ) {
-      const page: Page = await this.#connection.sendNew<Page>('GET', `${this.#path}/steps`, { query: { after } });
+      const page: Page = await this.#connection.bodyOf<Page>('GET', `${this.#path}/steps`, { query: { after } });
       yield* fromApi<Step[]>(page.steps.filter(({ kind }) => kind !== 'value' && kind !== 'rollback'));
       after = page.next;
     }
@@ -216,8 +215,7 @@ export class TaskHandle<Result = unknown> {
   async *logs(): AsyncGenerator<LogEntry, void> {
     type Page = { entries: LogEntry[]; next: number; more?: boolean };
     const read = (query: Fields) => this.#connection.call<Page>('GET', `${this.#path}/logs`, { query });
-    let page = await read({ limit: LEGACY_LOG_PAGE });
-    if (page.more) page = await read({ oldest: true, limit: LOG_PAGE });
+    let page = await read({ oldest: true, limit: LOG_PAGE });
     let unfinished: LogEntry | undefined;
     for (;;) {
       for (const entry of page.entries) {

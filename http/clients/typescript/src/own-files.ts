@@ -15,4 +15,3 @@ function locate(resolve: () => string): string {
 
 export const supervisorFile = (): string => locate(() => require.resolve('./supervisor.js'));
 export const childFile = (): string => locate(() => require.resolve('./child.js'));
-export const countsThreadFile = (): string => locate(() => require.resolve('./attempt-counts-thread.js'));

@@ -2,7 +2,7 @@
 
 import { setMaxListeners } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Attempt, type Begun, type Claimed, type Failure, keyOf, type Outcome, type SyncReply, titleOf } from './attempt';
+import { Attempt, type Begun, type Claimed, type Failure, keyOf, type Outcome, type SyncReply, TOO_OLD, titleOf } from './attempt';
 import { decodeKeepingPayloads } from './claimed-payloads';
 import type { StopReason } from './context';
 import type { DirectEnd, DirectTerms } from './direct';
@@ -24,10 +24,7 @@ const LEAVE_MS = 3000;
 const RETRY_MS = 250;
 const LEASE_MARGIN = 0.8; // the share of its lease after which an unconfirmed exclusive attempt is stopped
 const REQUEST_BYTES = 400_000; // a request is closed after this, to fit the default limit of nginx
-const TOO_OLD = 'the node is too old for this library: it has no POST /workers/sync; upgrade Overwatch';
-const OLD_TYPE_LIMIT = 64;
-const TOO_MANY_TYPES = 'upgrade the node to 0.5.0, or divide the types among workers with taskTypes (--task-type)';
-const NO_PREFETCH = 'running without prefetch: it needs a cluster with one partition and version 0.3.0 or later on every node';
+const NO_PREFETCH = 'running without prefetch: it needs a cluster with one partition';
 const UNRENEWED = 'it is exclusive, and no node has renewed its lease in time';
 /** By the reason of a node's stop. */
 const LOSSES: Partial<Record<StopReason, string>> = {
@@ -67,8 +64,7 @@ export interface SessionListener {
 interface Registration {
   id: string;
   lease: number;
-  sync?: boolean;
-  prefetch?: number;
+  prefetch: number;
   concurrency?: number;
 }
 
@@ -217,7 +213,7 @@ export class Session {
       await sleep(pauseMs);
       if (this.#leaving) return;
       try {
-        const { id, lease, prefetch = 0, concurrency } = await this.#requestRegistration();
+        const { id, lease, prefetch, concurrency } = await this.#requestRegistration();
         if (this.identity.prefetch && !prefetch) this.#warn(NO_PREFETCH);
         this.#prefetch = prefetch;
         this.#nodeHasConcurrency = Boolean(concurrency);
@@ -236,22 +232,16 @@ export class Session {
     this.#flushSoon();
   }
 
-  async #requestRegistration(identity = this.identity): Promise<Registration> {
+  async #requestRegistration(): Promise<Registration> {
     let body: Registration;
     try {
-      const options = { body: encode(identity), timeoutMs: REGISTER_MS };
+      const options = { body: encode(this.identity), timeoutMs: REGISTER_MS };
       ({ body } = await this.#transport.request<Registration>('POST', '/workers', options));
     } catch (error) {
-      if (!(error instanceof ApiError)) throw error;
-      if (Object.keys(identity.types).length > OLD_TYPE_LIMIT && error.errors.some(({ field }) => field === '/types')) {
-        throw new ApiError(`${error.message}; ${TOO_MANY_TYPES}`, error.code, error.errors);
-      }
-      if (!error.errors.some(({ message }) => message.startsWith('unknown field'))) throw error;
-      if (identity.concurrency) return this.#requestRegistration({ ...identity, concurrency: undefined }); // a node before 0.6.0
-      if (identity.prefetch) return this.#requestRegistration({ ...identity, prefetch: undefined }); // a node of 0.2.0
-      throw new ApiError(TOO_OLD, 'unsupported');
+      const isTooOld = error instanceof ApiError && error.errors.some(({ message }) => message.startsWith('unknown field'));
+      throw isTooOld ? new ApiError(TOO_OLD, 'unsupported') : error;
     }
-    if (body.sync) return body;
+    if (body.concurrency !== undefined) return body;
     await this.#unregister(body.id);
     throw new ApiError(TOO_OLD, 'unsupported');
   }

@@ -1,7 +1,7 @@
 // Reads the values that a task has stored with `ctx.publish`.
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type Connection, explainMissingRoute } from './connection';
+import type { Connection } from './connection';
 import { pathOf } from './fields';
 import type { TaskStatus } from './types';
 
@@ -20,7 +20,7 @@ export interface PublishedValues {
 const longPolls = new WeakMap<Connection, number>();
 
 export function readValues(connection: Connection, taskId: string): Promise<PublishedValues> {
-  return connection.sendNew('GET', `${pathOf('tasks', taskId)}/values`);
+  return connection.bodyOf('GET', `${pathOf('tasks', taskId)}/values`);
 }
 
 /** Selects the versions of a value that are newer than `after`. */
@@ -42,15 +42,13 @@ export async function awaitValue(connection: Connection, cursor: ValueCursor, si
   const path = valuePath(cursor);
   const count = (change: number): unknown => longPolls.set(connection, (longPolls.get(connection) ?? 0) + change);
   if (Number(longPolls.get(connection)) >= LONG_POLLS) {
-    const page = await connection.sendNew<PublishedValues>('GET', path);
+    const page = await connection.bodyOf<PublishedValues>('GET', path);
     if (!page.values.length) await sleep(POLL_MS);
     return page;
   }
   count(1);
   try {
     return (await connection.transport.request<PublishedValues>('GET', `${path}&wait=${WAIT_MS}ms`, { waitMs: WAIT_MS, signal })).body;
-  } catch (error) {
-    throw explainMissingRoute(error, 'GET', path);
   } finally {
     count(-1);
   }

@@ -31,7 +31,7 @@ export async function exportTask(handle: TaskHandle): Promise<ExportedTask> {
   const task = (await connection.send<ExportedTask['task']>('GET', path)).body;
   const steps: unknown[] = [];
   for (let after: StepPage['next'] = 0; typeof after === 'number'; ) {
-    const page: StepPage = await connection.sendNew<StepPage>('GET', `${path}/steps`, { query: { after, marks: true } });
+    const page: StepPage = await connection.bodyOf<StepPage>('GET', `${path}/steps`, { query: { after, marks: true } });
     steps.push(...page.steps);
     after = page.next;
   }
@@ -56,6 +56,6 @@ export async function replayTask(app: App, source: TaskHandle | ExportedTask): P
   const { id, name, task_type: taskType, subsystem, priority, tags, context, payload } = task;
   const fields = { id, name, taskType, subsystem, priority, tags, context, payload, parents: [] };
   const attempt = { key: id, attempt: 1, failedAttempts: 0, maxAttempts: 1, token: '', timeoutMs: 1_800_000, resumed: true, rollbackOf: undefined };
-  const run = new Run({ ...fields, ...attempt, stepsProtocol: 2, canSettle: true }, () => {}, store);
+  const run = new Run({ ...fields, ...attempt }, () => {}, store);
   return run.findDifferences(app, task.status === 'failed' ? 'failed' : 'open');
 }

@@ -1,7 +1,6 @@
 // The `ctx` of a handler. It has only public members, and middleware may replace any of them.
 
-import type { Assignment } from './attempt';
-import type { AttemptCounts } from './attempt-counts';
+import type { Assignment, AttemptCounts } from './attempt';
 import type { ChildOptions, Context, DurableSteps, FirstOptions, ItemOption, SignalOptions, StepOptions } from './context';
 import { type OptionNames, warnOfUnknownOptions } from './known-options';
 import type { StepCalls } from './step-calls';

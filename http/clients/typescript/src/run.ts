@@ -3,8 +3,7 @@
 import { AsyncResource } from 'node:async_hooks';
 import { format } from 'node:util';
 import type { App, Rollback } from './app';
-import type { Assignment, Report } from './attempt';
-import type { AttemptCounts } from './attempt-counts';
+import type { Assignment, AttemptCounts, Report } from './attempt';
 import { AttemptStoppedError, describe, type StopReason, SuspendedError } from './context';
 import { scopes } from './current';
 import { NonRetryableError } from './errors';
@@ -43,11 +42,9 @@ function captureConsole(): void {
 export interface RunHost {
   /** Delivers a stop that waits for the event loop. */
   poll(): void;
-  /** For a claim without counts. */
-  readCounts(taskId: string): AttemptCounts;
 }
 
-const NO_WORKER: RunHost = { poll() {}, readCounts: () => ({ failedAttempts: 0, maxAttempts: 1 }) };
+const NO_WORKER: RunHost = { poll() {} };
 
 export class Run implements StepHost, ContextHost {
   readonly ctx: RunContext;
@@ -89,9 +86,7 @@ export class Run implements StepHost, ContextHost {
   }
 
   get counts(): AttemptCounts {
-    const { assignment } = this.steps.records;
-    if (assignment.maxAttempts === undefined) Object.assign(assignment, this.worker.readCounts(assignment.id));
-    return assignment as AttemptCounts;
+    return this.steps.records.assignment;
   }
 
   get stopped(): boolean {

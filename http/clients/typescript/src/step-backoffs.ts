@@ -33,7 +33,7 @@ export class Backoffs {
       this.#covered.delete(call);
       this.#awaited.set(pause, endsAt);
       const duration = Math.max(Math.min(seconds, (endsAt - Date.now()) / 1000), 0.001);
-      await records.write(name, [encode({ kind: 'sleep', name, duration, keep_locks: records.assignment.canSettle || undefined })]);
+      await records.write(name, [encode({ kind: 'sleep', name, duration, keep_locks: true })]);
     };
     const usesOwnClock = () => this.#covered.has(call) || !records.get('sleep', name);
     const met = () => records.ended('sleep', name) !== undefined || (usesOwnClock() && Date.now() >= endsAt);

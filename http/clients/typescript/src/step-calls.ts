@@ -4,7 +4,6 @@
 import { inspect } from 'node:util';
 import type { Child, ChildOptions, FirstOptions, ItemOption, SignalOptions, StepInfo, StepOptions } from './context';
 import { scopes } from './current';
-import { NonRetryableError } from './errors';
 import { digest } from './ids';
 import { encode } from './json';
 import { Backoffs } from './step-backoffs';
@@ -96,7 +95,7 @@ export class StepCalls {
 
   defer(name: string, cleanup: (step: StepInfo) => unknown, options?: ItemOption): Promise<unknown> {
     return this.#call('run', name, options, true, async (call) => {
-      this.#requireSettling('ctx.defer');
+      this.records.rules.admit('ctx.defer');
       if (typeof cleanup !== 'function') throw new TypeError(`the defer '${call.name}' must be a function, such as () => close(session)`);
       this.#claimStep(call, true);
       if (this.dryRun) this.dryRun.onStep(call.name, { undoByKey: cleanup });
@@ -109,7 +108,7 @@ export class StepCalls {
   publish(name: string, value: unknown): Promise<void> {
     if (this.records.host.place && scopes.getStore()?.key) return this.#publishInStep(name, value);
     return this.#enter(name, true, () => {
-      this.#requireSettling('ctx.publish');
+      this.records.rules.admit('ctx.publish');
       checkName(name);
       return this.scheduler.interlude(this.dryRun ? Promise.resolve() : this.#values.publish(name, value));
     });
@@ -118,7 +117,7 @@ export class StepCalls {
   /** It needs no turn among the calls, so it also works after the handler has ended. */
   async #publishInStep(name: string, value: unknown): Promise<void> {
     try {
-      this.#requireSettling('ctx.publish');
+      this.records.rules.admit('ctx.publish');
       checkName(name);
       this.records.host.throwIfStopped();
       await this.#values.publishInStep(name, value);
@@ -133,7 +132,6 @@ export class StepCalls {
     return this.#call('now', name, options, true, async (call) => {
       const { records } = this;
       records.rules.admit('ctx.now');
-      this.#requireProtocol('now');
       const mark = derivedName('now:', call.name);
       call.stored = records.get('mark', mark) !== undefined;
       if (!call.stored && !this.dryRun) await records.write(call.name, [encode({ kind: 'mark', name: mark })]);
@@ -159,7 +157,6 @@ export class StepCalls {
 
   waitForFirst(name: string, options: FirstOptions = {}): Promise<unknown> {
     return this.#call('first', name, options, false, async (call) => {
-      this.#requireProtocol('waitForFirst');
       return this.waits.first(call, options, (child) => this.#refOf(child, `'${name}'`));
     });
   }
@@ -181,7 +178,7 @@ export class StepCalls {
 
   cancelChild(child: Child): Promise<unknown> {
     return this.#call('cancel', this.#refs.get(child)?.name ?? 'cancelChild', undefined, true, async (call) => {
-      this.#requireSettling('ctx.cancelChild');
+      this.records.rules.admit('ctx.cancelChild');
       // A dry run may have given the handler a placeholder.
       const cancelling = this.dryRun ? undefined : this.#children.cancel(this.#refOf(child, 'cancelChild'));
       call.stored = !cancelling;
@@ -216,7 +213,6 @@ export class StepCalls {
 
   version(name: string, latest = 1): number {
     this.#admit(name);
-    this.#requireProtocol('version');
     checkName(name);
     if (!Number.isSafeInteger(latest) || latest < 1) {
       throw new RangeError(`the latest version of '${name}' is ${inspect(latest)}; give an integer from 1`);
@@ -241,7 +237,6 @@ export class StepCalls {
 
   async continueAsNew(payload: object = {}): Promise<never> {
     this.#admit('continueAsNew');
-    this.#requireProtocol('continueAsNew');
     const json = toJson(payload, 'payload');
     if (!isPlain(json)) throw new TypeError(`the payload of continueAsNew is ${inspect(payload)}; give an object`);
     this.listener.onContinue(encode(json));
@@ -255,7 +250,7 @@ export class StepCalls {
   }
 
   #undoesChild(options: ChildOptions | undefined): boolean {
-    if (options?.undoWithParent) this.#requireSettling('undoWithParent');
+    if (options?.undoWithParent) this.records.rules.admit('undoWithParent');
     return Boolean(options?.undoWithParent);
   }
 
@@ -303,22 +298,7 @@ export class StepCalls {
       if (error instanceof ReplayError) this.listener.onMismatch(error);
       throw error;
     }
-    if (this.records.assignment.resumed === undefined) {
-      throw new NonRetryableError(`step '${given}' needs durable steps, and the cluster is too old; upgrade Overwatch`);
-    }
-    if (this.records.rules.needsExtendedProtocol && !this.records.assignment.resumed) this.#requireProtocol('step in a strict task');
     for (const write of this.listener.onCall?.() ?? []) this.scheduler.journal.add(write);
-  }
-
-  #requireProtocol(method: string): void {
-    if (this.records.extended) return;
-    throw new NonRetryableError(`ctx.${method} needs version 0.3.0 on every node of the cluster; upgrade Overwatch`);
-  }
-
-  #requireSettling(feature: string): void {
-    const { rules, assignment } = this.records;
-    rules.admit(feature);
-    if (!assignment.canSettle) throw new ReplayError(`${feature} needs Overwatch 0.5.0 on all nodes; upgrade them, then retry the task`);
   }
 
   #call(kind: string, given: string, options: ItemOption | undefined, plain: boolean, body: Body): Promise<unknown> {

@@ -168,14 +168,14 @@ export class Children {
   /** Submits those that are not stored. With `group`, the attempt waits for them. */
   async write(children: readonly ChildRef[], group?: string): Promise<void> {
     const { records } = this;
-    const { store, extended } = records;
+    const { store } = records;
     if (group !== undefined && !this.#groups.has(group)) this.#groups.set(group, this.#groups.size + 1);
-    const waits = `"wait":${group !== undefined}${extended && group ? `,"group":${this.#groups.get(group)}` : ''}`;
+    const waits = `"wait":${group !== undefined}${group ? `,"group":${this.#groups.get(group)}` : ''}`;
     const writes = children.map(({ name, spec, args, varying, base, undoWithParent }) => {
       const start = `{"kind":"child","name":${encode(name)},${waits}`;
       if (records.get('child', name)) return `${start}}`;
       const task = store.encodeTask({ ...spec, subsystem: spec.subsystem ?? records.assignment.subsystem });
-      return `${start},"task":${task}${undoWithParent ? ',"undo":"child"' : ''}${extended ? `,"note":${encode({ args, varying, base })}` : ''}}`;
+      return `${start},"task":${task}${undoWithParent ? ',"undo":"child"' : ''},"note":${encode({ args, varying, base })}}`;
     });
     let done = 0;
     for (const batch of batches(writes)) {

@@ -166,7 +166,7 @@ export async function rollBack(records: StepRecords, handler: () => unknown, att
         continue;
       }
       skipped.push(name);
-      if (records.assignment.canHold) op = 'skip';
+      op = 'skip';
     }
     await records.write(name, [encode({ kind: 'undo', name, op })]);
   }

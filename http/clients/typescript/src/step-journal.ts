@@ -33,7 +33,6 @@ export interface Entry {
 
 /** The part of `StepRecords` that the journal needs. */
 interface JournalRecords {
-  readonly extended: boolean;
   readonly writingPreamble: boolean;
   get(kind: 'mark', name: string): StoredStep | undefined;
   write(name: string, writes: readonly string[]): Promise<void>;
@@ -134,7 +133,6 @@ export class Journal {
   }
 
   save(entry: Entry, urgent: boolean): void {
-    if (!this.records.extended) return;
     this.entries.set(entry.label, entry);
     this.#changed.add(entry);
     this.urgent ||= urgent;

@@ -22,6 +22,6 @@ export class StepMode {
     if (records.loaded && records.get('mark', STRICT_MARK)) return new StrictRules();
     if (!this.wantsStrict) return new LenientRules(records);
     const isNew = records.loaded && !records.all().some((x) => isCall(x) || (x.kind === 'mark' && !x.supplied));
-    return isNew && records.extended ? new StrictRules() : new TransitionalRules(records);
+    return isNew ? new StrictRules() : new TransitionalRules(records);
   }
 }

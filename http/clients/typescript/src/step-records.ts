@@ -85,8 +85,6 @@ export function derivedName(name: string, suffix: string): string {
 }
 
 export class StepRecords {
-  /** Whether the node has protocol 2: notes, marks, begun steps and queues of signals. */
-  readonly extended: boolean;
   /** The prefix of the idempotency keys, except in a retry; see `scopeOf`. */
   scope: string;
   loaded: boolean;
@@ -115,7 +113,6 @@ export class StepRecords {
     readonly store: StepStore,
     private readonly mode: { rulesOf(records: StepRecords): Rules },
   ) {
-    this.extended = assignment.stepsProtocol >= 2;
     this.scope = assignment.id;
     this.loaded = !assignment.resumed && !assignment.rollbackOf;
   }

@@ -57,8 +57,6 @@ export interface Rules {
   readonly mark?: string;
   /** Whether the handler's code gets the behaviour of version 0.2.0. */
   readonly isLike02: boolean;
-  /** Whether a first attempt refuses its calls if the node has only protocol 1. */
-  readonly needsExtendedProtocol: boolean;
   /** Whether a replay may make the stored calls in another order. */
   readonly allowsReordering: boolean;
   /** Whether one signal may go to several waits. */

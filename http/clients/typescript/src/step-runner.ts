@@ -107,7 +107,7 @@ export class StepRunner {
     this.#name = name;
     const reverts = undo ?? undoByKey;
     this.#undo = reverts && (reverts.name.slice(0, NAME_BYTES / 4) || 'undo');
-    this.#announced = reverts !== undefined && records.extended && (undoByKey !== undefined || !records.rules.isLike02);
+    this.#announced = reverts !== undefined && (undoByKey !== undefined || !records.rules.isLike02);
     this.#note = call.base === undefined ? undefined : { base: call.base };
     this.#timeoutMs = timeout === undefined ? undefined : milliseconds('timeout', timeout);
     this.#delayMs = retry === undefined && maxAttempts === undefined ? () => undefined : backoff(name, options);
@@ -277,11 +277,11 @@ export class StepRunner {
 
   /** Throws if the attempt was stopped: the error may come from that, so the handler must not take it as final. */
   async #storeFailure({ error }: Failure, note: Note, startedAt: number, inDoubt: boolean): Promise<void> {
-    const { host, extended } = this.records;
+    const { host } = this.records;
     const doubt = this.#announced && { in_doubt: inDoubt, undo: this.#undo };
     const text = shorten(stepErrorText(error, this.options.errors)) || 'no message';
-    const refused = this.records.assignment.canKeepKeys && !inDoubt ? true : undefined;
-    const members = encode({ error: text, refused, ...doubt, ...(extended && { note }) }).slice(1, -1);
+    const refused = inDoubt ? undefined : true;
+    const members = encode({ error: text, refused, ...doubt, note }).slice(1, -1);
     try {
       if (!host.stopped || doubt) await this.#put(members, startedAt);
     } catch (refusal) {
@@ -299,7 +299,7 @@ export class StepRunner {
 
   #pauseFor(tries: number, delayMs: number): Note['pause'] {
     const { records } = this;
-    if (!records.extended || (delayMs <= SHORT_PAUSE_MS && !records.store.skipsTime)) return undefined;
+    if (delayMs <= SHORT_PAUSE_MS && !records.store.skipsTime) return undefined;
     let name = derivedName(this.#name, ` (retry ${tries})`);
     for (let round = 2; records.get('sleep', name); round++) name = derivedName(this.#name, ` (retry ${tries})#${round}`);
     return { name, seconds: Math.round(delayMs) / 1000, endsAt: Date.now() + Math.round(delayMs) };

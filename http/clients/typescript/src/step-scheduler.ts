@@ -365,10 +365,7 @@ export class Scheduler implements Replay {
       if (isPassed && !(causes.has(delivered) && this.records.rules.repeatsRethrown(entry.label))) continue;
       reopened.add(entry.label);
       this.journal.postpone(Object.assign(entry, { retried: true, detail: undefined }));
-      for (const { kind, name, error } of failed) {
-        if (this.records.extended) this.journal.add({ kind, name, op: 'update', final: false });
-        else if (kind === 'run') this.journal.add({ kind, name, error }); // without `final`, the newest failure is open
-      }
+      for (const { kind, name } of failed) this.journal.add({ kind, name, op: 'update', final: false });
     }
     for (const entry of reopened.size ? this.journal.entries.values() : []) {
       if (!reopened.has(entry.after)) continue;
@@ -592,7 +589,7 @@ export class Scheduler implements Replay {
       journal.save(Object.assign(entry, { order: journal.nextOrder(), detail }), urgent);
     }
     journal.last = Math.max(journal.last, entry.order ?? 0);
-    for (const { kind, name, final } of this.records.extended ? failed : []) {
+    for (const { kind, name, final } of failed) {
       if (!final) journal.add({ kind, name, op: 'update', final: true });
     }
   }

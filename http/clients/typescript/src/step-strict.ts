@@ -13,7 +13,6 @@ export const STRICT_MARK = 'strict';
 export class StrictRules implements Rules {
   readonly mark = STRICT_MARK;
   readonly isLike02 = false;
-  readonly needsExtendedProtocol = true;
   readonly allowsReordering = true;
   readonly sharesSignals = false;
   readonly holdsOnRefusal = true;

@@ -172,7 +172,7 @@ export class Waits implements SignalWaits {
    */
   releaseSignals(end: 'returned' | 'failed' | 'suspended'): string[] {
     const { records } = this;
-    if (!this.#mayHoldSignal.size || !records.assignment.canSettle) return [];
+    if (!this.#mayHoldSignal.size) return [];
     const isUnheard = (call: Call) => end === 'returned' || (end === 'failed' && call.setAsideAt !== undefined);
     const unheard = new Set([...this.#announced].filter(isUnheard).flatMap((call) => this.#undelivered.get(call) ?? []).map(labelOf));
     const writes: string[] = [];
@@ -238,7 +238,7 @@ export class Waits implements SignalWaits {
   #waitWrite(call: Call, name: string, signal: string): WaitWrite {
     const { records } = this;
     this.#mayHoldSignal.add(name);
-    const position = records.extended ? (records.get('wait', name)?.position ?? this.#nextPosition(signal)) : undefined;
+    const position = records.get('wait', name)?.position ?? this.#nextPosition(signal);
     return { kind: 'wait', name, signal, position, note: noteOf(call) };
   }
 
@@ -320,7 +320,7 @@ export class Waits implements SignalWaits {
     setAside.sort((a, b) => Number(a.setAsideAt) - Number(b.setAsideAt));
     for (const loser of setAside.slice(0, -MAX_SET_ASIDE)) {
       for (const { kind, name } of this.#undelivered.get(loser) ?? []) {
-        if (this.records.extended) writes.unshift(encode({ kind, name, op: 'abandon' }));
+        writes.unshift(encode({ kind, name, op: 'abandon' }));
       }
       this.#undelivered.delete(loser);
     }

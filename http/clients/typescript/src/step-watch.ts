@@ -31,7 +31,6 @@ function report(): void {
 
 /** Call it when a try begins, and its result when the try has ended. */
 export function watchStep(records: StepRecords, name: string): () => void {
-  if (!records.assignment.canKeepKeys) return () => {};
   const entry = { records, name, startedAt: performance.now() };
   running.add(entry);
   timer ??= startTimer();

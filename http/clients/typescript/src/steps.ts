@@ -100,7 +100,7 @@ export class Steps implements CallListener {
   async runHandler(handler: () => unknown): Promise<unknown> {
     if (this.suspended) throw new SuspendedError();
     const { records } = this;
-    if (!records.loaded && records.extended) await this.#preload();
+    if (!records.loaded) await this.#preload();
     this.#ended = false;
     this.refusal = undefined;
     this.#failure = undefined;
@@ -161,7 +161,7 @@ export class Steps implements CallListener {
       return all;
     };
     if (stored) return withDefaults(parsed, stillMissing(given, stored));
-    if (this.records.extended) this.#defaults = findDefaults(given, parsed);
+    this.#defaults = findDefaults(given, parsed);
     return parsed;
   }
 
@@ -172,15 +172,14 @@ export class Steps implements CallListener {
 
   /**
    * Asks the node to hold the task if the error that ends this attempt is a mistake in the code. Returns whether the
-   * `rollback` hook waits for the end of the task, which an older node cannot arrange.
+   * `rollback` hook waits for the end of the task.
    */
   async holdIfMistaken(error: unknown): Promise<boolean> {
     const { records, host } = this;
-    const { canHold, canSettle = false, onExhausted } = records.assignment;
-    const isMistake = (this.refusal && this.isWorthHolding) || (onExhausted === 'hold' && stemsFromRefusedCall(error));
+    const isMistake = (this.refusal && this.isWorthHolding) || (records.assignment.onExhausted === 'hold' && stemsFromRefusedCall(error));
     if (host.stopped || !isMistake) return false;
-    if (canHold) await records.writeLast('hold', [...this.#hookWrites(), { kind: 'hold', name: 'hold' }].map(encode));
-    return canSettle;
+    await records.writeLast('hold', [...this.#hookWrites(), { kind: 'hold', name: 'hold' }].map(encode));
+    return true;
   }
 
   /** Runs the defers of a handler that has returned. It never fails the task: the node gives the rest to a rollback task. */
@@ -232,7 +231,7 @@ export class Steps implements CallListener {
   /** The node has to know of the hook before the task can end without an attempt. */
   #hookWrites(): object[] {
     const { records } = this;
-    return this.hasHook && records.assignment.canSettle && !records.get(HOOK.kind, HOOK.name) ? [{ ...HOOK, op: 'begin' }] : [];
+    return this.hasHook && !records.get(HOOK.kind, HOOK.name) ? [{ ...HOOK, op: 'begin' }] : [];
   }
 
   /** Replays the handler to find the undos, and runs them. */
@@ -248,7 +247,7 @@ export class Steps implements CallListener {
 
   /** Shows the outcome of the task's `rollback` callback in its `rollback` field. */
   async reportRollback(failure?: { error: unknown }): Promise<void> {
-    if (this.records.extended) await this.records.writeAlone(hookReport(failure));
+    await this.records.writeAlone(hookReport(failure));
   }
 
   onBlocked(): void {
@@ -256,7 +255,7 @@ export class Steps implements CallListener {
     setImmediate(() => {
       if (!scheduler?.blocked || scheduler.closed) return;
       void scheduler.close();
-      this.#waiting = this.records.extended && this.records.size >= this.continuesFrom && scheduler.canContinue;
+      this.#waiting = this.records.size >= this.continuesFrom && scheduler.canContinue;
       this.#ending?.reject(this.host.stopped ? this.host.signal.reason : new SuspendedError());
     });
   }
@@ -328,7 +327,6 @@ export class Steps implements CallListener {
     if (unreached.length > SHOWN_NAMES) names.push(`and ${unreached.length - SHOWN_NAMES} more`);
     const risk = 'if a name or item has changed, that effect was repeated';
     host.log(`the handler ended without reaching the stored steps ${names.join(', ')}; ${risk}`, 'warning');
-    if (!records.assignment.canHold) return;
     await records.write('', unreached.map(({ kind, name }) => encode({ kind, name, op: 'unreached' })));
   }
 
@@ -363,7 +361,7 @@ export class Steps implements CallListener {
     if (scheduler.isBehind) scheduler.journal.values.clear(); // they are older than the stored ones
     // If these writes are lost, the next attempt runs the step again, or replays its failure and reopens it then.
     // The node takes a signal as delivered only after a write.
-    const hasNews = waits.hasReceived && scheduler.journal.isUnsaved && records.assignment.canSettle;
+    const hasNews = waits.hasReceived && scheduler.journal.isUnsaved;
     if (!host.stopped) await (hasNews ? records.write('', []) : scheduler.journal.barrier(''))?.catch(() => {});
     const released = scheduler.isBehind || error instanceof ReplayError ? [] : waits.releaseSignals('failed');
     if (released.length) await records.writeAlone(String(released));

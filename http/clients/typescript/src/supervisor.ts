@@ -105,16 +105,15 @@ class Supervisor implements SessionListener {
     this.#post({ kind: 'packed', assignments: packAssignments(assignments), terms: this.#session.directTerms });
   }
 
-  /** A node before 0.7.0 would count a released attempt under its task's rate, so there the attempt keeps waiting. */
   #runInChild(attempt: Attempt): void {
-    const { key, taskType, timeoutMs, canKeepKeys: isNewNode } = attempt.assignment;
+    const { key, taskType, timeoutMs } = attempt.assignment;
     const release = () => {
       if (attempt.stopReason || !this.#processes.takeBack(key)) return;
       this.onWarning(`a child process is still importing the app, so a task of type '${taskType}' returns to the queue`);
       attempt.handBackUnstarted();
       this.#end(key, NOT_STARTED);
     };
-    if (this.#processes.run(attempt.assignment) && isNewNode) setTimeout(release, Math.min(timeoutMs * CHILD_WAIT_SHARE, MOST_START_MS));
+    if (this.#processes.run(attempt.assignment)) setTimeout(release, Math.min(timeoutMs * CHILD_WAIT_SHARE, MOST_START_MS));
   }
 
   onStop({ assignment: { key, id, taskType } }: Attempt, reason: StopReason): void {

@@ -1,8 +1,8 @@
 // Waits for many tasks over a few connections. The first callers get a long poll each, which takes one round trip. The
-// others form groups, each with one request to `POST /tasks/wait`. If the node lacks that route, a group polls.
+// others form groups, each with one request to `POST /tasks/wait`. If the node refuses that, a group polls.
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { ApiError, InvalidRequestError } from './errors';
+import { ApiError } from './errors';
 import { fromApi, pathOf } from './fields';
 import { encode } from './json';
 import { Semaphore } from './sync';
@@ -10,7 +10,6 @@ import type { RequestOptions, Transport } from './transport';
 import type { TaskInfo } from './types';
 
 const LONG_POLLS = 8;
-const LONG_POLLS_WITHOUT_ROUTE = 64;
 const READS = 16;
 const WAIT_MS = 5000;
 const GROUP_IDS = 10_000; // the limit of the route
@@ -20,7 +19,6 @@ const GATHER_MS = 2;
 const IDS_PER_MS = 100; // a group pauses in proportion to its size before it sends its ids again
 const FIRST_PAUSE_MS = 10;
 const LAST_PAUSE_MS = 250;
-const ROUTE_CHECK_MS = 60_000;
 const LAST_READ_MS = 1000;
 
 interface Waiter {
@@ -45,13 +43,12 @@ export class TaskWaits {
   /** The group that takes new ids. It has no request yet. */
   #gathering: Group | undefined;
   #longPolls = 0;
-  #routeMissingUntil = 0;
 
   constructor(private readonly transport: Transport) {}
 
   /** Returns the task when it is settled. Rejects with the signal's reason after an abort. */
   async settled(id: string, signal: AbortSignal): Promise<TaskInfo> {
-    while (this.#longPolls < (this.#hasRoute ? LONG_POLLS : LONG_POLLS_WITHOUT_ROUTE)) {
+    while (this.#longPolls < LONG_POLLS) {
       this.#longPolls++;
       const task = await this.#read(id, { waitMs: WAIT_MS, signal }).finally(() => this.#longPolls--);
       if (isSettled(task)) return task;
@@ -63,10 +60,6 @@ export class TaskWaits {
   lastRead(id: string): Promise<TaskInfo | undefined> {
     const signal = AbortSignal.timeout(LAST_READ_MS);
     return this.#lastReads.run(() => this.#read(id, { signal, retry: false }), signal).catch(() => undefined);
-  }
-
-  get #hasRoute(): boolean {
-    return performance.now() >= this.#routeMissingUntil;
   }
 
   async #read(id: string, options: RequestOptions): Promise<TaskInfo> {
@@ -136,7 +129,7 @@ export class TaskWaits {
     const { signal } = group.stop;
     try {
       for (let pauseMs = FIRST_PAUSE_MS; !signal.aborted; ) {
-        const listed = this.#hasRoute ? await this.#ask(group) : undefined;
+        const listed = await this.#ask(group);
         const startedAt = performance.now();
         const unsettled = await this.#readAll(listed ?? [...group.waiters.keys()], signal);
         // Polling takes at most half of the time.
@@ -159,7 +152,6 @@ export class TaskWaits {
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
       // An invalid id concerns only its own caller, who gets the error from the read.
-      if (!(error instanceof InvalidRequestError)) this.#routeMissingUntil = performance.now() + ROUTE_CHECK_MS;
       return undefined;
     }
   }

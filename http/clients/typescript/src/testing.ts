@@ -106,7 +106,7 @@ async function runToJson(app: App, spec: TaskSpec, options: RunOptions): Promise
   };
   for (let generation = 0; ; generation++) {
     const store = new MemorySteps(surroundings);
-    const claim = { key: id, token: `1.${attempt}`, timeoutMs: 1_800_000, resumed: true, stepsProtocol: 2, canSettle: true, onExhausted: spec.onExhausted };
+    const claim = { key: id, token: `1.${attempt}`, timeoutMs: 1_800_000, resumed: true, onExhausted: spec.onExhausted };
     const assignment = { ...fields, ...claim, ...counts, payload: structuredClone(surroundings.payload) };
     const run = new Run({ ...assignment, rollbackOf: undefined }, report, store);
     const unlink = forwardAbort(signal, { abort: () => run.stop('cancelled') });

@@ -1,4 +1,4 @@
-// The claims of a worker whose concurrency the node cannot enforce. That is a node before 0.6.0, or one that does not know
+// The claims of a worker whose concurrency the node cannot enforce. That is a node that does not know
 // all attempts that hold the worker's slots, as after a failover.
 //
 // A claim has a limit for each type, but none for their sum. The busy types therefore take turns for the free slots, and

@@ -67,7 +67,7 @@ export interface TaskOptions {
   onConflict?: 'keep' | 'replace' | 'cancel';
   /**
    * Sends a signal to the task that holds `uniqueKey`, or submits the task with it, in one atomic request. The signals that
-   * this task leaves untaken start a successor. `messageId` defaults to the id of the submit. Needs version 0.5.0.
+   * this task leaves untaken start a successor. `messageId` defaults to the id of the submit.
    */
   withSignal?: { name: string; data?: unknown; messageId?: string };
   /** How long replacements can postpone the start in total. */
@@ -85,9 +85,9 @@ export interface TaskOptions {
   resources?: { cpu?: number; memoryMb?: number; io?: number; exclusive?: readonly string[] };
   /** At most `limit` tasks with this key run at once in the cluster. */
   concurrency?: Limits<{ key: string; limit?: number }>;
-  /** Keeps its exclusive names, and its concurrency keys with the limit 1, through every wait. Needs version 0.5.0. */
+  /** Keeps its exclusive names, and its concurrency keys with the limit 1, through every wait. */
   keepLocks?: boolean;
-  /** Stays in front at its locks, however long another task holds one of them. Needs version 0.7.0. */
+  /** Stays in front at its locks, however long another task holds one of them. */
   keepOrder?: boolean;
   /** At most `limit` tasks with this key start in any `per`. */
   rate?: Limits<{ key: string; limit?: number; per?: Duration }>;
@@ -163,7 +163,7 @@ export interface TaskInfo<Result = unknown> extends TaskSummary {
   runningSteps?: { name: string; since: string }[];
   /** Of a cancelled entity: whether it had state, and how many signals were unread. */
   discards?: { state: boolean; signals: number };
-  /** Up to 10 of each kind, once the task has ended. Nodes before version 0.5.0 lack this field and the next three. */
+  /** Up to 10 of each kind, once the task has ended. */
   unsettled?: Unsettled[];
   /** Whether the cluster is still working on `unsettled`. */
   settling?: boolean;
@@ -279,7 +279,7 @@ export interface RetryReport {
   done: number;
   skipped: number;
   failed: number;
-  /** The tasks that were left out because a newer one has their unique key. Older nodes do not report it. */
+  /** The tasks that were left out because a newer one has their unique key. */
   superseded?: number;
   /** Why tasks could not be retried. */
   failures: { id: string; error: { code: string; message: string } }[];

@@ -25,7 +25,6 @@ _NAMES_NONE = re.compile(r"\bNone(Type)?\b")
 class LenientRules(Rules):
     """With `wants_strict`, a task that began before its handler became strict finds its numbered steps."""
 
-    needs_journal = False
     allows_reordering = False
     shares_signals = True
     holds_on_refusal = False
@@ -137,7 +136,7 @@ class LenientRules(Rules):
         key = "mark", derived_name("ambiguous ", wait)
         if key in self._records:
             return True
-        if is_first_reading and self._history.has_journal and not is_dry:
+        if is_first_reading and not is_dry:
             self._history.defer({"kind": "mark", "name": key[1], "result": 1})
         return is_first_reading
 

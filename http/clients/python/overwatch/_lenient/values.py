@@ -48,6 +48,5 @@ class ValueStyle:
         self._settle(style)
 
     def _settle(self, style: str) -> None:
-        if self._history.has_journal:
-            self._owed_marks.append({"kind": "mark", "name": VALUES_MARK[1], "result": style})
+        self._owed_marks.append({"kind": "mark", "name": VALUES_MARK[1], "result": style})
         self._style = style

@@ -13,7 +13,6 @@ import { isRefusal, maySkipUndo } from './refusals';
 import { reportLostReads, StoredErrors } from './stored-errors';
 
 export class LenientRules implements Rules {
-  readonly needsExtendedProtocol: boolean = false;
   readonly allowsReordering = false;
   readonly sharesSignals = true;
   readonly holdsOnRefusal = false;
@@ -112,7 +111,6 @@ export class LenientRules implements Rules {
 
 /** For a task that began before its handler became strict. It ignores items, and so finds its numbered steps. */
 export class TransitionalRules extends LenientRules {
-  override readonly needsExtendedProtocol = true;
   override readonly reportsUnreached = true;
 
   override admit(): void {}

@@ -34,7 +34,7 @@ export class StoredErrors {
     const storing = { listed, exact: false };
     const details = errorDetails(error, storing);
     const note = withoutLists(details);
-    if (!journal || !this.records.extended || isComplete(details)) return note;
+    if (!journal || isComplete(details)) return note;
     const { lost, partial } = details;
     if (Buffer.byteLength(encode(details)) <= NOTE_BYTES) note.omitted = { lost, partial };
     this.#marks ??= new Set(this.records.all().flatMap(({ kind, name }) => (kind === 'mark' && name.startsWith(MARK_PREFIX) ? name : [])));
