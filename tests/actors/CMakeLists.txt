@@ -137,6 +137,7 @@ overwatch_test(actors
     state/reference_model.cpp
     state/reference_model_control.cpp
     state/reference_model_test.cpp
+    state/released_formats_test.cpp
     state/remote_dependencies_test.cpp
     state/retry_test.cpp
     state/rollback_state_test.cpp

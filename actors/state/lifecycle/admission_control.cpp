@@ -1,5 +1,6 @@
 #include "actors/state/lifecycle/admission_control.hpp"
 
+#include "actors/state/older/former_positions.hpp"
 #include "actors/state/values/constraint_class.hpp"
 #include "actors/state/values/gate_arrival.hpp"
 #include "actors/state/values/keys.hpp"
@@ -25,9 +26,6 @@ uint64_t with_contested_bit(uint64_t order, uint32_t format) {
 }
 
 bool has_limit(const task_entry& x) { return has_ordered_name(*x.spec); }
-
-// Such a number is from before `arrival_format`, and precedes every arrival.
-bool has_older_number(const task_state& x) { return x.order != 0 && arrival_in_order(x.order) < first_arrival; }
 
 bool has_gate_and_older_number(const task_spec& spec, const task_state& state) {
   return !spec.required_gates.empty() && has_older_number(state);

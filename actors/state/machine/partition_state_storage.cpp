@@ -1,10 +1,13 @@
 #include "actors/seams/invariant.hpp"
 #include "actors/state/values/keys.hpp"
 #include "actors/state/machine/partition_state.hpp"
+#include "actors/state/older/former_positions.hpp"
 #include "actors/state/values/task_codec.hpp"
 #include "actors/state/values/tenant_setting.hpp"
 #include "messages/codec.hpp"
 #include "messages/fnv1a.hpp"
+
+#include <algorithm>
 
 /// Loads and writes the state of a partition.
 namespace overwatch {
@@ -83,18 +86,17 @@ uint64_t partition_state::digest() const {
   fnv1a hash{fnv1a::truncated_basis};
   auto first = keys::prefix(context_.partition, '\0');
   auto last = keys::prefix(context_.partition, '\x7F');
+  const auto former = former_position_prefixes(context_.partition);
   for (auto i = context_.base.scan(key_space::state, first, last); i->valid(); i->next()) {
     auto kind = i->key()[2];
     // A spec and a payload come with their state: whether they have keys of their own depends on when it was flushed.
-    // Likewise when a flow without tasks is forgotten. What an older program does not write follows from the specs: the
-    // keys of tasks whose ids say no time, their outlines, the failure and ready indexes, how many are parked, and the
-    // subsystem beside a ready task.
+    // What an older program does not write follows from the specs: the keys of tasks whose ids say no time, their
+    // outlines, the failure and ready indexes, and how many are parked.
     if (kind == 's' || kind == 'P' || kind == 'k' || kind == 'O' || kind == 'B' || kind == 'E' || kind == 'F' ||
-        kind == 'R' || kind == 'K' || (kind == 'n' && admission_.flows().is_idle(i->key(), i->value())))
+        kind == 'R' || kind == 'K' ||
+        std::any_of(former.begin(), former.end(), [&](const auto& x) { return i->key().rfind(x, 0) == 0; }))
       continue;
     hash.add(i->key());
-    if (kind == 'q' || kind == 'Q')
-      continue;
     if (kind != 't') {
       hash.add(i->value());
       continue;
@@ -103,6 +105,7 @@ uint64_t partition_state::digest() const {
     task_state state;
     invariant(read_task(context_.base, context_.partition, keys::id_of(i->key()), spec, state, nullptr),
               "a task that has a state has a spec");
+    forget_former_position(spec, state);
     hash.add(encode_task(state, spec, read_payload(context_.base, context_.partition, spec.id)));
   }
   return hash.value();

@@ -47,11 +47,25 @@ inline put_command key(const std::string& name, std::optional<std::string> value
   return {document_kind::key, name, std::move(value), expected};
 }
 
-/// The state of a partition over a store in memory, driven command by command.
+struct in_format {
+  uint32_t value = first_format;
+};
+
+/// The state of a partition over a store in memory, driven command by command. Its store begins with the format's
+/// setting, so the first entry has the index 1.
 class played_partition {
 public:
   explicit played_partition(partition_id partition = 0, uint32_t partitions = 1)
+    : played_partition{in_format{}, partition, partitions} {}
+
+  explicit played_partition(in_format format, partition_id partition = 0, uint32_t partitions = 1)
     : partition_{partition}, partitions_{partitions} {
+    if (format.value != first_format) {
+      write_batch batch;
+      batch.put(key_space::state, keys::setting(partition, format_setting), std::to_string(format.value));
+      db.write(batch, false);
+      db.checkpoint();
+    }
     start_again();
   }
 
