@@ -2,6 +2,7 @@
 
 import asyncio
 import contextlib
+import functools
 import itertools
 import socket
 import subprocess
@@ -9,11 +10,14 @@ import sys
 import threading
 import time
 from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field
 from typing import Any
 from unittest import mock
 
 from support import BINARY, WAIT, LocalNode, NodeTestCase, environment, eventually, fail, overwatch
+
+from overwatch import _host_names
 
 TIMEOUT = 12  # for the tests that wait for a third of it
 SUBMIT = b"POST /api/overwatch/tasks/batch"
@@ -195,6 +199,31 @@ class SilenceTest(LinkTestCase):
             overwatch.Client(self.link.url, timeout=1).request("POST", "/tasks", {})
         self.assertLessEqual(len(self.link.carriers(b"POST")), 1)
 
+    def test_only_a_call_whose_late_copy_is_harmless_moves(self) -> None:
+        task_id = self.client.submit("noop", scheduled_at="+1h").id
+        calls: dict[str, Callable[[overwatch.Client], object]] = {
+            "gate": lambda client: client.set_gate("database", open=False),
+            "key": lambda client: client.request("PUT", "/keys/mode", {"value": "old"}),
+            "pause": lambda client: client.pause_task_type("paused"),
+            "cancel": lambda client: client.handle(task_id).cancel(),
+            "signal": lambda client: client.handle(task_id).signal("go", message_id="1"),
+            "workflow": lambda client: client.submit_workflow("flow", {"only": overwatch.TaskSpec("noop")}),
+        }
+
+        def moves(name: str) -> bool:
+            with Link(self.node.url) as link, contextlib.suppress(overwatch.UnavailableError):
+                link.silent_flows = 1000
+                calls[name](overwatch.Client(link.url, timeout=TIMEOUT / 2))
+            return len(link.carriers(b" HTTP/1.1")) > 1
+
+        with ThreadPoolExecutor(len(calls)) as pool:
+            self.assertEqual(list(itertools.compress(calls, pool.map(moves, calls))), ["signal", "workflow"])
+
+    def test_interim_responses_are_skipped(self) -> None:
+        interim = b"HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 103 Early Hints\r\nLink: </a>\r\n\r\n"
+        self.link.down = lambda data, sink: sink.sendall(interim * data.startswith(b"HTTP/") + data)
+        self.assertEqual(self.used_client(TIMEOUT).submit("noop", name="second").info()["name"], "second")
+
     def test_a_large_request_is_not_repeated_while_a_proxy_holds_it(self) -> None:
         def forward_late(data: bytes, sink: socket.socket) -> None:
             if SUBMIT in data:
@@ -260,11 +289,24 @@ class HostNameTest(LinkTestCase):
         self.answer = lambda: fail(TEMPORARY)
         self.connect()
 
-    def test_no_such_name_fails_although_an_address_has_worked(self) -> None:
+    def test_no_such_name_is_bridged_for_ten_minutes_and_other_failures_for_longer(self) -> None:
+        self.enter(mock.patch.object(_host_names, "time", mock.Mock(monotonic=lambda: time.monotonic() + self.skipped)))
         self.connect()
+        for seconds, error in ((3600, NO_SUCH_NAME), (500, NO_SUCH_NAME), (3600, TEMPORARY)):
+            self.skipped += seconds
+            self.answer = functools.partial(fail, error)
+            self.connect(TIMEOUT)
         self.answer = lambda: fail(NO_SUCH_NAME)
         with self.assertRaisesRegex(overwatch.UnavailableError, "not known"):
-            self.connect(timeout=3)
+            eventually(lambda: self.connect(timeout=3))
+
+    def test_the_end_of_an_outage_is_noticed_without_a_new_connection(self) -> None:
+        self.enter(mock.patch.object(_host_names, "_NO_SUCH_NAME_SECONDS", 0.2))
+        self.connect()
+        self.answer = lambda: ["127.0.0.1"] if self.lookups == 3 else fail(NO_SUCH_NAME)
+        self.connect(TIMEOUT)
+        eventually(lambda: self.lookups == 3 and _host_names.host_name(self.name)._missing_since is None)
+        self.connect(TIMEOUT)
 
     def test_a_slow_lookup_runs_once_and_its_late_answer_is_kept(self) -> None:
         moved = self.second_link()

@@ -104,6 +104,24 @@ function solitaryTests() {
     await until(() => front.flows[old].isClosed);
   });
 
+  test('no such name is bridged for ten minutes, and other failures for longer', async (t) => {
+    let code;
+    const { lookup } = dns;
+    t.mock.method(dns, 'lookup', (name, options, callback) => {
+      if (code && name === NAMES.at(-1)) callback(Object.assign(new Error(code), { code }));
+      else lookup(name === NAMES.at(-1) ? '127.0.0.1' : name, options, callback);
+    });
+    const connect = (timeout) => new Client({ url: node.url.replace('127.0.0.1', NAMES.at(-1)), timeout }).stats();
+    await connect(PATIENT);
+    for (const [seconds, failure] of [[3600, 'ENOTFOUND'], [500, 'ENOTFOUND'], [3600, 'EAI_AGAIN']]) {
+      skip(t, performance, seconds * 1000);
+      code = failure;
+      await connect(TIMEOUT);
+    }
+    code = 'ENOTFOUND';
+    await assert.rejects(connect('1s'), /ENOTFOUND/);
+  });
+
   test('an outage reaches onError once it has outlasted a restart', async (t) => {
     const front = await proxy(t, node.url);
     const { app, errors, warnings } = loggingApp(front.url, '200ms');
@@ -181,6 +199,24 @@ function connectionTests() {
     const front = Object.assign(await link(t, node.url), { silentFlows: 1 });
     await assert.rejects(new Client({ url: front.url, timeout: '1s' }).request('POST', '/tasks', {}), UnavailableError);
     assert.ok(front.carriers('POST').length <= 1);
+  });
+
+  test('only a call whose late copy is harmless moves', async (t) => {
+    const { id } = await new Client({ url: node.url, timeout: PATIENT }).submit('noop', {}, { scheduledAt: '+1h' });
+    const calls = {
+      gate: (client) => client.setGate('database', { open: false }),
+      key: (client) => client.request('PUT', '/keys/mode', { value: 'old' }),
+      pause: (client) => client.pauseTaskType('paused'),
+      cancel: (client) => client.handle(id).cancel(),
+      signal: (client) => client.handle(id).signal('go', null, { messageId: '1' }),
+      workflow: (client) => client.submitWorkflow('flow', { only: { taskType: 'noop' } }),
+    };
+    const moved = Object.entries(calls).map(async ([name, call]) => {
+      const front = Object.assign(await link(t, node.url), { silentFlows: 1000 });
+      await assert.rejects(call(new Client({ url: front.url, timeout: '6s' })), UnavailableError);
+      return front.carriers(' HTTP/1.1').length > 1 && name;
+    });
+    assert.deepEqual((await Promise.all(moved)).filter(Boolean), ['signal', 'workflow']);
   });
 
   // The worker is told a lease of 12 s, so it allows a claim 8 s, or 4.5 s on the event loop. The node keeps the attempt much longer.
@@ -277,11 +313,11 @@ function hostNameTests() {
     await host.connect();
   });
 
-  test('no such name fails although an address has worked', async (t) => {
+  test('no such name is bridged too', async (t) => {
     const host = await ownHost(t);
     await host.connect();
     host.answer = failing('ENOTFOUND');
-    await assert.rejects(host.connect('3s'), /ENOTFOUND/);
+    await host.connect(TIMEOUT);
   });
 
   test('a slow lookup runs once, and its late answer is kept', async (t) => {

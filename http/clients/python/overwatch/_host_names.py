@@ -14,6 +14,7 @@ from typing import NamedTuple
 from ._bridge import new_future, wait_at_most, wait_for
 
 _SLOW_LOOKUP_SECONDS = 1.0
+_NO_SUCH_NAME_SECONDS = 600.0
 _MOST_NAMES = 256
 _MOST_FAILED_ADDRESSES = 64
 _NO_SUCH_NAME = (socket.EAI_NONAME, getattr(socket, "EAI_NODATA", socket.EAI_NONAME))
@@ -28,14 +29,16 @@ class _Lookup(NamedTuple):
 class HostName:
     """The IP addresses of one host name. At most one lookup runs at a time, and it does not delay the exit.
 
-    Every new connection asks the name server. Earlier addresses serve only while that is slow or fails temporarily.
+    Every new connection asks the name server. Earlier addresses serve only while that is slow or fails. "No such name"
+    ends that after ten minutes, not at once: glibc also reports an outage so if `nsswitch.conf` has a source after DNS.
     """
 
     def __init__(self, text: str) -> None:
         self.text = text
         self._is_address = _is_address(text)
         self._lookup: _Lookup | None = None
-        self._answer: list[str] = []  # the newest; empty after "no such name"
+        self._answer: list[str] = []  # the newest
+        self._missing_since: float | None = None  # the first "no such name" after it
         self._working = ""  # the address of the newest connection
         self._failed: list[str] = []  # the most recent last
 
@@ -82,11 +85,22 @@ class HostName:
         try:
             self._answer = _resolve(self.text)
         except Exception as error:
-            if isinstance(error, socket.gaierror) and error.errno in _NO_SUCH_NAME:
-                self._answer, self._working = [], ""
+            if isinstance(error, socket.gaierror) and error.errno in _NO_SUCH_NAME and self._answer:
+                self._note_missing()
             answer.set_exception(error)
         else:
+            self._missing_since = None
             answer.set_result(self._answer)
+
+    def _note_missing(self) -> None:
+        if self._missing_since is None:
+            self._missing_since = time.monotonic()
+            # Without a lookup in between, the next outage would count as part of this one.
+            timer = threading.Timer(_NO_SUCH_NAME_SECONDS, self._running_lookup)
+            timer.daemon = True
+            timer.start()
+        elif time.monotonic() - self._missing_since >= _NO_SUCH_NAME_SECONDS:
+            self._answer, self._working = [], ""
 
 
 @functools.lru_cache(_MOST_NAMES)

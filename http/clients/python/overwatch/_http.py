@@ -111,19 +111,21 @@ class Connection:
         self.progress_at, self.response_began = time.monotonic(), None
         self._writer.write(request)
         try:
-            first, *lines = (await self._reader.readuntil(b"\r\n\r\n"))[:-4].decode("latin-1").split("\r\n")
+            self.status = 100
+            while self.status < 200:  # a proxy may send interim responses, which have no body
+                first, *lines = (await self._reader.readuntil(b"\r\n\r\n"))[:-4].decode("latin-1").split("\r\n")
+                match = _STATUS_LINE.match(first)
+                if not match:
+                    raise ConnectionError(f"not an HTTP response: {first[:40]!r}")
+                self.status, is_http_1_1 = int(match[2]), match[1] == "1"
             self.progress_at = self.response_began = time.monotonic()
-            match = _STATUS_LINE.match(first)
-            if not match:
-                raise ConnectionError(f"not an HTTP response: {first[:40]!r}")
-            self.status = int(match[2])
             self.headers = {name.lower(): value.strip() for name, _, value in (x.partition(":") for x in lines)}
             self._chunked = "chunked" in self.headers.get("transfer-encoding", "").lower()
             length = "0" if self._chunked or self.status in (204, 304) else self.headers.get("content-length")
             self._remaining = None if length is None else _size(length, 10)
         except _BAD_RESPONSE as error:
             raise ConnectionError("the response headers are missing, incomplete or malformed") from error
-        self._keep_alive = match[1] == "1" and "close" not in self.headers.get("connection", "").lower()
+        self._keep_alive = is_http_1_1 and "close" not in self.headers.get("connection", "").lower()
 
     async def read_some(self) -> bytes:
         """Returns the next part of the body, or nothing at its end."""

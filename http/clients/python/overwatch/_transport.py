@@ -26,6 +26,13 @@ _SPARE_SILENCE_SECONDS = 2.0
 _MAX_PAUSE_SECONDS = 1.0
 _LOCAL_URL = "http://127.0.0.1:8765"
 
+# Besides reads, the requests whose late copy cannot undo a later call: an id or an attempt's token fences each of them.
+_SAFE_WHEN_LATE = re.compile(
+    r"POST /(tasks(/batch|/wait)?|workflows|workers(/sync|/steps)?)$"
+    r"|POST /tasks/[^/]+/signals/.*[?&]message_id="
+    r"|DELETE /workers/"
+)
+
 # For error responses without the API's error object, such as those of a proxy.
 _CODE_BY_STATUS = {
     400: "malformed",
@@ -199,7 +206,8 @@ class Transport:
 
     async def _send(self, call: _Call) -> _Result:
         call.deadline = time.monotonic() + call.timeout + call.wait
-        call.may_move = call.retry and call.idempotent and len(self._addresses) == 1
+        is_safe = call.method == "GET" or _SAFE_WHEN_LATE.match(f"{call.method} {call.path}") is not None
+        call.may_move = is_safe and call.retry and call.idempotent and len(self._addresses) == 1
         if result := await self._try_in_turn(call):
             return result
         reasons = "; ".join(f"{url}: {str(why) or repr(why)}" for url, why in call.causes.items())

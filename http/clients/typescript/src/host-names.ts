@@ -7,15 +7,18 @@ const SLOW_LOOKUP_MS = 1000;
 const MAX_NAMES = 256;
 const MAX_FAILED_ADDRESSES = 64;
 const NO_SUCH_NAME = 'ENOTFOUND';
+const NO_SUCH_NAME_MS = 600_000;
 
 /**
  * The IP addresses of one host name. At most one lookup runs at a time.
  *
- * Every new connection asks the name server. Earlier addresses serve only while that is slow or fails temporarily.
+ * Every new connection asks the name server. Earlier addresses serve only while that is slow or fails. "No such name"
+ * ends that after ten minutes, not at once: glibc also reports an outage so if `nsswitch.conf` has a source after DNS.
  */
 export class HostName {
   #lookup: { answer: Promise<string[]>; began: number } | undefined;
-  #answer: string[] = []; // the newest; empty after "no such name"
+  #answer: string[] = []; // the newest
+  #missingSince: number | undefined; // the first "no such name" after it
   #working = ''; // the address of the newest connection
   #failed: string[] = []; // the most recent last
 
@@ -62,10 +65,21 @@ export class HostName {
   async #lookUp(): Promise<string[]> {
     try {
       this.#answer = await resolveName(this.text);
+      this.#missingSince = undefined;
       return this.#answer;
     } catch (error) {
-      if ((error as NodeJS.ErrnoException).code === NO_SUCH_NAME) [this.#answer, this.#working] = [[], ''];
+      if ((error as NodeJS.ErrnoException).code === NO_SUCH_NAME && this.#answer.length) this.#noteMissing();
       throw error;
+    }
+  }
+
+  #noteMissing(): void {
+    if (this.#missingSince === undefined) {
+      this.#missingSince = performance.now();
+      // Without a lookup in between, the next outage would count as part of this one.
+      setTimeout(() => this.#runningLookup().answer.catch(() => {}), NO_SUCH_NAME_MS).unref();
+    } else if (performance.now() - this.#missingSince >= NO_SUCH_NAME_MS) {
+      [this.#answer, this.#working] = [[], ''];
     }
   }
 }

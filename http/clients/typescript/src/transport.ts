@@ -20,6 +20,9 @@ const MAX_PAUSE_MS = 1000;
 const NO_BYTES = Buffer.alloc(0);
 const CERTIFICATE_ERROR = /CERT|ISSUER|SIGNATURE/; // in an error's code
 
+// Besides reads, the requests whose late copy cannot undo a later call: an id or an attempt's token fences each of them.
+const SAFE_WHEN_LATE = /^(POST \/(tasks(\/batch|\/wait)?|workflows|workers(\/sync|\/steps)?)$|POST \/tasks\/[^/]+\/signals\/.*[?&]message_id=|DELETE \/workers\/)/;
+
 // For error responses without the API's error object, such as those of a proxy.
 const CODE_BY_STATUS: Record<number, string> = {
   400: 'malformed',
@@ -157,7 +160,7 @@ export class Transport {
   async request<T>(method: string, path: string, options: RequestOptions = {}): Promise<Reply<T>> {
     const { idempotent = true, retry = true, timeoutMs = this.timeoutMs, waitMs = 0, mayTakeSpare = false } = options;
     const deadline = performance.now() + timeoutMs + waitMs;
-    const mayMove = retry && idempotent && this.#addresses.length === 1;
+    const mayMove = retry && idempotent && this.#addresses.length === 1 && (method === 'GET' || SAFE_WHEN_LATE.test(`${method} ${path}`));
     const call: Call = { method, path, options, deadline, mayTakeSpare, mayMove, failures: new Map(), code: '' };
     try {
       const reply = await this.#tryInTurn<T>(call);
