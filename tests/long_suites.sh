@@ -16,7 +16,8 @@ suite 'package\.wrapped$' tests/package/wrapped_test.py config/{package.sh,packa
 python=(http/clients/python/overwatch tests/clients/python/{run,support}.py)
 suite 'clients\.python_long$' "${python[@]}" README.md docs 'examples/*.py' \
   tests/clients/python/test_{endings_property,entity_examples,manual_steps,offline,retries_property}.py
-suite 'clients\.python_frameworks$' "${python[@]}" tests/clients/python/{frameworks,test_values.py}
+suite 'clients\.python_frameworks$' "${python[@]}" tests/clients/python/{frameworks,test_values.py,test_connections.py} \
+  tests/clients/outbox_scenarios.json
 suite 'clients\.python_django_tasks$' "${python[@]}" tests/clients/python/django_tasks tests/support/conda.sh
 suite 'clients\.python_middleware$' "${python[@]}" tests/clients/python/middleware tests/support/conda.sh README.md docs
 

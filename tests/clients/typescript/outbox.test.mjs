@@ -2,9 +2,12 @@
 
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
+import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
 import { text } from 'node:stream/consumers';
 import { after, before, test } from 'node:test';
+import { isDeepStrictEqual } from 'node:util';
 import { App, Client, Outbox, Worker } from '@overwatch/client';
 import { LocalNode } from '@overwatch/client/testing';
 import { CompiledQuery, Kysely, PostgresDialect } from 'kysely';
@@ -126,19 +129,23 @@ test('a relay that is killed after its submit causes no second task, and two wor
 });
 
 test('transactions commit while the node is down, and two workers then submit them in order', async (t) => {
-  const { app, front, errors, ran, pool, record, transaction, commit, start } = await shop(t, { timeout: '2s' });
-  let hasGivenUp = false;
-  pool.on('release', (destroys) => {
-    hasGivenUp ||= destroys;
-  });
+  const { app, front, errors, ran, record, transaction, commit, start } = await shop(t, { timeout: '2s' });
   const unserved = app.task('unserved', () => {}); // no worker declares it
-  front.reply = () => [503, {}];
+  let firstTryAt;
+  let hasGivenUp = false;
+  front.reply = ({ url }) => {
+    if (url.includes('/task-types')) {
+      firstTryAt ??= Date.now();
+      hasGivenUp ||= Date.now() - firstTryAt > 4000;
+    }
+    return [503, {}];
+  };
   const starts = [start({ taskTypes: [record.taskType] }), start({ taskTypes: [record.taskType] })];
   const ids = await commit(unserved.spec());
   await assert.rejects(transaction((submit) => submit(record.spec({ note: 'rolled back' })).then(assert.fail)));
   const padding = 'x'.repeat(12_000); // a batch of 100 rows needs two requests
   for (let round = 0; round < 3; round++) ids.push(...(await commit(...Array.from({ length: 80 }, () => record.spec({ note: 'kept', padding })))));
-  await until(() => hasGivenUp); // the outage has outlasted a relay's request
+  await until(() => hasGivenUp); // the outage has outlasted a relay's short try and its next request
   assert.deepEqual(await rows(), ids);
 
   const events = await client.events({ kinds: ['task_created'] });
@@ -152,17 +159,74 @@ test('transactions commit while the node is down, and two workers then submit th
   assert.deepEqual(errors.filter((message) => message.includes('overwatch_outbox')), []); // it may have been a restart
 });
 
-test('no row overtakes one that another relay has locked', async (t) => {
-  const { front, pool, record, commit, start } = await shop(t);
-  const ids = await commit(record.spec(), record.spec());
-  const hanging = await pool.connect();
-  await hanging.query('BEGIN');
-  await hanging.query('SELECT id FROM overwatch_outbox WHERE task_id = $1 FOR UPDATE', [ids[0]]);
-  await start();
-  await until(async () => (await rows()).length === 1).finally(() => hanging.release(true));
-  await finish(ids);
-  assert.deepEqual(idsOf(front.served.find(isBatch)), ids);
-});
+const NAMES = `SELECT task::json->>'name' FROM overwatch_outbox`;
+
+/** Returns a function for each kind of step of `outbox_scenarios.json`, which the Python library shares. */
+async function scenarioSteps(t) {
+  let database;
+  let relayPool;
+  let holder;
+  let faults = 0;
+  const ids = {};
+  const { front, pool, start } = await shop(t, {}, { connect: () => (relayPool ?? pool).connect() });
+  const hasNames = (text, names) => until(async () => isDeepStrictEqual(await postgres.column(`${text} ORDER BY id`), names));
+  return {
+    respond(response, only = '') {
+      faults = 0;
+      const isAffected = ({ url, body = '' }) => !url.includes('/workers') && body.includes(only) && ++faults;
+      front.reply = (request) => typeof response === 'number' && isAffected(request) && [response, 'from the proxy'];
+      front.ignore = (request) => response === 'hang' && isAffected(request);
+      front.delayMs = (request) => (response === 'slowly' && isAffected(request) ? 3000 : 0);
+      if (response === 'forward') front.disconnect();
+    },
+    faults: (count) => until(() => faults >= count),
+    async commit(...names) {
+      for (const name of names) {
+        ids[name] = randomUUID();
+        await postgres.column(`INSERT INTO overwatch_outbox VALUES (DEFAULT, $1, $2, false, now(), 0, '', 0)`, [ids[name], { name, task_type: 'noop' }]);
+      }
+    },
+    async lock(name) {
+      holder = new pg.Client(postgres.url);
+      defer(t, () => holder.end());
+      await holder.connect();
+      await holder.query(`BEGIN; SELECT 1 FROM overwatch_outbox WHERE task_id = '${ids[name]}' FOR UPDATE`);
+    },
+    unlock: () => holder.query('ROLLBACK'),
+    worker: () => start(),
+    async 'worker behind link'() {
+      shortenDatabaseLimit(t);
+      database = await link(t, postgres.url);
+      relayPool = new pg.Pool({ host: '127.0.0.1', port: database.port, user: 'test', database: 'postgres' }).on('error', () => {});
+      await start();
+    },
+    'silence link': () => database.silence(),
+    sql: (text) => postgres.column(text),
+    until: (text) => until(async () => (await postgres.column(text)).length),
+    rows: (...names) => hasNames(NAMES, names),
+    refused: (...names) => hasNames(`${NAMES} WHERE refusals > 0`, names),
+    async stored(...names) {
+      for (const name of names) await until(async () => (await storedIds('noop')).includes(ids[name]));
+      await until(() => new Set(front.served.filter(isBatch).flatMap(idsOf)).size >= names.length);
+      assert.deepEqual([...new Set(front.served.filter(isBatch).flatMap(idsOf))], names.map((name) => ids[name]));
+    },
+    /** For longer than the relay pauses between two batches. */
+    async 'no transaction'() {
+      let seenAt = Date.now();
+      await until(async () => {
+        if ((await postgres.column(`SELECT 1 FROM pg_stat_activity WHERE state = 'idle in transaction'`)).length) seenAt = Date.now();
+        return Date.now() - seenAt > 2000;
+      });
+    },
+  };
+}
+
+for (const [name, steps] of Object.entries(JSON.parse(readFileSync('outbox_scenarios.json', 'utf8')))) {
+  test(name, async (t) => {
+    const kinds = await scenarioSteps(t);
+    for (const [kind, ...values] of steps) await kinds[kind](...values);
+  });
+}
 
 test('a task that the node cannot store now keeps its row, and is not refused', async (t) => {
   const { front, errors, record, commit, start } = await shop(t);

@@ -62,6 +62,7 @@ export async function serve(t, listener) {
  * its connection is closed instead. While `frozen` is set, requests get no response, nor do those for which `ignore` returns true.
  * If `reply` returns a status and a body for a request, that is the response. `edit` may change the text of the node's responses.
  * With `hidesConcurrency`, the node does not learn a worker's concurrency, and so does not enforce it.
+ * `delayMs` may return a time for which to hold a request.
  */
 export async function proxy(t, target) {
   const state = { served: [], lose: () => false, ignore: () => false, reply: () => false, edit: undefined, hidesConcurrency: false, frozen: false };
@@ -76,6 +77,7 @@ export async function proxy(t, target) {
       return;
     }
     const hides = state.hidesConcurrency && url.endsWith('/workers');
+    if (state.delayMs) await sleep(state.delayMs(request));
     const forwarded = http.request(target + url, { method, headers, agent: false }, (response) => {
       state.served.push(request);
       response.on('error', () => outgoing.destroy());

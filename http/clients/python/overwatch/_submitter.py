@@ -41,6 +41,11 @@ class Submission:
         self.maybe_stored = False
 
 
+def may_take_spare(body: bytes, tasks: Sequence[Submission]) -> bool:
+    # If a unique key is held, the node does not store the id. A late copy of the request could then create a task.
+    return len(body) <= _SPARE_BYTES and not any(x.has_unique_key for x in tasks)
+
+
 class Ticket:
     """One call of `Submitter.submit`. `on_done` is called on the I/O loop when every task has its result."""
 
@@ -158,10 +163,9 @@ class Submitter:
                 task.id = self.new_id(partition, noise[6 * index : 6 * index + 6])
                 task.body = b'{"id":"%s",%s' % (task.id.encode(), task.body[1:])
         lines = b"\n".join(x.body for x in tasks)  # the node splits these faster than an array
-        # If a unique key is held, the node does not store the id. A late copy of the request could then create a task.
-        may_take_spare = len(lines) <= _SPARE_BYTES and not any(x.has_unique_key for x in tasks)
+        spare = may_take_spare(lines, tasks)
         response = await self._transport.request(
-            "POST", "/tasks/batch", lines, may_take_spare=may_take_spare, content_type="application/x-ndjson"
+            "POST", "/tasks/batch", lines, may_take_spare=spare, content_type="application/x-ndjson"
         )
         replies = zip(tasks, response.body["tasks"], strict=True)
         return [error_from_problem(reply["error"]) if reply.get("error") else reply["id"] for _, reply in replies]

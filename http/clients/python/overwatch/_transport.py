@@ -14,8 +14,9 @@ from contextlib import suppress
 from dataclasses import dataclass, field
 from typing import Any, NamedTuple
 from urllib.parse import quote, urlsplit
+from weakref import WeakSet
 
-from ._errors import OutcomeUnknownError, OverwatchError, UnavailableError, error_from_problem
+from ._errors import ApiError, OutcomeUnknownError, OverwatchError, UnavailableError, error_from_problem
 from ._hedge import Hedge, SupersededError
 from ._host_names import host_name
 from ._http import Connection
@@ -45,6 +46,9 @@ _CODE_BY_STATUS = {
     503: "unavailable",
     504: "timed_out",
 }
+
+doubtful_refusals: WeakSet[OverwatchError] = WeakSet()
+"""The errors for responses that may say nothing about their request, such as the 404 of a proxy without a backend."""
 
 
 @dataclass(frozen=True)
@@ -187,6 +191,11 @@ class Transport:
         connection, _ = await self._send(_Call("GET", path, self.settings.timeout, stream=True))
         return connection
 
+    @property
+    def url(self) -> str:
+        """The address that gets the next request."""
+        return self._addresses[self._current].url
+
     def try_next_address(self) -> None:
         self._leave(self._addresses[self._current])
 
@@ -319,6 +328,10 @@ def _error_from_response(status: int, content: bytes) -> OverwatchError:
     except (ValueError, KeyError, TypeError):
         words = re.sub(r"(?s)<head>.*</head>|<[^>]*>", " ", content[:1000].decode(errors="replace")).split()
         problem = {"message": f"HTTP {status}: {' '.join(words)[:200]}"}
-    if status in (408, 429) or "code" not in problem:
+    has_code = isinstance(problem.get("code"), str)
+    if status in (408, 429) or not has_code:
         problem["code"] = _CODE_BY_STATUS.get(status, "")
-    return error_from_problem(problem)
+    error = error_from_problem(problem)
+    if status != 413 and (type(error) is ApiError or not has_code):
+        doubtful_refusals.add(error)
+    return error

@@ -6,24 +6,16 @@ from __future__ import annotations
 import inspect
 import json
 import time
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import contextmanager
 from typing import Any
 
 import sqlalchemy as sa
 
 from ._app import App
 from ._bridge import run_inline
-from ._outbox import (
-    BATCH_ROWS,
-    MOST_ROWS,
-    TABLE,
-    Outcome,
-    RefusalAlert,
-    Row,
-    new_row,
-    relay_in_thread,
-    relay_on_loop,
-    relay_rows,
-)
+from ._outbox import BATCH_ROWS, MOST_ROWS, TABLE, Row, new_row
+from ._outbox_relay import POSTGRESQL_LIMITS, Database, relay
 from ._spec import TaskSpec
 
 __all__ = ["Outbox"]
@@ -45,7 +37,8 @@ class Outbox:
         if not isinstance(metadata, sa.MetaData):
             raise TypeError(f"metadata must be a MetaData, such as Base.metadata, not {metadata!r}")
         self._app = app
-        self._engine = engine
+        self._engine = getattr(engine, "sync_engine", engine)
+        self._is_async = self._engine is not engine
         self.table = sa.Table(
             TABLE,
             metadata,
@@ -94,51 +87,55 @@ class Outbox:
         return self.table.insert().values(values)
 
     async def _relay(self) -> None:
-        blocking_client, async_client = self._app.client._core, self._app.async_client
-        alert = RefusalAlert(self._app.name)
-        refused = sa.select(sa.func.count()).select_from(self.table).where(self.table.c.refusals > 0)
+        database = Database(self._begin, after_silence=self._replace_idle_connections)
+        if self._is_async:  # this is how an `AsyncEngine` itself runs its `Engine`
+            database.spawn, database.wait = sa.util.greenlet_spawn, sa.util.await_only
+        await relay(self._app.async_client if self._is_async else self._app.client._core, database, self._app.name)
 
-        def relay_batch() -> int:
-            with self._engine.begin() as connection:
-                outcome = run_inline(relay_rows(blocking_client, *self._lock_rows(connection)))
-                self._record(connection, outcome)
-            if alert.is_due(outcome):
-                with self._engine.connect() as connection:
-                    count = connection.scalar(refused)
-                run_inline(alert.report(blocking_client, count))
-            return outcome.count()
+    @contextmanager
+    def _begin(self) -> Iterator[_Table]:
+        with self._engine.begin() as connection:
+            if connection.dialect.name == "postgresql":
+                connection.execute(sa.text(POSTGRESQL_LIMITS))
+            yield _Table(self.table, connection)
 
-        async def relay_batch_async() -> int:
-            async with self._engine.begin() as connection:
-                outcome = await relay_rows(async_client, *await connection.run_sync(self._lock_rows))
-                await connection.run_sync(self._record, outcome)
-            if alert.is_due(outcome):
-                async with self._engine.connect() as connection:
-                    count = await connection.scalar(refused)
-                await alert.report(async_client, count)
-            return outcome.count()
+    def _replace_idle_connections(self) -> None:
+        """They are probably silent too. Closing those of an `AsyncEngine` would wait for the server."""
+        pool = self._engine.pool
+        if isinstance(pool, sa.pool.QueuePool) and pool.checkedin():
+            self._engine.pool = pool.recreate()
+            if not self._is_async:
+                pool.dispose()
 
-        if hasattr(self._engine, "sync_engine"):
-            await relay_on_loop(relay_batch_async)
-        else:
-            await relay_in_thread(relay_batch)
 
-    def _lock_rows(self, connection: Any) -> tuple[list[Row], set[int]]:
-        """Returns the rows to submit, and the ids of those that it has locked."""
-        columns = self.table.c
-        is_due = columns.retry_at <= time.time()
-        free = sa.select(columns.id).where(is_due).order_by(columns.id).limit(BATCH_ROWS)
-        if not (locked := set(connection.execute(free.with_for_update(skip_locked=True)).scalars())):
-            return [], locked
-        due = sa.select(columns.task_id, columns.task, columns.declares_type, columns.id, columns.refusals)
-        due = due.where(is_due, columns.id <= max(locked)).order_by(columns.id).limit(MOST_ROWS)
-        return [Row(*values) for values in connection.execute(due)], locked
+class _Table:
+    """The relay's `Table`."""
 
-    def _record(self, connection: Any, outcome: Outcome) -> None:
-        if outcome.stored:
-            connection.execute(self.table.delete().where(self.table.c.id.in_(outcome.stored)))
-        for row_id, values in outcome.refused.items():
-            connection.execute(self.table.update().where(self.table.c.id == row_id).values(values))
+    def __init__(self, table: sa.Table, connection: Any) -> None:
+        self._table = table
+        self._connection = connection
+
+    def lock(self, ids: Sequence[int] | None = None) -> set[int]:
+        due = self._due(self._table.c.id).limit(BATCH_ROWS).with_for_update(skip_locked=True)
+        return set(self._connection.execute(due if ids is None else due.where(self._table.c.id.in_(ids))).scalars())
+
+    def due_rows(self, up_to: int) -> list[Row]:
+        columns = self._table.c
+        due = self._due(columns.task_id, columns.task, columns.declares_type, columns.id, columns.refusals)
+        return [Row(*x) for x in self._connection.execute(due.where(columns.id <= up_to).limit(MOST_ROWS))]
+
+    def delete(self, ids: Sequence[int]) -> None:
+        self._connection.execute(self._table.delete().where(self._table.c.id.in_(ids)))
+
+    def update(self, row_id: int, values: Mapping[str, object]) -> None:
+        self._connection.execute(self._table.update().where(self._table.c.id == row_id).values(dict(values)))
+
+    def count_refused(self) -> int:
+        count = sa.select(sa.func.count()).select_from(self._table).where(self._table.c.refusals > 0)
+        return int(self._connection.scalar(count))
+
+    def _due(self, *columns: Any) -> Any:
+        return sa.select(*columns).where(self._table.c.retry_at <= time.time()).order_by(self._table.c.id)
 
 
 def _check_session(session: object) -> None:

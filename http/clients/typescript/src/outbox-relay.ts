@@ -11,12 +11,19 @@ const BATCH_ROWS = 100;
 const MOST_ROWS = 2000; // of one batch, with those that other relays have locked
 const REQUEST_ROWS = 1000;
 const REQUEST_BYTES = 990_000; // below the default body limit of nginx
-const IDLE_TIMEOUTS = 4; // between two statements, the relay may make several requests to the cluster
+const TRY_MS = 2000;
+const TRY_BYTES_PER_MS = 200;
+const LONGEST_TRY_MS = 7000;
+const SWEEP_MS = 15_000;
+const LAST_ID = String(2n ** 63n - 1n);
 const POLL_MS = 250;
 const OUTAGE_POLL_MS = 1000;
 const REPORT_REPEAT_MS = 60_000;
 const RECOUNT_MS = 10_000;
 const MAX_RETRY_SECONDS = 60;
+
+/** Runs statements of a batch: in the batch's transaction, or in one of their own. */
+type WithTable = <T>(action: (table: OutboxTable) => Promise<T>) => Promise<T>;
 
 interface Batch {
   lockedRows: number;
@@ -30,13 +37,19 @@ interface Batch {
  * Moves the committed rows of an outbox to the cluster, for one worker.
  *
  * A row has its task's id, and is deleted only after the cluster has stored that task. A relay that dies in between leaves
- * the row for the next one, whose submit of the same id has no effect. A relay also submits the older rows that other
- * relays have locked, in front of its own. So no row overtakes another, and a relay that hangs delays no later row.
+ * the row for the next one, whose submit of the same id has no effect.
+ *
+ * Locks only divide the work. A relay also submits the older rows that other relays have locked, in front of its own, so
+ * no row overtakes another. It keeps its locks for one short try, and waits for a slow or absent cluster without them.
  */
 export class Relay {
   readonly #sender: RowSender;
   /** When to count the refused rows again, because someone may delete them. */
   #recountAt = Number.POSITIVE_INFINITY;
+  /** When to submit the rows that others have locked, because their relay may be frozen. */
+  #sweepAt = 0;
+  /** It waits for the cluster outside a transaction. */
+  #isPatient = false;
 
   constructor(
     private readonly connection: Connection,
@@ -55,7 +68,7 @@ export class Relay {
     while (!this.signal.aborted) {
       let pauseMs = OUTAGE_POLL_MS;
       try {
-        pauseMs = (await this.#relayBatch()) < BATCH_ROWS ? POLL_MS : 0;
+        pauseMs = (await this.#relayBatch()) ? 0 : POLL_MS;
         outage.end();
         reportedAt = Number.NEGATIVE_INFINITY;
       } catch (cause) {
@@ -71,35 +84,64 @@ export class Relay {
     stopIgnoring();
   }
 
-  /** Returns how many rows it has locked. */
-  async #relayBatch(): Promise<number> {
-    const { lockedRows, hasRefusals, outage } = await OutboxTable.transaction(this.pool, (table) => this.#relayRows(table));
+  /** Returns whether the next batch should follow at once. */
+  async #relayBatch(): Promise<boolean> {
+    const isShortTry = !this.#isPatient;
+    const inTransaction: WithTable = (action) => OutboxTable.transaction(this.pool, action);
+    const { lockedRows, hasRefusals, outage } = await (isShortTry
+      ? inTransaction((table) => this.#relayRows((action) => action(table), true))
+      : this.#relayRows(inTransaction, false));
     if (outage) {
-      this.connection.transport.tryNextAddress();
+      this.#isPatient = true;
+      if (isShortTry) return true;
       throw outage;
     }
     if (hasRefusals || performance.now() >= this.#recountAt) await this.#pushRefusedRows();
-    return lockedRows;
+    return lockedRows >= BATCH_ROWS;
   }
 
-  async #relayRows(table: OutboxTable): Promise<Batch> {
-    const ids = await table.lock(BATCH_ROWS, IDLE_TIMEOUTS * this.connection.transport.timeoutMs);
-    const [locked, lastId] = [new Set(ids), ids.at(-1)];
-    const batch: Batch = { lockedRows: locked.size, hasRefusals: false };
-    for (const request of requestsOf(lastId ? await table.listDue(lastId, MOST_ROWS) : [])) {
-      const stored: string[] = [];
-      for (const [row, error] of await this.#sender.send(await table.read(request))) {
-        if (error instanceof UnavailableError) batch.outage = error;
-        else if (locked.has(row.id)) {
-          batch.hasRefusals ||= error !== undefined || row.refusals !== '0';
-          if (error) await this.#keepRefused(table, row, error);
-          else stored.push(row.id);
-        }
+  async #relayRows(withTable: WithTable, isShortTry: boolean): Promise<Batch> {
+    const [ids, due] = await withTable(async (table) => {
+      const locked = await table.lock(BATCH_ROWS);
+      const lastId = locked.at(-1) ?? this.#sweep();
+      return [locked, lastId ? await table.listDue(lastId, MOST_ROWS) : []] as const;
+    });
+    const batch: Batch = { lockedRows: ids.length, hasRefusals: false };
+    for (const request of requestsOf(due)) {
+      const rows = await withTable((table) => table.read(request.ids));
+      const began = performance.now();
+      try {
+        const results = await this.#sender.send(rows, isShortTry ? Math.min(TRY_MS + request.bytes / TRY_BYTES_PER_MS, LONGEST_TRY_MS) : undefined);
+        this.#isPatient &&= performance.now() - began > TRY_MS;
+        await withTable(async (table) => this.#record(table, results, isShortTry ? ids : await table.lock(BATCH_ROWS, ids), batch));
+      } catch (error) {
+        if (!(error instanceof UnavailableError)) throw error;
+        batch.outage = error;
       }
-      await table.delete(stored);
       if (batch.outage) break;
     }
     return batch;
+  }
+
+  /** Returns the last id of a sweep, if one is due. */
+  #sweep(): string | undefined {
+    if (performance.now() < this.#sweepAt) return undefined;
+    this.#sweepAt = performance.now() + SWEEP_MS;
+    return LAST_ID;
+  }
+
+  async #record(table: OutboxTable, results: Iterable<[Row, OverwatchError | undefined]>, locked: readonly string[], batch: Batch): Promise<void> {
+    const stored: string[] = [];
+    for (const [row, error] of results) {
+      if (error instanceof UnavailableError) batch.outage = error;
+      else if (locked.includes(row.id)) {
+        batch.hasRefusals ||= error !== undefined || row.refusals !== '0';
+        if (error) await this.#keepRefused(table, row, error);
+        else stored.push(row.id);
+      }
+    }
+    if (batch.outage) this.connection.transport.tryNextAddress();
+    await table.delete(stored);
   }
 
   /** The row is tried again later, because a key, a task type or the row itself can be repaired. */
@@ -135,16 +177,16 @@ export class Relay {
 }
 
 /** Divides rows into the lists of ids that fit in one request each, so that only one of them is in memory at a time. */
-function* requestsOf(rows: readonly { id: string; bytes: number }[]): Generator<string[]> {
+function* requestsOf(rows: readonly { id: string; bytes: number }[]): Generator<{ ids: string[]; bytes: number }> {
   let ids: string[] = [];
   let size = 0;
   for (const { id, bytes } of rows) {
     if (ids.length >= REQUEST_ROWS || (ids.length && size + bytes > REQUEST_BYTES)) {
-      yield ids;
+      yield { ids, bytes: size };
       [ids, size] = [[], 0];
     }
     ids.push(id);
     size += bytes;
   }
-  if (ids.length) yield ids;
+  if (ids.length) yield { ids, bytes: size };
 }

@@ -1,8 +1,8 @@
-import { AccessDeniedError, ApiError, errorFromProblem, InvalidRequestError, messageOf, OutcomeUnknownError, type OverwatchError, type Problem } from './errors';
+import { AccessDeniedError, ApiError, errorFromProblem, InvalidRequestError, messageOf, OutcomeUnknownError, type OverwatchError, type Problem, UnavailableError } from './errors';
 import { type Fields, pathOf } from './fields';
 import { decode, encode } from './json';
 import type { Row } from './outbox-table';
-import type { Transport } from './transport';
+import { doubtfulRefusals, type RequestOptions, type Transport } from './transport';
 
 const REMEMBERED_TYPES = 1000;
 
@@ -21,14 +21,20 @@ interface Line {
  */
 export class RowSender {
   readonly #declared = new Set<string>();
+  /** Of the current `send`, if that is a short try. */
+  #deadline: number | undefined;
 
   constructor(
     private readonly transport: Transport,
     private readonly signal: AbortSignal,
   ) {}
 
-  /** Returns the result for each row. It rejects if no node responds. */
-  async send(rows: readonly Row[]): Promise<Map<Row, Result>> {
+  /**
+   * Returns the result for each row, or rejects in an outage. With `limitMs`, it makes one try of at most that long.
+   * Otherwise each request has the client's timeout.
+   */
+  async send(rows: readonly Row[], limitMs?: number): Promise<Map<Row, Result>> {
+    this.#deadline = limitMs === undefined ? undefined : performance.now() + Math.min(limitMs, this.transport.timeoutMs);
     const results = new Map<Row, Result>();
     const lines: Line[] = [];
     for (const row of rows) {
@@ -52,7 +58,7 @@ export class RowSender {
   async #declare(taskType: string): Promise<void> {
     if (this.#declared.has(taskType)) return;
     try {
-      await this.transport.request('PUT', pathOf('task-types', taskType), { signal: this.signal });
+      await this.#write('PUT', pathOf('task-types', taskType));
     } catch (error) {
       if (!(error instanceof ApiError)) throw error; // otherwise the submit reports the failure for each task
     }
@@ -61,18 +67,53 @@ export class RowSender {
   }
 
   async #store(lines: readonly Line[]): Promise<Result[]> {
-    const options = { body: lines.map((line) => line.json).join('\n'), contentType: 'application/x-ndjson', signal: this.signal };
+    const options = { body: lines.map((line) => line.json).join('\n'), contentType: 'application/x-ndjson' };
     try {
-      const { tasks } = (await this.transport.request<{ tasks: { error?: Problem }[] }>('POST', '/tasks/batch', options)).body;
+      const { tasks } = await this.#write<{ tasks: { error?: Problem }[] }>('POST', '/tasks/batch', options);
       if (tasks?.length !== lines.length) throw new OutcomeUnknownError('the response does not list every task');
       return tasks.map(({ error }) => (error ? errorFromProblem(error) : undefined));
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
-      if (lines.length === 1 || error instanceof AccessDeniedError) return lines.map(() => error);
-      // One task that the node cannot parse voids the whole request.
+      if (lines.length === 1 || (error instanceof AccessDeniedError && !doubtfulRefusals.has(error))) return lines.map(() => error);
+      // The request is too large, or one task has voided all of it.
       const half = lines.length >> 1;
       return [...(await this.#store(lines.slice(0, half))), ...(await this.#store(lines.slice(half)))];
     }
+  }
+
+  /** A doubtful refusal is an outage, unless it repeats while the same address serves reads. */
+  async #write<T>(method: string, path: string, options: RequestOptions = {}): Promise<T> {
+    const { url } = this.transport;
+    // The number of reads varies, so that a balancer that alternates its backends fails one of them.
+    for (let reads = 1; ; reads++) {
+      try {
+        return await this.#request<T>(method, path, options);
+      } catch (error) {
+        if (!(error instanceof ApiError && doubtfulRefusals.has(error))) throw error;
+        for (let read = 0; read < reads; read++) {
+          if ((await this.#canRead()) && this.transport.url === url) continue;
+          if (this.transport.url === url) this.transport.tryNextAddress();
+          throw new UnavailableError(`${method} ${path} failed (${url}: ${error.message})`);
+        }
+        if (reads === 2) throw error;
+      }
+    }
+  }
+
+  async #canRead(): Promise<boolean> {
+    try {
+      await this.#request('GET', '/cluster', { retry: false });
+      return true;
+    } catch (error) {
+      if (!(error instanceof ApiError)) throw error;
+      return !doubtfulRefusals.has(error); // the access key may allow only submits
+    }
+  }
+
+  async #request<T>(method: string, path: string, options: RequestOptions): Promise<T> {
+    const timeoutMs = this.#deadline === undefined ? undefined : this.#deadline - performance.now();
+    if (timeoutMs !== undefined && timeoutMs <= 0) throw new UnavailableError(`no time is left for ${method} ${path}`);
+    return (await this.transport.request<T>(method, path, { ...options, timeoutMs, signal: this.signal })).body;
   }
 }
 

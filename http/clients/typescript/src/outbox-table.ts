@@ -24,7 +24,9 @@ export interface OutboxPool extends ErrorSource {
 export const TABLE = 'overwatch_outbox';
 
 const RESPONSE_MS = 30_000;
-const MAX_SETTING_MS = 2 ** 31 - 1;
+
+/** Begins each transaction, so that the server ends that of a relay that is frozen or has closed a silent connection. */
+const LIMITS = `SELECT set_config('idle_in_transaction_session_timeout', '15s', true), set_config('lock_timeout', '15s', true)`;
 
 /** Every column is read as text, so that the application's type parsers have no effect. */
 export type Row = Record<'id' | 'task_id' | 'task' | 'declares_type' | 'refusals', string>;
@@ -74,6 +76,7 @@ export class OutboxTable {
     const stopIgnoring = ignoreErrors(connection);
     try {
       await inTime(connection.query('BEGIN ISOLATION LEVEL READ COMMITTED'));
+      await inTime(connection.query(LIMITS));
       const result = await action(new OutboxTable(connection));
       await inTime(connection.query('COMMIT'));
       stopIgnoring();
@@ -85,14 +88,11 @@ export class OutboxTable {
     }
   }
 
-  /**
-   * Locks the oldest due rows that no other relay has locked, and returns their ids in order. The database frees them if
-   * the transaction is idle for `idleMs`, because it may not learn that the relay has closed a silent connection.
-   */
-  async lock(count: number, idleMs: number): Promise<string[]> {
-    const limit = `set_config('idle_in_transaction_session_timeout', $2, true)`;
-    const text = `SELECT id::text, ${limit} FROM ${TABLE} t WHERE retry_at <= ${NOW} ORDER BY t.id LIMIT $1 FOR UPDATE SKIP LOCKED`;
-    return (await this.#rows<'id'>(text, [count, String(Math.min(Math.ceil(idleMs), MAX_SETTING_MS))])).map((row) => row.id);
+  /** Locks the oldest due rows, of all or of `ids`, that no other relay has locked, and returns their ids in order. */
+  async lock(count: number, ids?: readonly string[]): Promise<string[]> {
+    const among = ids ? 'AND id = ANY($2::bigint[])' : '';
+    const text = `SELECT id::text FROM ${TABLE} t WHERE retry_at <= ${NOW} ${among} ORDER BY t.id LIMIT $1 FOR UPDATE SKIP LOCKED`;
+    return (await this.#rows<'id'>(text, ids ? [count, ids] : [count])).map((row) => row.id);
   }
 
   /**
@@ -100,7 +100,7 @@ export class OutboxTable {
    * rows of each transaction of which it has any.
    */
   async listDue(lastId: string, count: number): Promise<{ id: string; bytes: number }[]> {
-    const text = `SELECT id::text, octet_length(task)::text AS bytes FROM ${TABLE} t WHERE retry_at <= ${NOW} AND id <= $1 ORDER BY t.id LIMIT $2`;
+    const text = `SELECT id::text, octet_length(task)::text AS bytes FROM ${TABLE} t WHERE retry_at <= ${NOW} AND id <= $1::bigint ORDER BY t.id LIMIT $2`;
     return (await this.#rows<'id' | 'bytes'>(text, [lastId, count])).map(({ id, bytes }) => ({ id, bytes: Number(bytes) }));
   }
 

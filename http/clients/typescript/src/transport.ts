@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Body, ReceivedBody } from './body';
-import { errorFromProblem, messageOf, OutcomeUnknownError, type Problem, UnavailableError } from './errors';
+import { ApiError, errorFromProblem, messageOf, OutcomeUnknownError, type Problem, UnavailableError } from './errors';
 import { milliseconds } from './fields';
 import { decode } from './json';
 import { headerOf } from './response-parser';
@@ -35,6 +35,9 @@ const CODE_BY_STATUS: Record<number, string> = {
   503: 'unavailable',
   504: 'timed_out',
 };
+
+/** The errors for responses that may say nothing about their request, such as the 404 of a proxy without a backend. */
+export const doubtfulRefusals = new WeakSet<Error>();
 
 /** How to reach a cluster. It can be sent to another thread. */
 export interface Settings {
@@ -286,6 +289,8 @@ export class Transport {
           }
           if (status < 300) return resolve({ body: decoded as T, header });
           const error = errorFromProblem(problemOf(status, bytes.toString(), decoded));
+          const hasCode = typeof (decoded as { error?: Partial<Problem> } | null | undefined)?.error?.code === 'string';
+          if (status !== 413 && (error.constructor === ApiError || !hasCode)) doubtfulRefusals.add(error);
           const retryAfterMs = status === 429 ? Number(header('retry-after')) * 1000 || 0 : 0;
           if (error instanceof UnavailableError) fail({ error, retryAfterMs });
           else reject(error);

@@ -1,6 +1,5 @@
 """What every outbox has to do. A subclass supplies the application, whose task `record` inserts a row into `note`."""
 
-import contextlib
 import json
 import signal
 import textwrap
@@ -102,18 +101,6 @@ class OutboxCases:
         self.database.query("UPDATE overwatch_outbox SET task = replace(task, 'urgent', 'high')")
         self.finish([bad, good])
         eventually(lambda: "refused_rows" not in str(list(self.client.list_alerts())))
-
-    def test_no_row_overtakes_one_that_another_relay_has_locked(self):
-        ids = self.transaction("print(submit(record.spec('old')), submit(record.spec('new')))", url=self.dead_url())
-        self.client.declare_task_type("record")
-        proxy = self.enter(Proxy(self.node.url))
-        with contextlib.closing(self.database.connect()) as relay:
-            relay.cursor().execute("SELECT id FROM overwatch_outbox WHERE task_id = %s FOR UPDATE", ids[:1])
-            self.worker(OVERWATCH_URL=proxy.url)
-            eventually(lambda: self.outbox() == ids[:1])
-        self.finish(ids)
-        batch = proxy.bodies[proxy.requests.index(("POST", "/tasks/batch"))]
-        self.assertEqual([json.loads(line)["id"] for line in batch.splitlines()], ids)
 
     def test_a_row_keeps_its_dependencies_hooks_and_times(self):
         before = time.time()

@@ -19,10 +19,11 @@ from django.db import DEFAULT_DB_ALIAS, Error, connections, transaction
 from .._app import _APP_NAME, App, check_defaults, check_imports, check_switch
 from .._async_client import AsyncClient
 from .._bridge import call_blocking, run_inline
-from .._client import Client
 from .._compat import resolve_strict
 from .._errors import BatchError, NotFoundError, OverwatchError, UnavailableError
-from .._outbox import BATCH_ROWS, RefusalAlert, Row, new_row, relay_in_thread, submit_rows
+from .._outbox import BATCH_ROWS, Row, new_row, submit_rows
+from .._outbox_relay import Database, relay
+from .._outbox_sender import send_rows
 from .._spec import TaskSpec
 from . import _databases, _outbox
 from ._connections import fresh_connections
@@ -97,9 +98,11 @@ class DjangoApp(App):
         return _databases.__name__, _databases.use.__name__, _databases.locations()
 
     async def _relay(self) -> None:
-        alerts = {alias: RefusalAlert(self.name, alias) for alias in self._check_installed()}
-        batches = [functools.partial(_outbox.relay_batch, x, self.client._core, alert) for x, alert in alerts.items()]
-        await asyncio.gather(*(relay_in_thread(batch, connections.close_all) for batch in batches))
+        def relay_of(alias: str) -> Coroutine[Any, Any, None]:
+            database = Database(functools.partial(_outbox.begin_relay, alias), connections.close_all)
+            return relay(self.client._core, database, self.name, alias)
+
+        await asyncio.gather(*map(relay_of, self._check_installed()))
 
 
 class _TransactionalClient(AsyncClient):
@@ -111,9 +114,6 @@ class _TransactionalClient(AsyncClient):
         self._call = self._call_and_explain
         self._held_back: deque[str] = deque(maxlen=_REMEMBERED_IDS)
         self._outage_until = 0.0
-        where = self._settings
-        timeout = min(where.timeout, _COMMIT_SECONDS)
-        self._impatient = Client(where.urls, key=where.key or "", ca_file=where.ca_file or "", timeout=timeout)._core
 
     async def submit_workflow(self, name: str, *args: Any, **kwargs: Any) -> Any:
         for alias in _open_transactions():
@@ -157,7 +157,7 @@ class _TransactionalClient(AsyncClient):
             _logger.warning("tasks stay in the outbox for a worker: %s", error)
 
     def _relay_committed(self, alias: str, rows: Sequence[Row]) -> None:
-        results = run_inline(submit_rows(self._impatient, rows))
+        results = run_inline(send_rows(self, rows, _COMMIT_SECONDS))
         errors = [result for result in results if isinstance(result, OverwatchError)]
         if any(isinstance(error, UnavailableError) for error in errors):
             self._outage_until = time.monotonic() + _OUTAGE_SECONDS
@@ -166,7 +166,7 @@ class _TransactionalClient(AsyncClient):
         _outbox.delete(alias, [row.id for row, x in zip(rows, results, strict=True) if isinstance(x, str)])
 
     def _submit_committed(self, rows: Sequence[Row]) -> None:
-        results = run_inline(submit_rows(self, rows))
+        results = run_inline(submit_rows(rows, self._store, self.declare_task_type))
         errors = [result for result in results if isinstance(result, OverwatchError)]
         if errors and len(rows) > 1:
             raise BatchError(f"{len(errors)} of {len(rows)} submits failed; the first: {errors[0]}", results)

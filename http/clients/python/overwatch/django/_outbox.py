@@ -4,16 +4,15 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from typing import Any
 
 from django.apps import apps
 from django.db import connections, transaction
 
-from .._async_client import AsyncClient
-from .._bridge import run_inline
-from .._outbox import BATCH_ROWS, MOST_ROWS, RefusalAlert, Row, relay_rows
+from .._outbox import BATCH_ROWS, MOST_ROWS, Row
+from .._outbox_relay import POSTGRESQL_LIMITS
 
 
 def _entries(alias: str) -> Any:
@@ -36,9 +35,8 @@ def insert(alias: str, rows: Sequence[Row]) -> None:
 def delete(alias: str, ids: Sequence[int]) -> None:
     """Deletes rows whose tasks are stored. It leaves those that a relay has locked to that relay."""
     for start in range(0, len(ids), BATCH_ROWS):
-        with _unlocked_entries(alias) as entries:
-            free = list(entries.filter(id__in=ids[start : start + BATCH_ROWS]).values_list("id", flat=True))
-            _entries(alias).filter(id__in=free).delete()
+        with begin(alias) as table:
+            table.delete(list(table.lock(ids[start : start + BATCH_ROWS])))
 
 
 def find(alias: str, task_id: str) -> Any:
@@ -52,26 +50,49 @@ def due_rows(alias: str, after: int, up_to: int, count: int = MOST_ROWS) -> list
     return [Row(*x) for x in due.values_list("task_id", "task", "declares_type", "id", "refusals")[:count]]
 
 
-def relay_batch(alias: str, client: AsyncClient, alert: RefusalAlert) -> int:
-    """Submits the oldest rows that are due with a blocking client, and returns their number."""
-    with _unlocked_entries(alias) as entries:
-        due = entries.filter(retry_at__lte=time.time()).order_by("id")
-        locked = set(due.values_list("id", flat=True)[:BATCH_ROWS])
-        outcome = run_inline(relay_rows(client, due_rows(alias, 0, max(locked)) if locked else [], locked))
-        if outcome.stored:
-            _entries(alias).filter(id__in=outcome.stored).delete()
-        for row_id, values in outcome.refused.items():
-            _entries(alias).filter(id=row_id).update(**values)
-    if alert.is_due(outcome):
-        run_inline(alert.report(client, _entries(alias).filter(refusals__gt=0).count()))
-    return outcome.count()
+@contextmanager
+def begin(alias: str) -> Iterator[_Table]:
+    """Without row locks, as in SQLite, there is no transaction, and relays may repeat each other's work."""
+    connection = connections[alias]
+    if not connection.features.has_select_for_update_skip_locked:
+        yield _Table(alias, _entries(alias))
+        return
+    is_outermost = not connection.in_atomic_block  # the limits must not outlast this block in a test's transaction
+    with transaction.atomic(alias):
+        if is_outermost and connection.vendor == "postgresql":
+            with connection.cursor() as cursor:
+                cursor.execute(POSTGRESQL_LIMITS)
+        yield _Table(alias, _entries(alias).select_for_update(skip_locked=True))
 
 
 @contextmanager
-def _unlocked_entries(alias: str) -> Iterator[Any]:
-    """Yields a query that locks what it reads. Without row locks, as in SQLite, relays may repeat each other's work."""
-    if connections[alias].features.has_select_for_update_skip_locked:
-        with transaction.atomic(alias):
-            yield _entries(alias).select_for_update(skip_locked=True)
-    else:
-        yield _entries(alias)
+def begin_relay(alias: str) -> Iterator[_Table]:
+    """Like `begin`, but a connection of Django's pool goes back there afterwards."""
+    with begin(alias) as table:
+        yield table
+    if connections[alias].settings_dict["OPTIONS"].get("pool"):
+        connections[alias].close()
+
+
+class _Table:
+    """The relay's `Table`. The query `unlocked` locks what it reads."""
+
+    def __init__(self, alias: str, unlocked: Any) -> None:
+        self._alias = alias
+        self._unlocked = unlocked
+
+    def lock(self, ids: Sequence[int] | None = None) -> set[int]:
+        due = self._unlocked.filter(retry_at__lte=time.time()).order_by("id")
+        return set((due if ids is None else due.filter(id__in=ids)).values_list("id", flat=True)[:BATCH_ROWS])
+
+    def due_rows(self, up_to: int) -> list[Row]:
+        return due_rows(self._alias, 0, up_to)
+
+    def delete(self, ids: Sequence[int]) -> None:
+        _entries(self._alias).filter(id__in=ids).delete()
+
+    def update(self, row_id: int, values: Mapping[str, object]) -> None:
+        _entries(self._alias).filter(id=row_id).update(**values)
+
+    def count_refused(self) -> int:
+        return int(_entries(self._alias).filter(refusals__gt=0).count())
