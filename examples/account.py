@@ -10,7 +10,7 @@ import json
 
 import overwatch
 
-app = overwatch.App(strict=True)
+app = overwatch.App()
 
 
 def add(key: str, amount: int) -> int:

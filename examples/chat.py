@@ -14,7 +14,7 @@ import uuid
 
 import overwatch
 
-app = overwatch.App(strict=True)
+app = overwatch.App()
 
 
 def answer(turn: int, text: str) -> str:

@@ -15,7 +15,7 @@ import overwatch
 
 PRICES = {"tea": 450, "mug": 1200}  # cents
 
-app = overwatch.App(strict=True)
+app = overwatch.App()
 logger = logging.getLogger("shop")
 
 

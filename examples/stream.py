@@ -13,7 +13,7 @@ from collections.abc import Iterator
 
 import overwatch
 
-app = overwatch.App(strict=True)
+app = overwatch.App()
 
 # A browser reconnects when a stream ends, which would submit another task.
 PAGE = b"""<!doctype html><title>Story</title><p id="story"></p><script>

@@ -12,7 +12,7 @@ import time
 
 import overwatch
 
-app = overwatch.App(strict=True)
+app = overwatch.App()
 
 
 # The key-value store stands in for a bank, an airline and a hotel. Like them, it recognizes an idempotency key.

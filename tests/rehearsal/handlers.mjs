@@ -6,7 +6,7 @@ import { App } from '@overwatch/client';
 
 const TURNS = 20; // enough records for a worker to keep the entity in memory
 
-export const app = new App({ name: 'typescript', strict: true });
+export const app = new App({ name: 'typescript' });
 
 async function record(ctx, effect, after = 0) {
   if (after > 0) await sleep(after * 1000);

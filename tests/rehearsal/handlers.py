@@ -9,7 +9,7 @@ import overwatch
 
 TURNS = 20  # enough records for a worker to keep the entity in memory
 
-app = overwatch.App(name="python", strict=True)
+app = overwatch.App(name="python")
 
 
 def record(ctx, effect, after=0):

@@ -4,7 +4,6 @@ import os
 from pathlib import Path
 
 INSTALLED_APPS = ["overwatch.django", "shop"]
-OVERWATCH = {"STRICT": True}
 
 if "PGDATABASE" in os.environ:  # the driver reads PGHOST, PGPORT, PGUSER and PGPASSWORD
     DATABASES = {"default": {"ENGINE": "django.db.backends.postgresql", "NAME": os.environ["PGDATABASE"]}}

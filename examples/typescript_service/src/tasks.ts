@@ -4,7 +4,7 @@ import { appendFile } from 'node:fs/promises';
 import { App } from '@overwatch/client';
 import * as z from 'zod';
 
-export const app = new App({ name: 'newsletter', strict: true });
+export const app = new App({ name: 'newsletter' });
 
 /** Stands in for a mail provider. A real one takes `key` as an idempotency key, because a step can run twice. */
 async function sendMail(to: string, subject: string, key: string): Promise<void> {

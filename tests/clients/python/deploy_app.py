@@ -6,7 +6,7 @@ import threading
 
 import overwatch
 
-app = overwatch.App(strict=True)
+app = overwatch.App()
 
 
 def outlast_the_stop(ctx):

@@ -50,7 +50,7 @@ def waiter(ctx):
     ctx.stopping.wait()
 
 
-@app.task(strict=True)
+@app.task
 def loop(ctx, rounds):
     record("top")
     for number in range(40):  # enough records to be kept in memory

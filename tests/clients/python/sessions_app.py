@@ -6,7 +6,7 @@ import contextvars
 
 import overwatch
 
-app = overwatch.App(strict=True)
+app = overwatch.App()
 session = contextvars.ContextVar("session")
 pool_loops = []
 

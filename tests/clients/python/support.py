@@ -15,6 +15,7 @@ import threading
 import time
 import unittest
 from pathlib import Path
+from unittest import mock
 
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parents[2]
@@ -22,6 +23,8 @@ LIBRARY = ROOT / "http" / "clients" / "python"
 sys.path.insert(0, str(LIBRARY))
 
 import overwatch  # noqa: E402
+from overwatch import _steps  # noqa: E402
+from overwatch._lenient.rules import LenientRules  # noqa: E402
 from overwatch.testing import LocalNode  # noqa: E402
 
 WAIT = 90  # seconds; only a failing test waits this long
@@ -94,6 +97,15 @@ class TestCase(unittest.TestCase):
     def start_worker(self, app, **options):
         """A long lease keeps a stall of the test machine from losing attempts."""
         return self.enter(overwatch.Worker(app, **{"lease": WAIT, "drain_timeout": 0, **options}))
+
+    def make_lenient(self, *task_types):
+        """In this process, the tasks of these types run as if an earlier version had begun them with lenient steps."""
+        usual = _steps.choose_rules
+
+        def choose(history, owed_marks):
+            return (LenientRules if history._attempt["task_type"] in task_types else usual)(history, owed_marks)
+
+        self.enter(mock.patch.object(_steps, "choose_rules", choose))
 
     def spawn_worker(self, url, *arguments, app="sample_app:app", cwd=HERE):
         """Runs the command-line worker. Its output is printed when it is cleaned up; see `unittest --buffer`."""

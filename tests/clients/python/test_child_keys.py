@@ -11,7 +11,7 @@ from support import WAIT, NodeTestCase, eventually, overwatch
 
 class ChildKeysTest(NodeTestCase):
     def setUp(self) -> None:
-        self.app = overwatch.App(self.node.url, timeout=WAIT, strict=True)
+        self.app = overwatch.App(self.node.url, timeout=WAIT)
         self.keys: dict[str, list[str]] = defaultdict(list)
         self.errors: dict[str, list[Exception]] = defaultdict(list)
         self.tokens: list[str] = []
@@ -203,7 +203,8 @@ class ChildKeysTest(NodeTestCase):
             self.step(ctx, "fee")
             return reply
 
-        tasks = [self.app.task(f"mailbox-{x}".lower(), strict=x)(mailbox) for x in (True, False)]
+        self.make_lenient("lenient-mailbox")
+        tasks = [self.app.task(x)(mailbox) for x in ("mailbox", "lenient-mailbox")]
         self.start_worker(self.app)
         for task in tasks:
             self.keys.clear()

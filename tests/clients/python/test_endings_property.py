@@ -209,7 +209,7 @@ class EndingsPropertyTest(NodeTestCase):
     maxDiff = None
 
     def setUp(self):
-        self.app, self.runs = overwatch.App(self.node.url, timeout=WAIT, strict=True), []
+        self.app, self.runs = overwatch.App(self.node.url, timeout=WAIT), []
 
         async def child(ctx, number, program, path):
             await interpret(ctx, self.runs[number], number, self.child, program, path)
@@ -385,7 +385,7 @@ class EntitiesPropertyTest(NodeTestCase):
 
     def test_every_caller_gets_its_reply_and_no_effect_has_two_keys(self):
         entities = {x.name: x for x in (Entity(seed, policy) for seed in seeds() for policy in (None, "hold", "fail"))}
-        app = overwatch.App(self.node.url, timeout=WAIT, strict=True)
+        app = overwatch.App(self.node.url, timeout=WAIT)
         self.task = app.task("entity", slots=50)(lambda ctx, name: entities[name].handle(ctx))
         self.start_worker(app)
         with ThreadPoolExecutor(30) as pool:

@@ -18,7 +18,7 @@ def first_functions(text):
 
 class ResultTest(NodeTestCase):
     def setUp(self):
-        self.app = overwatch.App(self.node.url, timeout=WAIT, strict=True)
+        self.app = overwatch.App(self.node.url, timeout=WAIT)
         self.seen = []
 
         @self.app.middleware
@@ -99,7 +99,7 @@ class ResultTest(NodeTestCase):
 
 class TracebackTest(NodeTestCase):
     def setUp(self):
-        self.app = overwatch.App(self.node.url, timeout=WAIT, strict=True)
+        self.app = overwatch.App(self.node.url, timeout=WAIT)
 
         @self.app.middleware
         def blocking_middleware(ctx):

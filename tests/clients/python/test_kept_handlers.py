@@ -13,7 +13,7 @@ ROUNDS = 30
 
 class KeptHandlersTest(NodeTestCase):
     def setUp(self):
-        self.app = overwatch.App(self.node.url, timeout=WAIT, strict=True)
+        self.app = overwatch.App(self.node.url, timeout=WAIT)
         self.enter(mock.patch("overwatch._steps.FEWEST_RECORDS", 1))
         self.enter(mock.patch("overwatch._kept_handlers._SECONDS_PER_RECORD", WAIT))
         self.enter(mock.patch("overwatch._kept_handlers._IDLE_SECONDS", WAIT))
@@ -109,27 +109,22 @@ class KeptHandlersTest(NodeTestCase):
             ends(handle)
         self.assertEqual((handle.result(WAIT), self.runs), ([0], [1, 1]))
 
-    def test_the_middleware_of_a_lenient_app_still_wraps_each_attempt(self):
+    def test_middleware_wraps_each_attempt_of_a_handler_that_is_not_kept(self):
         @self.app.middleware
         def count(ctx):
             self.runs.append(ctx.attempt)
             yield
 
-        lenient = self.app.task("lenient", strict=False)(lambda ctx: ctx.wait_for_signal("go"))
+        task = self.app.task("replayed", keep_alive=False)(lambda ctx: ctx.wait_for_signal("go"))
         self.start_worker(self.app)
-        handle = lenient.submit()
+        handle = task.submit()
         eventually(lambda: handle.info()["waits_for"])
         handle.signal("go", 1)
         self.assertEqual((handle.result(WAIT), self.runs), (1, [1, 2]))
 
-    def test_a_lenient_handler_is_replayed_unless_it_or_its_worker_asks(self):
-        for strict, keep_alive, waiting_handlers, is_kept in (
-            (False, None, None, False),
-            (False, True, None, True),
-            (False, None, 5, True),
-            (True, False, 5, False),
-        ):
-            app = overwatch.App(self.node.url, timeout=WAIT, strict=strict)
+    def test_a_handler_is_kept_unless_it_declines(self):
+        for keep_alive, waiting_handlers, is_kept in ((None, None, True), (True, None, True), (False, 5, False)):
+            app = overwatch.App(self.node.url, timeout=WAIT)
             child = app.task("kept.child")(lambda ctx, parent: eventually(lambda: is_waiting(parent)))
 
             def is_waiting(parent):
@@ -145,9 +140,9 @@ class KeptHandlersTest(NodeTestCase):
                 parent.submit().result(WAIT)
             self.assertEqual(self.runs, [1] if is_kept else [1, 2])
 
-    def test_middleware_wraps_a_whole_loop_of_a_strict_task_or_after_an_opt_in(self):
-        for strict, waiting_handlers in ((True, None), (False, 5)):
-            app = overwatch.App(self.node.url, timeout=WAIT, strict=strict)
+    def test_middleware_wraps_a_whole_loop(self):
+        for waiting_handlers in (None, 5):
+            app = overwatch.App(self.node.url, timeout=WAIT)
             child = app.task("wrapped.child")(lambda ctx: None)
             loop = app.task("wrapped")(lambda ctx, x=child: [ctx.call(f"child-{i}", x.spec()) for i in range(5)])
 

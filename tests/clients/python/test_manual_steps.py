@@ -33,7 +33,6 @@ CASES: dict[str, tuple[list[Any], list[tuple[str, Any]]] | None] = {
     "docs/guide-workflows.md subscribe": ([], []),
     "docs/guide-workflows.md with_a_new_name": ([], []),
     "docs/guide-workflows.md with_a_version": ([], []),
-    "docs/lenient-steps.md fragment_1": ([], []),
     "docs/python.md preview": (["main"], [("reviewed", None)]),
     "docs/steps.md bill": ([["ann", "bob"]], []),
     "docs/steps.md fragment_1": ([], []),
@@ -146,9 +145,9 @@ class ManualStepsTest(NodeTestCase):
 
         self.enter(mock.patch.object(_step_function.Execution, "run", recording_run))
 
-    def load(self, code: str, number: int, strict: bool) -> tuple[overwatch.App, dict[str, Any]]:
+    def load(self, code: str, number: int) -> tuple[overwatch.App, dict[str, Any]]:
         """Runs only the definitions. Their task types get a prefix, and their outside services are stand-ins."""
-        app = overwatch.App(self.proxy.url, timeout=WAIT, strict=strict)
+        app = overwatch.App(self.proxy.url, timeout=WAIT)
 
         def task(function: Any = None, **options: Any) -> Any:
             if not callable(function):
@@ -226,7 +225,7 @@ class ManualStepsTest(NodeTestCase):
     def test_each_step_has_its_effect_under_one_key_that_was_not_undone(self) -> None:
         found = []
         for number, (path, code) in enumerate(programs()):
-            app, names = self.load(code, number, strict=path != "docs/lenient-steps.md")
+            app, names = self.load(code, number)
             for name in handlers_with_steps(code):
                 found.append(f"{path} {name}")
                 if case := CASES.get(found[-1]):

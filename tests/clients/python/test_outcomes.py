@@ -130,7 +130,8 @@ class OutcomeTest(NodeTestCase):
             ctx.wait_for_signal("go")
             return seen
 
-        tasks = [self.app.task(f"replayed.{strict}".lower(), strict=strict)(handler) for strict in (False, True)]
+        self.make_lenient("replayed.lenient")
+        tasks = [self.app.task(x)(handler) for x in ("replayed", "replayed.lenient")]
         self.start_worker(self.app)
         for handle in [task.submit() for task in tasks]:
             eventually(lambda x=handle: x.info()["waits_for"] or x.info()["error"])

@@ -165,7 +165,7 @@ class RestartTest(TestCase):
     def test_a_step_a_submit_and_an_outcome_wait_for_the_node(self):
         data, effects = self.directory(), []
         node = self.enter(LocalNode(f"--http={self.reserve_address()}", data_dir=data))
-        app, is_down = overwatch.App(node.url, strict=True, timeout=WAIT), threading.Barrier(4, timeout=WAIT)
+        app, is_down = overwatch.App(node.url, timeout=WAIT), threading.Barrier(4, timeout=WAIT)
         mail = app.task("mail")(lambda ctx: effects.append("mail"))
 
         def work(name):

@@ -20,7 +20,7 @@ class RecordingTest(TestCase):
     def setUp(self):
         self.proxy = self.enter(Proxy(self.dead_url(), lambda *_: 403))
         self.addCleanup(lambda: self.assertEqual(self.proxy.requests, []))
-        self.app = overwatch.App(self.proxy.url, strict=True)
+        self.app = overwatch.App(self.proxy.url)
         self.mail = self.app.task("mail", max_attempts=3)(lambda ctx, to: fail(AssertionError("it has run")))
 
     def test_the_manuals_example(self):

@@ -125,7 +125,7 @@ class RetriesPropertyTest(NodeTestCase):
     maxDiff = None
 
     def setUp(self) -> None:
-        self.app = overwatch.App(self.node.url, timeout=WAIT, strict=True)
+        self.app = overwatch.App(self.node.url, timeout=WAIT)
         self.runs: dict[str, Run] = {}
 
         @self.app.task("program", slots=100)

@@ -30,7 +30,7 @@ def unsettled(entries):
 
 class StrictNodeTest(NodeTestCase):
     def setUp(self):
-        self.app = overwatch.App(self.node.url, timeout=WAIT, strict=True)
+        self.app = overwatch.App(self.node.url, timeout=WAIT)
 
 
 class DeferTest(StrictNodeTest):
@@ -104,7 +104,8 @@ class DeferTest(StrictNodeTest):
 
         self.enter(mock.patch("overwatch._steps.FEWEST_RECORDS", 1))
         handler = lambda ctx, page: ctx.wait_for_signal("approved")  # noqa: E731
-        tasks = [self.app.task(f"hooked.{x}".lower(), rollback=hook, strict=x)(handler) for x in (True, False)]
+        self.make_lenient("hooked.lenient")
+        tasks = [self.app.task(x, rollback=hook)(handler) for x in ("hooked", "hooked.lenient")]
         self.start_worker(self.app)
         for task in tasks:
             (handle := waiting(task.submit("home"))).cancel()
@@ -338,7 +339,7 @@ class MistakeTest(StrictNodeTest):
     def release(self, name, labels, added):
         part = dataclasses.make_dataclass("Part", [("id", int), ("size", int, 1), *added[:1]], frozen=True)
         address = dataclasses.make_dataclass("Address", [("parts", set[part]), *added, ("city", str, "Oslo")])
-        app = overwatch.App(self.node.url, timeout=WAIT, strict=name.endswith("strict"))
+        app = overwatch.App(self.node.url, timeout=WAIT)
 
         @app.task(f"{name}.label")
         def label(ctx, to: dict[str, list[address]]):
@@ -354,6 +355,7 @@ class MistakeTest(StrictNodeTest):
 
     def test_a_new_field_with_a_default_holds_no_parent(self):
         added = [("floor", int, 0), ("notes", list[str], dataclasses.field(default_factory=list))]
+        self.make_lenient("order.lenient")
         for name in ("order.strict", "order.lenient"):
             old, order = self.release(name, labels := [], [])
             with overwatch.Worker(old, lease=WAIT):
@@ -386,13 +388,13 @@ class SubmitTest(StrictNodeTest):
         def handler(ctx):
             ctx.step("send", send, retry={"max_attempts": 2, "base": 0})
 
-        strict, lenient = (self.app.task(f"sends.{x}".lower(), strict=x)(handler) for x in (True, False))
+        task = self.app.task("sends")(handler)
         self.start_worker(self.app)
-        for task in (strict, strict, lenient):
+        for _ in range(2):
             (handle := task.submit()).result(WAIT)
             self.assertEqual(warnings(handle), [])
         self.assertEqual([tries[0], tries[2]], [tries[1], tries[3]])
-        self.assertEqual(len({x for ids in tries for x in ids}), 16)
+        self.assertEqual(len({x for ids in tries for x in ids}), 8)
 
     def define_waiting_step(self, app, name, submit):
         """The step waits for a task that fails twice. It also submits one that completes."""
@@ -407,7 +409,7 @@ class SubmitTest(StrictNodeTest):
         def handler(ctx, tries):
             return [ctx.step("send", send, retry={"max_attempts": tries, "base": 0}), len(set(runs)), len(receipts)]
 
-        return app.task(name, strict=True, retry={"base": 0})(handler)
+        return app.task(name, retry={"base": 0})(handler)
 
     def test_a_later_try_of_a_step_replaces_only_the_task_that_has_failed(self):
         def in_workflow(task):
@@ -434,7 +436,7 @@ class SubmitTest(StrictNodeTest):
             if len(ids) < 3:
                 raise OSError("down")
 
-        @self.app.task(strict=True)
+        @self.app.task
         def close_month(ctx):
             ctx.step("queue", queue, retry={"max_attempts": 3, "base": 0})
 
@@ -446,7 +448,7 @@ class SubmitTest(StrictNodeTest):
         runs = []
         refund = self.app.task("refund")(lambda ctx: runs.append(ctx.id) or len(runs) > 1 or fail(OSError("down")))
 
-        @self.app.task(strict=True)
+        @self.app.task
         def refunded(ctx):
             ctx.step("charge", int, undo=lambda: refund.submit().result(WAIT))
             raise overwatch.NonRetryableError("sold out")
@@ -454,7 +456,7 @@ class SubmitTest(StrictNodeTest):
         self.start_worker(self.app)
         self.assertEqual((refunded.submit().wait_for_rollback(WAIT), len(set(runs))), ("done", 2))
 
-    def test_a_draining_worker_releases_a_strict_task_between_two_steps(self):
+    def test_a_draining_worker_releases_a_task_between_two_steps(self):
         """Its other branch waits, but the task must not."""
         calls, may_end = [], threading.Event()
 
@@ -465,7 +467,7 @@ class SubmitTest(StrictNodeTest):
 
             await asyncio.gather(branch(), ctx.wait_for_signal("go"))
 
-        handle = self.app.task("drained", strict=True)(handler).submit()
+        handle = self.app.task("drained")(handler).submit()
         on_drain, drains = Steps.on_drain, self.enter(mock.patch.object(Steps, "on_drain", autospec=True))
         drains.side_effect = lambda steps, _: (on_drain(steps, 0), may_end.set())  # as if its half had passed
         with overwatch.Worker(self.app, drain_timeout=WAIT, lease=WAIT):
@@ -505,7 +507,7 @@ class SubmitTest(StrictNodeTest):
 
 class WithoutNodeTest(TestCase):
     def setUp(self):
-        self.app = overwatch.App(strict=True)
+        self.app = overwatch.App()
         self.enter(mock.patch.object(logging.root, "handlers", [logging.NullHandler()]))
 
         @self.app.task(unique_key="ann")

@@ -129,11 +129,13 @@ def as_listed(write):
 class StepCasesTest(TestCase):
     def test_every_case(self):
         for case in json.loads((HERE.parent / "step_cases.json").read_text(encoding="utf-8")):
+            if not case.get("libraries", True):
+                continue
             with self.subTest(case["name"]):
                 self.check(case)
 
     def check(self, case):
-        app, node = overwatch.App(strict=case.get("strict", False)), SimulatedNode(case["history"])
+        app, node = overwatch.App(), SimulatedNode(case["history"])
         handler = Handler(case["calls"])
         hook = (lambda *_: handler.effects.append("hook")) if case.get("hook") else None
         app.task("case", rollback=hook)(handler.run)
@@ -159,7 +161,7 @@ class StepCasesTest(TestCase):
         self.assertEqual(len(registrations), case.get("hook_registered", False))
         writes = [as_listed(x) for x in node.writes if x not in registrations]
         writes = [x for x in writes if x["op"] not in ("update", "unreached") and x["kind"] != "hold"]
-        writes = [x for x in writes if x["kind"] != "mark" or x["name"] == "strict"]
+        writes = [x for x in writes if x["kind"] != "mark" or (x["name"] == "strict" and not case.get("common"))]
         self.assertEqual(len(writes), len(case["writes"]), writes)
         for write, expected in zip(writes, case["writes"], strict=True):
             self.assertEqual({field: write.get(field) for field in expected}, expected)

@@ -11,7 +11,7 @@ from support import BINARY, WAIT, NodeTestCase, eventually, overwatch
 
 class StepKeysTest(NodeTestCase):
     def setUp(self) -> None:
-        self.app = overwatch.App(self.node.url, timeout=WAIT, strict=True)
+        self.app = overwatch.App(self.node.url, timeout=WAIT)
         self.keys: dict[str, list[str]] = defaultdict(list)
 
     def act(self, effect: str, *errors: BaseException) -> Any:
@@ -38,12 +38,13 @@ class StepKeysTest(NodeTestCase):
         return subprocess.check_output([BINARY, *arguments, "--url", self.node.url], text=True)
 
     def test_a_step_that_timed_out_keeps_its_key_through_single_and_bulk_retries(self) -> None:
-        for strict in (True, False):
-            with self.subTest(strict=strict):
+        self.make_lenient("timed-out-lenient")
+        for task_type in ("timed-out", "timed-out-lenient"):
+            with self.subTest(task_type):
                 self.keys.clear()
-                app = overwatch.App(self.node.url, timeout=WAIT, strict=strict)
+                app = overwatch.App(self.node.url, timeout=WAIT)
 
-                @app.task(f"timed-out-{strict}".lower())
+                @app.task(task_type)
                 def order(ctx: overwatch.Context) -> None:
                     self.reserve(ctx)
                     ctx.step("charge", self.act("charge", TimeoutError(), TimeoutError()))

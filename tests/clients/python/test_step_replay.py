@@ -7,10 +7,6 @@ import json
 import logging
 import sys
 import threading
-import time
-from collections import deque
-from concurrent.futures import ThreadPoolExecutor
-from unittest import mock
 
 from support import WAIT, NodeTestCase, Proxy, TestCase, eventually, fail, messages, overwatch
 
@@ -48,15 +44,12 @@ class ReplayTest(NodeTestCase):
         outage.clear()
         self.assertEqual((handle.retry().result(WAIT), paid), ([51, "declined with 51"], ["card", 51]))
 
-    def test_an_error_that_ends_the_attempt_is_retried_even_after_a_cleanup_step(self):
+    def test_an_error_that_ends_the_attempt_is_retried_with_the_steps_that_it_has_cancelled(self):
         @self.app.task(max_attempts=2, retry={"base": 0.01})
         async def cleaned(ctx):
-            try:
-                async with asyncio.TaskGroup() as group:
-                    slow = group.create_task(ctx.step("slow", lambda: asyncio.sleep(WAIT * (2 - ctx.attempt), "slow")))
-                    flaky = group.create_task(ctx.step("flaky", lambda: 1 / (ctx.attempt - 1)))
-            finally:
-                await ctx.step("cleanup", lambda: None)
+            async with asyncio.TaskGroup() as group:
+                slow = group.create_task(ctx.step("slow", lambda: asyncio.sleep(WAIT * (2 - ctx.attempt), "slow")))
+                flaky = group.create_task(ctx.step("flaky", lambda: 1 / (ctx.attempt - 1)))
             return [slow.result(), flaky.result()]
 
         @self.app.task(max_attempts=2, retry={"base": 0.01})
@@ -80,139 +73,6 @@ class ReplayTest(NodeTestCase):
 
         self.start_worker(self.app)
         self.assertRaisesRegex(overwatch.TaskFailedError, "stolen 1$", grouped.submit().result, WAIT)
-
-    def test_branches_with_the_same_step_names_keep_their_results(self):
-        @self.app.task
-        async def by_order(ctx):
-            overtaken = asyncio.Event()
-
-            async def branch(user):
-                await ctx.step("load", overtaken.wait if user[0] == "ann" else lambda: None)
-                return await ctx.step("invoice", lambda: (overtaken.set(), asyncio.gather(asyncio.sleep(0, user)))[1])
-
-            invoices = await asyncio.gather(branch(["ann"]), branch(["bob"]))
-            await ctx.sleep("pause", 0.01)
-            return invoices
-
-        @self.app.task
-        def by_closure(ctx):
-            first, done = ("ann", "bob")[ctx.attempt > 1], threading.Event()
-
-            def branch(user):
-                if user != first:
-                    done.wait(WAIT)
-                invoice = ctx.step("invoice", lambda: f"for {user}")
-                done.set()
-                return invoice
-
-            with ThreadPoolExecutor() as pool:
-                invoices = list(pool.map(branch, ["ann", "bob"]))
-            ctx.sleep("pause", 0.3)
-            return invoices
-
-        self.start_worker(self.app)
-        self.assertEqual(by_order.submit().result(WAIT), [[["ann"]], [["bob"]]])
-        self.assertEqual(by_closure.submit().result(WAIT), ["for ann", "for bob"])
-
-    def test_branches_that_cannot_be_told_apart_never_swap_their_results(self):
-        def in_threads(ctx, bill, users):
-            first, done = users[ctx.attempt > 1], threading.Event()
-
-            def branch(user):
-                if user is not first:
-                    done.wait(WAIT)
-                try:
-                    return ctx.step("invoice", lambda: bill(user))
-                finally:
-                    done.set()
-
-            with ThreadPoolExecutor() as pool:
-                invoices = list(pool.map(branch, users))
-            ctx.wait_for_signal("go")
-            return invoices
-
-        async def in_tasks(ctx, kind):
-            users, done = [kind("a"), kind("b")], asyncio.Event()
-
-            async def branch(user):
-                if user is not users[ctx.attempt > 1]:
-                    await done.wait()
-                done.set()
-                return await ctx.step("invoice", lambda: list(user))
-
-            invoices = await asyncio.gather(*map(branch, users))
-            await ctx.wait_for_signal("go")
-            return invoices
-
-        handlers = [  # the library does not look into a deque
-            lambda ctx: in_threads(ctx, list, [deque("a"), deque("b")]),
-            lambda ctx: in_threads(ctx, str, [x * ctx.attempt for x in "ab"]),
-            lambda ctx: in_tasks(ctx, deque),
-            lambda ctx: in_threads(ctx, len, [deque("a"), deque("b")]),
-            lambda ctx: in_threads(ctx, dict, [{"name": "a"}, {"name": "b"}]),
-            lambda ctx: in_tasks(ctx, list),
-        ]
-        tasks = [self.app.task(f"alike-{index}")(handler) for index, handler in enumerate(handlers)]
-        self.start_worker(self.app)
-        handles = [task.submit() for task in tasks]
-        for handle in handles:
-            suspended(handle, "signal:go")
-            handle.signal("go")
-        for handle in handles[:3]:
-            self.assertRaisesRegex(overwatch.TaskFailedError, "step 'invoice'.*own names", handle.result, WAIT)
-        expected = [[1, 1], [{"name": "a"}, {"name": "b"}], [["a"], ["b"]]]
-        self.assertEqual([x.result(WAIT) for x in handles[3:]], expected)
-
-    def test_threads_keep_their_idempotency_keys_when_their_steps_run_again(self):
-        keys = []
-
-        @self.app.task(max_attempts=2, retry={"base": 0.01})
-        def charging(ctx):
-            users, began = ["ann", "bob"], threading.Event()
-
-            def charge(user):
-                keys.append((user, overwatch.step_key()))
-                began.set()
-                if ctx.attempt == 1:
-                    eventually(lambda: len(keys) == 2)
-                    ctx._stop("shutdown")  # nothing of the step is stored after its effect
-                    raise asyncio.CancelledError
-
-            def branch(user):
-                if user != users[ctx.attempt > 1]:
-                    began.wait(WAIT)
-                ctx.step("charge", lambda: charge(user))
-
-            with ThreadPoolExecutor() as pool:
-                list(pool.map(branch, users))
-
-        self.start_worker(self.app)
-        charging.submit().result(WAIT)
-        self.assertEqual((len(keys), len(set(keys))), (4, 2))
-
-    def test_a_thread_with_a_new_step_leaves_the_stored_one_to_its_owner(self):
-        self.enter(mock.patch("overwatch._lenient.branches._OWNER_SECONDS", WAIT))
-
-        @self.app.task
-        def widening(ctx):
-            calling = threading.Event()
-
-            def branch(user):
-                if user == "ann" and ctx.attempt > 1:
-                    calling.wait(WAIT)
-                    time.sleep(0.05)
-                calling.set()
-                return ctx.step("invoice", lambda: f"for {user}")
-
-            with ThreadPoolExecutor() as pool:
-                invoices = list(pool.map(branch, ["ann", "bob"][: ctx.attempt]))
-            ctx.wait_for_signal("go")
-            return invoices
-
-        self.start_worker(self.app)
-        suspended(handle := widening.submit(), "signal:go")
-        handle.signal("go")
-        self.assertEqual(handle.result(WAIT), ["for ann", "for bob"])
 
     def test_a_race_keeps_its_winner_and_an_abandoned_step_does_not_run_again(self):
         tries = []
@@ -299,36 +159,11 @@ class ReplayTest(NodeTestCase):
         @app.task
         def counted(ctx):
             for number in range(5):
-                ctx.step("work", lambda: None, undo=print if number == 2 else None)
+                ctx.step("work", lambda: None, item=number, undo=print if number == 2 else None)
 
         self.start_worker(app)
         counted.submit().result(WAIT)
-        self.assertEqual(proxy.requests.count(("POST", "/workers/steps")), 6)
-
-    def test_a_lambda_that_only_calls_a_coroutine_function_needs_no_thread(self):
-        class Bank:
-            async def charge(self, thread):
-                return thread
-
-            def query(self, thread):
-                return thread
-
-        class Where:
-            thread = property(lambda _: threading.current_thread().name)
-
-        bank, where = Bank(), Where()
-
-        @self.app.task
-        async def placed(ctx):
-            threads = [
-                await ctx.step("async", lambda: bank.charge(where.thread)),
-                await ctx.step("plain", lambda: bank.query(where.thread)),
-                await ctx.step("both", lambda: bank.charge(bank.query(where.thread))),
-            ]
-            return [x == where.thread for x in threads]
-
-        self.start_worker(self.app)
-        self.assertEqual(placed.submit().result(WAIT), [True, False, False])
+        self.assertEqual(proxy.requests.count(("POST", "/workers/steps")), 1 + 6, "the first stores the mark")
 
     def test_a_blocking_step_does_not_stall_the_event_loop(self):
         @self.app.task
@@ -408,8 +243,8 @@ class UndoTest(NodeTestCase):
     def test_a_step_that_began_and_has_no_result_is_undone_with_its_key(self):
         began, undone = [], {}
 
-        def undo(result):
-            undone[overwatch.step_key()] = result
+        def undo():
+            undone[overwatch.step_key()] = None
 
         async def charge(how):
             began.append(how)
@@ -419,50 +254,15 @@ class UndoTest(NodeTestCase):
 
         @self.app.task
         async def in_doubt(ctx, how):
-            await ctx.step("charge", lambda: charge(how), undo=undo)
+            await ctx.step("charge", lambda: charge(how), undo_by_key=undo)
 
         self.start_worker(self.app)
         handles = [in_doubt.submit(how) for how in ("cancelled", "unstorable", "raised")]
         eventually(lambda: "cancelled" in began)
-        handles[0].cancel()
+        self.assertRaises(overwatch.TaskHeldError, handles[1].result, WAIT)
+        handles[0].cancel(), handles[1].cancel()
         self.assertEqual([handle.wait_for_rollback(WAIT) for handle in handles], ["done"] * 3)
         self.assertEqual(undone, {f"{handle.id}:charge": None for handle in handles})
-
-    def test_an_undo_that_needs_a_result_is_skipped_only_if_the_step_was_refused(self):
-        released = []
-
-        class GatewayError(Exception):
-            status_code = 502
-
-        def wrapped():
-            try:
-                raise ConnectionResetError
-            except OSError:
-                raise CardError(0) from None
-
-        def charge(how):
-            tries.append(how)
-            if how == "wrapped" or (how == "lost, then declined" and tries.count(how) == 1):
-                wrapped()
-            return object() if how == "unstorable" else fail(GatewayError() if how == "gateway" else CardError(51))
-
-        @self.app.task
-        def released_program(ctx, how):
-            refund = (lambda _: fail(LookupError("down"))) if how == "undo fails" else lambda paid: paid["id"]
-            ctx.step("reserve", lambda: how, undo=released.append)
-            ctx.step("charge", lambda: charge(how), undo=refund, max_attempts=2, retry={"base": 0})
-
-        tries = []
-        for how in ("wrapped", "gateway", "lost, then declined", "unstorable", "undo fails"):
-            with self.subTest(how), self.assertRaisesRegex(overwatch.OverwatchError, "'charge', which began"):
-                run_task(self.app, released_program.spec(how))
-        released.clear()
-        self.start_worker(self.app)
-        handle = released_program.submit("declined")
-        self.assertEqual((handle.wait_for_rollback(WAIT), released), ("done", ["declined"]))
-        rollback = self.client.handle(self.client.request("GET", f"/tasks/{handle.id}/steps")["rollback_task"])
-        self.assertEqual(rollback.result(WAIT), {"undone": 1, "skipped": ["charge"]})
-        self.assertRegex(*messages(rollback), "step 'charge' raised .*declined with 51.* skipped")
 
     def test_an_undo_waits_for_a_thread_that_outlives_its_timeout(self):
         events, release = [], threading.Event()
@@ -470,7 +270,7 @@ class UndoTest(NodeTestCase):
         @self.app.task
         def straggling(ctx):
             charge = lambda: (release.wait(WAIT), events.append("charge"))  # noqa: E731
-            ctx.step("charge", charge, timeout=0.05, undo=lambda: events.append("refund"))
+            ctx.step("charge", charge, timeout=0.05, undo_by_key=lambda: events.append("refund"))
 
         self.start_worker(self.app)
         handle = straggling.submit()
@@ -506,7 +306,8 @@ class UndoTest(NodeTestCase):
             await ctx.step("charge", lambda: 5, undo=undone.append)
             await ctx.wait_for_signal("shipped")
 
-        tasks = [self.app.task(f"branched-{x:d}", strict=x)(handler) for x in (False, True)]
+        self.make_lenient("branched-lenient")
+        tasks = [self.app.task(x)(handler) for x in ("branched", "branched-lenient")]
         self.start_worker(self.app)
         for task in tasks:
             handle = task.submit()
@@ -525,7 +326,9 @@ class UndoTest(NodeTestCase):
 
 
 class SignalTest(NodeTestCase):
-    def test_each_wait_takes_the_next_signal_and_open_waits_share_it(self):
+    def test_each_wait_takes_the_next_signal_and_the_open_waits_of_a_lenient_task_share_it(self):
+        self.make_lenient("queued")
+
         @self.app.task
         async def queued(ctx):
             shared = await asyncio.gather(ctx.wait_for_signal("add"), ctx.wait_for_signal("add"))
@@ -533,7 +336,7 @@ class SignalTest(NodeTestCase):
 
         handle = queued.submit()
         for data in ("tea", "tea", "mug"):
-            handle.signal("add", data)
+            handle.signal("add", data, message_id=data)
         self.start_worker(self.app)
         suspended(handle, "signal:add")
         handle.signal("add", "tea", message_id="second tea")
@@ -547,7 +350,7 @@ class SignalTest(NodeTestCase):
             items = []
             while (first := ctx.wait_for_first("event", signals=["checkout", "add"], timeout="1h")).name == "add":
                 items.append(first.value)
-            children = [ctx.submit("child", child.spec()) for _ in range(2)]
+            children = [ctx.submit("child", child.spec(), item=x) for x in (1, 2)]
             nothing = ctx.wait_for_first("nothing", signals="checkout", children=children, timeout=0.01)
             ctx.step("go", lambda: self.client.handle(children[1].id).signal("go", 2))
             return [items, nothing, ctx.wait_for_first("child", children=children), ctx.wait_for_signal("add")]
@@ -556,7 +359,7 @@ class SignalTest(NodeTestCase):
         for name, data in [*(("add", n) for n in range(3)), ("checkout", None), ("add", "late")]:
             handle.signal(name, data)
         self.start_worker(self.app)
-        expected = [[0, 1, 2], ["timeout", "nothing", None], ["child", "child#2", 2], "late"]
+        expected = [[0, 1, 2], ["timeout", "nothing", None], ["child", "child(2)", 2], "late"]
         self.assertEqual(handle.result(WAIT), expected)
 
     def test_a_loop_continues_as_new_with_its_unreceived_signals(self):
@@ -632,42 +435,6 @@ class DeployTest(NodeTestCase):
         self.assertIn("the handler raises KeyError: 1", differences(before=lambda ctx: {}[1]))
         self.assertEqual(ran, ["charge"])
 
-    def test_a_task_that_the_previous_library_suspended_keeps_its_path(self):
-        self.client.declare_task_type("inherited")
-        handle = self.client.submit("inherited")
-        claim = {}
-
-        def write(*steps):
-            time.sleep(0.005)  # the node's clock has milliseconds
-            item = {**claim, "steps": steps}
-            [reply] = self.client.request("POST", "/workers/steps", {"attempts": [item]})["attempts"]
-            self.assertIsNone(reply["error"])
-
-        @self.app.task("inherited")
-        async def inherited(ctx):
-            async def branch(user):
-                await ctx.step("load", self.fail)
-                return await ctx.step("invoice", self.fail)
-
-            if not claim:  # the writes of version 0.2.0, in which the second branch was faster
-                claim.update(id=ctx.id, token=ctx.token)
-                for name, result in (("load#2", 0), ("invoice", "bob"), ("load", 0), ("invoice#2", "ann")):
-                    write({"kind": "run", "name": name, "result": result})
-                write({"kind": "run", "name": "card", "error": "ConnectionError: down"})
-                write({"kind": "run", "name": "wallet", "result": "wallet"})
-                await ctx.wait_for_signal("go")
-            invoices = await asyncio.gather(branch("ann"), branch("bob"))
-            try:
-                payment = await ctx.step("card", lambda: "card")
-            except ConnectionError:
-                payment = await ctx.step("wallet", self.fail)
-            return [invoices, payment, await ctx.wait_for_signal("go")]
-
-        self.start_worker(self.app)
-        suspended(handle, "signal:go")
-        handle.signal("go", 1)
-        self.assertEqual(handle.result(WAIT), [["ann", "bob"], "wallet", 1])
-
 
 class WithoutNodeTest(TestCase):
     def run_handler(self, handler, ctx=None, **payload):
@@ -698,7 +465,7 @@ class WithoutNodeTest(TestCase):
             ctx.step("label", lambda: 3, undo=lambda: undone.append(f"{price}"))
             ctx.step("charge", lambda: fail(OSError()), undo=lambda charge: charge["id"])
 
-        with self.assertRaisesRegex(overwatch.OverwatchError, "'charge', which began.*'added' is used.*step 'removed'"):
+        with self.assertRaisesRegex(overwatch.OverwatchError, "'added' is used.*'removed'.*'charge' has no result"):
             self.run_handler(order)
         self.assertEqual(undone, [1])
 

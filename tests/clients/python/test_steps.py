@@ -30,7 +30,7 @@ class StepTest(NodeTestCase):
 
         @self.app.task(max_attempts=2, retry={"base": 0.01})
         def replayed(ctx):
-            seen.append(repr([ctx.step("compute", compute), ctx.step("compute", compute)]))
+            seen.append(repr([ctx.step("compute", compute, item=x) for x in (1, 2)]))
             ctx.step("flaky", lambda: 1 / (ctx.attempt - 1))
             ctx.sleep("nap", 0.3)
             return ctx.attempt
@@ -38,10 +38,10 @@ class StepTest(NodeTestCase):
         self.start_worker(self.app)
         handle = replayed.submit()
         self.assertEqual(handle.result(WAIT), 3, "a suspension does not count against max_attempts")
-        self.assertEqual(calls, [f"{handle.id}:compute", f"{handle.id}:compute#2"])
+        self.assertEqual(calls, [f"{handle.id}:compute(1)", f"{handle.id}:compute(2)"])
         self.assertEqual(seen, [seen[0]] * 3)
         self.assertIn("'b': [1, 2", seen[0])
-        self.assertEqual(statuses(handle), dict.fromkeys(["compute", "compute#2", "flaky", "nap"], "completed"))
+        self.assertEqual(statuses(handle), dict.fromkeys(["compute(1)", "compute(2)", "flaky", "nap"], "completed"))
 
     def test_signals_come_early_late_or_not_at_all(self):
         @self.app.task
@@ -144,7 +144,7 @@ class StepTest(NodeTestCase):
 
         @self.app.task(max_attempts=5)
         def parent(ctx):
-            children = [ctx.submit("child", invert.spec(n)) for n in (1, 0)]
+            children = [ctx.submit("child", invert.spec(n), item=n) for n in (1, 0)]
             ctx.step("first", lambda: None)
             good, bad = ctx.wait_for_children(children, return_exceptions=True)
             assert (good, bad.task_id, bad.cancelled) == (ctx.wait_for_child(children[0]), children[1].id, False)
@@ -157,7 +157,7 @@ class StepTest(NodeTestCase):
             handle.result(WAIT)
         steps = {step["name"]: step for step in handle.steps()}
         self.assertEqual(steps["seen"]["result"], ["ada", 1])
-        self.assertEqual(self.client.handle(steps["child#2"]["child"]).info()["parent"], handle.id)
+        self.assertEqual(self.client.handle(steps["child(0)"]["child"]).info()["parent"], handle.id)
 
     def test_undos_run_in_reverse_order_on_another_worker_after_a_cancel(self):
         undone = []

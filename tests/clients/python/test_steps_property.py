@@ -28,7 +28,7 @@ class Declined(Exception):
 class Scenario:
     """A handler as a tree of operations, the faults that it meets, and its ledger."""
 
-    def __init__(self, seed, bug=None, strict=False):
+    def __init__(self, seed, bug=None, strict=True):
         self.seed, self.bug, self.strict = seed, bug, strict
         self.random = random.Random(seed)
         self.fate = FATES[seed % len(FATES)]
@@ -146,7 +146,7 @@ class Interpreter:
         effect, path = Effect(self.scenario, operation, seen), operation[1]
         if operation[3]:
             options["undo"] = effect.undo
-            options["undo_by_key"] = (lambda: effect.undo(None)) if self.scenario.strict else None
+            options["undo_by_key"] = lambda: effect.undo(None)
         result = await self.ctx.step(self.name(path), effect.run, item=self.item(path), **options)
         if self.ctx.rolling_back and isinstance(result, Unknown):  # reading it would end the search for undos
             return result
@@ -276,18 +276,20 @@ def restart_children_in_a_retry(write, ctx):
 
 class GeneratedHandlers(NodeTestCase):
     maxDiff = None
-    strict = False
+    strict = True
 
     def setUp(self):
         super().setUp()
         self.scenarios = []
+        if not self.strict:
+            self.make_lenient(self._testMethodName[:40])
 
         @self.app.middleware
         def inject_faults(ctx):
             ctx._steps.history.store = FaultyStore(ctx, self.scenarios[ctx.payload["number"]])
             yield
 
-        @self.app.task(self._testMethodName[:40], slots=100, max_attempts=50, retry={"base": 0.01}, strict=self.strict)
+        @self.app.task(self._testMethodName[:40], slots=100, max_attempts=50, retry={"base": 0.01})
         async def generated(ctx, number, program, parent=None):
             return await Interpreter(ctx, self.scenarios[number], number, self.task).block(program, [])
 
@@ -347,11 +349,9 @@ class GeneratedHandlers(NodeTestCase):
         self.assertGreater(sum(len(x.events("undone")) for x in scenarios), 0)
 
 
-class StrictPropertyTest(GeneratedHandlers):
-    strict = True
-
-    def test_strict_handlers_keep_the_rule(self):
-        self.check_seeds("100:24")
+class PropertyTest(GeneratedHandlers):
+    def test_generated_handlers_keep_the_rule(self):
+        self.check_seeds("100:40")
 
     def test_kept_handlers_keep_the_rule(self):
         """Two workers, so that a handler may find that other attempts have run."""
@@ -360,13 +360,15 @@ class StrictPropertyTest(GeneratedHandlers):
         self.check_seeds("200:16")
 
 
-class PropertyTest(GeneratedHandlers):
-    def test_generated_handlers_keep_the_rule(self):
-        self.check_seeds("0:40")
+class LenientPropertyTest(GeneratedHandlers):
+    strict = False
+
+    def test_lenient_tasks_keep_the_rule(self):
+        self.check_seeds("0:24")
 
     def test_planted_bugs_are_caught(self):
         def suitable(bug, fate, is_exposed):
-            candidates = (Scenario(seed, bug) for seed in range(FATES.index(fate), 1000, len(FATES)))
+            candidates = (Scenario(seed, bug, self.strict) for seed in range(FATES.index(fate), 1000, len(FATES)))
             scenarios = [x for x in candidates if is_exposed(x.program[0])][:3]
             for scenario in scenarios:
                 scenario.kills, scenario.turning_point = 0, 100

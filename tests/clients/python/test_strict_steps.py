@@ -1,4 +1,4 @@
-"""Strict mode, beyond the table of `test_step_cases`, and what lenient handlers get of it."""
+"""The rules of steps, beyond the table of `test_step_cases`."""
 
 import asyncio
 import dataclasses
@@ -71,7 +71,7 @@ def suspended(handle):
 
 class StrictTest(NodeTestCase):
     def setUp(self):
-        self.app = overwatch.App(self.node.url, timeout=WAIT, strict=True)
+        self.app = overwatch.App(self.node.url, timeout=WAIT)
 
     def test_a_loop_in_another_order_keeps_its_steps_children_and_signals(self):
         charged = []
@@ -190,10 +190,10 @@ class StrictTest(NodeTestCase):
         self.assertEqual(threaded.submit().result(WAIT), [0, 1, 4, 9, 16])
 
     def test_every_attempt_sees_the_same_error(self):
-        def register(name, strict):
+        def register(name):
             seen = []
 
-            @self.app.task(name, strict=strict)
+            @self.app.task(name)
             def handler(ctx):
                 try:
                     ctx.step("coupon", lambda: fail(Coupon.Missing()))
@@ -206,7 +206,8 @@ class StrictTest(NodeTestCase):
 
             return handler, seen
 
-        (strict, strict_seen), (lenient, lenient_seen) = register("exact", True), register("partial", False)
+        self.make_lenient("partial")
+        (strict, strict_seen), (lenient, lenient_seen) = register("exact"), register("partial")
         self.start_worker(self.app)
         strict.submit().result(WAIT), lenient.submit().result(WAIT)
         self.assertEqual(strict_seen, [["no coupon", 7, True, "lost", "lost", "lost"]] * 2)
@@ -252,11 +253,7 @@ class StrictTest(NodeTestCase):
         handle = counter.submit()
         self.assertEqual([handle.signal("tick")["existing"] for _ in range(2)], [False, False])
         sender.submit(handle.id).result(WAIT)
-        lenient = self.client.handle(handle.id)
-        lenient.signal("other")
-        with self.assertLogs("overwatch.client", "WARNING") as logs:
-            self.assertTrue(lenient.signal("other")["existing"])
-        self.assertIn("message_id", logs.output[0])
+        self.assertEqual([self.client.handle(handle.id).signal("other")["existing"] for _ in range(2)], [False, False])
         handle.signal("tick", "last")
         self.assertEqual(handle.result(WAIT), 4)
 
@@ -316,7 +313,7 @@ class StrictTest(NodeTestCase):
     def test_a_generated_default_is_the_same_in_every_attempt(self):
         seen = []
 
-        @self.app.task(strict=False)
+        @self.app.task
         def defaults(ctx, order: Order):
             ids = [order.id, *(ctx.wait_for_signal("order", type=Order).id for _ in range(2))]
             seen.append(ids)
@@ -331,7 +328,7 @@ class StrictTest(NodeTestCase):
 
 class HeldTest(NodeTestCase):
     def setUp(self):
-        self.app = overwatch.App(self.node.url, timeout=WAIT, strict=True)
+        self.app = overwatch.App(self.node.url, timeout=WAIT)
         self.effects, self.deployed = [], False
 
     def charge(self, ctx):
@@ -391,30 +388,25 @@ class HeldTest(NodeTestCase):
         self.deployed = True
         self.assertEqual((handle.retry().result(WAIT), self.effects), ("ann", ["caught"]))
 
-    def test_unreached_steps_and_skipped_undos_show_on_the_task(self):
+    def test_unreached_steps_show_on_the_task(self):
         @self.app.task
         def reworded(ctx):
             ctx.step("debit" if self.deployed else "charge", int)
             ctx.wait_for_signal("go")
 
-        @self.app.task(strict=False)
-        def declined(ctx):
-            ctx.step("charge", lambda: fail(ValueError("declined")), undo=lambda receipt: receipt["id"])
-
         self.start_worker(self.app)
-        renamed, skipped = reworded.submit(), declined.submit()
+        renamed = reworded.submit()
         suspended(renamed)
         self.deployed = True
         self.assertIn("the stored step 'charge' is not called", replay_task(self.app, renamed))
         renamed.signal("go")
         renamed.result(WAIT)
         self.assertEqual(renamed.info()["unreached_steps"], ["charge"])
-        self.assertEqual((skipped.wait_for_rollback(WAIT), skipped.info()["skipped_undos"]), ("done", ["charge"]))
 
 
 class OfflineTest(TestCase):
     def run_strict(self, handler, ctx=None, **options):
-        app = overwatch.App(strict=True)
+        app = overwatch.App()
         return run_task(app, app.task("test", **options)(handler).spec(), ctx)
 
     def test_one_replay_finds_every_undo_with_the_variables_of_its_step(self):
@@ -470,10 +462,10 @@ class OfflineTest(TestCase):
                 self.run_strict(lambda c, *, x=rest: [c.step("a", int, undo=undone.append), x(c)], ctx)
         self.assertEqual(undone, [])
 
-    def test_the_testing_helpers_take_the_mode_of_the_task(self):
+    def test_the_testing_helpers_find_given_steps_by_their_items(self):
         app = overwatch.App()
 
-        @app.task(strict=True)
+        @app.task
         def bill(ctx, customers):
             return [ctx.step("charge", lambda: "new", item=x) for x in customers]
 
@@ -481,36 +473,26 @@ class OfflineTest(TestCase):
         self.assertEqual(run_task(app, bill.spec(["ann"]), FakeContext(steps={"charge(ann)": "old"})), ["old"])
         with self.assertRaisesRegex(overwatch.ReplayError, r"without reaching the stored steps 'charge\(ann\)'"):
             run_task(app, bill.spec(["bob"]), FakeContext(steps={"charge(ann)": "old"}))
-        self.assertEqual(FakeContext(strict=True).step("charge", int, item=1), 0)
+        self.assertEqual(FakeContext().step("charge", int, item=1), 0)
 
-    def test_the_environment_is_the_default_and_is_validated(self):
+    def test_strict_has_no_effect_and_its_opposite_names_the_upgrade_step(self):
         def repeat(ctx):
             return [ctx.step("a", int), ctx.step("a", int)]
 
-        with mock.patch.dict(os.environ, OVERWATCH_STRICT_STEPS="1"):
-            strict, lenient = overwatch.App(), overwatch.App(strict=False)
-        self.assertRaises(overwatch.ReplayError, run_task, strict, strict.task(repeat).spec())
-        self.assertEqual(run_task(lenient, lenient.task(repeat).spec()), [0, 0])
-        for variable in ("OVERWATCH_STRICT_STEPS", "OVERWATCH_COMPAT"):
-            with mock.patch.dict(os.environ, {variable: "yes"}):
-                self.assertRaisesRegex(ValueError, f"{variable} is 'yes'", overwatch.App)
+        class Idle(overwatch.Handler):
+            execute = print
 
-    def test_a_lenient_handler_that_relies_on_a_guess_warns_once(self):
-        app = overwatch.App()
-
-        @app.task
-        def guessing(ctx):
-            return [ctx.step("charge", int) for _ in range(3)]
-
-        @app.task
-        def plain(ctx):
-            return [ctx.step("charge", int), ctx.sleep("pause", 1), ctx.sleep("pause", 1)]
-
-        with self.assertLogs("overwatch", "WARNING") as logs:
-            for task in (plain, guessing, guessing):
-                run_task(app, task.spec())
-        self.assertEqual(len(logs.output), 1)
-        self.assertRegex(logs.output[0], "guessing: step 'charge' is repeated.*item=.*strict=True")
+        with mock.patch.dict(os.environ, OVERWATCH_STRICT_STEPS="1", OVERWATCH_COMPAT=""):
+            apps = overwatch.App(), overwatch.App(strict=True)
+        for app in apps:
+            self.assertRaises(overwatch.ReplayError, run_task, app, app.task(strict=True)(repeat).spec())
+        step = "run your tests with OVERWATCH_STRICT_STEPS=1, fix the refusals"
+        add_handler = functools.partial(app.add_handler, "idle", Idle())
+        for create in (overwatch.App, overwatch.Client, overwatch.AsyncClient, FakeContext, app.task, add_handler):
+            self.assertRaisesRegex(ValueError, f"strict=False .*{step}", create, strict=False)
+        for variable, value in (("OVERWATCH_STRICT_STEPS", "0"), ("OVERWATCH_COMPAT", "0.3")):
+            with mock.patch.dict(os.environ, {variable: value}):
+                self.assertRaisesRegex(ValueError, f"{variable}={value} .*{step}", overwatch.App)
 
     def test_sets_keep_their_stored_order_unless_the_task_began_without_it(self):
         app, orders = overwatch.App(), []

@@ -5,7 +5,6 @@ from __future__ import annotations
 import copy
 import enum
 import json
-import os
 import pickle
 import uuid
 from collections import ChainMap, Counter, OrderedDict, defaultdict
@@ -13,9 +12,9 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import date, datetime, time, timedelta, timezone
 from decimal import Decimal
+from pathlib import Path
 from fractions import Fraction
 from typing import Annotated, Any, Generic, Literal, NamedTuple, NewType, TypedDict, TypeVar
-from unittest import mock
 from zoneinfo import ZoneInfo
 
 from support import WAIT, NodeTestCase, TestCase, overwatch
@@ -101,9 +100,9 @@ class Stock:
     counts: dict[Sku, int]
 
 
-def echo_task(annotation, strict=None):
+def echo_task(annotation):
     """Returns an app, its task with one argument of this type, and the list of the values that arrive."""
-    app, arrived = overwatch.App(strict=strict), []
+    app, arrived = overwatch.App(), []
 
     def echo(ctx, value):
         arrived.append(value)
@@ -113,10 +112,8 @@ def echo_task(annotation, strict=None):
 
 
 class ConversionCase(TestCase):
-    strict = None
-
     def check(self, annotation, sent, wire, expected=...):
-        app, task, arrived = echo_task(annotation, self.strict)
+        app, task, arrived = echo_task(annotation)
         spec = task.spec(sent)
         self.assertEqual(json.loads(json.dumps(spec.payload)), {"value": wire})
         run_task(app, spec)
@@ -126,7 +123,7 @@ class ConversionCase(TestCase):
 
     def refuse(self, annotation, sent, message):
         with self.assertRaisesRegex(overwatch.ConversionError, f"argument 'value'.*{message}"):
-            echo_task(annotation, self.strict)[1].spec(sent)
+            echo_task(annotation)[1].spec(sent)
 
 
 class ConversionTest(ConversionCase):
@@ -179,12 +176,8 @@ class ConversionTest(ConversionCase):
             self.assertEqual([list(x) for x in (value, copy.copy(value), copy.deepcopy(value))], [names] * 3)
             self.assertEqual((type(loaded := pickle.loads(pickle.dumps(value))), loaded), (cls, cls(names)))
 
-    def test_a_lenient_program_for_0_3_gets_plain_sets(self):
-        self.enter(mock.patch.dict(os.environ, OVERWATCH_COMPAT="0.3"))
-        self.check(set[str], {"a", "b"}, ["a", "b"])
-        app, task, arrived = echo_task(set[str], strict=True)
-        run_task(app, task.spec(set("abcdefghij")))
-        self.assertEqual("".join(arrived[0]), "abcdefghij")
+    def test_a_path_is_converted(self):
+        self.check(list[Path], [Path("a/b")], ["a/b"])
 
     def test_a_repeated_hour_keeps_its_instant(self):
         second = datetime(2030, 10, 27, 2, 30, fold=1, tzinfo=ZoneInfo("Europe/Berlin"))

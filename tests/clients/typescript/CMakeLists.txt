@@ -4,8 +4,9 @@ set(directory ${CMAKE_CURRENT_BINARY_DIR}/npm)
 add_test(NAME clients.typescript.pack COMMAND ${script} pack ${directory})
 set_tests_properties(clients.typescript.pack PROPERTIES LABELS npm SKIP_RETURN_CODE 77 TIMEOUT 600
   FIXTURES_SETUP typescript_tarball)
-foreach(suite client http connections values worker claims concurrency schedules steps workflows strict held settling stops restarts failures
-    endings cases loops waits replay failover keys migrating examples guide scenario orders tools outbox middleware recording)
+foreach(suite client http connections values worker claims concurrency schedules steps workflows strict held advice stored
+    settling stops restarts failures endings cases loops waits replay failover keys migrating
+    examples guide scenario orders tools outbox middleware recording)
   add_test(NAME clients.typescript.${suite} COMMAND ${script} test ${directory} ${suite})
   set_tests_properties(clients.typescript.${suite} PROPERTIES LABELS "process;npm" SKIP_RETURN_CODE 77 TIMEOUT 300
     FIXTURES_REQUIRED typescript_tarball ENVIRONMENT OVERWATCH_BINARY=$<TARGET_FILE:overwatch>)

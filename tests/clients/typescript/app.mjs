@@ -58,7 +58,7 @@ export async function converse(ctx, { model }) {
   for (let item = 0; ctx.attempt === 1; item++) await ctx.step('ask', ({ signal }) => fetch(`${model}/${item}`, { signal }).then((x) => x.text()), { item });
 }
 
-app.task('isolated-agent', { process: true, strict: true }, converse);
+app.task('isolated-agent', { process: true }, converse);
 
 app.task('isolated-steps', { process: true, slots: 1 }, async (ctx) => {
   const pid = await ctx.step('pid', () => process.pid);

@@ -9,11 +9,10 @@ import { App, Refused, ReplayError, Worker } from '@overwatch/client';
 import * as z from 'zod';
 import { collect, defer, serve } from './support.mjs';
 
-const CASES = JSON.parse(readFileSync(new URL('step_cases.json', import.meta.url), 'utf8'));
-const TYPES = [false, true].flatMap((strict) => [false, true].map((hook) => ({ strict, hook })));
+const CASES = JSON.parse(readFileSync(new URL('step_cases.json', import.meta.url), 'utf8')).filter(({ libraries = true }) => libraries);
 const UNIT_SECONDS = { ms: 0.001, s: 1, h: 3600 };
 
-const typeOf = ({ strict, hook }) => `${strict ? 'strict' : 'lenient'}${hook ? '-hook' : ''}`;
+const typeOf = ({ hook }) => (hook ? 'hooked' : 'plain');
 
 function secondsOf(duration) {
   const [, amount, unit] = /^(\d+)(ms|s|h)$/.exec(duration) ?? [];
@@ -132,7 +131,7 @@ async function check(attempt) {
   assert.deepEqual(attempt.effects, expected.effects);
   const registersHook = ({ kind, op }) => kind === 'rollback' && op === 'begin';
   const isListed = ({ kind, name, op }) =>
-    kind !== 'hold' && (kind !== 'mark' || name === 'strict') && !['update', 'unreached'].includes(op) && !registersHook({ kind, op });
+    kind !== 'hold' && (kind !== 'mark' || (name === 'strict' && !expected.common)) && !['update', 'unreached'].includes(op) && !registersHook({ kind, op });
   assert.equal(attempt.writes.some(registersHook), expected.hook_registered ?? false);
   const listedFields = (write, index) => Object.fromEntries(Object.keys(expected.writes[index] ?? write).map((key) => [key, write[key]]));
   assert.deepEqual(attempt.writes.filter(isListed).map(listedFields), expected.writes);
@@ -152,9 +151,9 @@ test('the table of step cases', async (t) => {
       throw error;
     }),
   );
-  for (const { strict, hook } of TYPES) {
+  for (const hook of [false, true]) {
     const rollback = hook ? (ctx) => attempts.get(ctx.id).effects.push('hook') : undefined;
-    app.task(typeOf({ strict, hook }), { strict, rollback }, (ctx) => attempts.get(ctx.id).handle(ctx));
+    app.task(typeOf({ hook }), { rollback }, (ctx) => attempts.get(ctx.id).handle(ctx));
   }
   const worker = new Worker(app);
   defer(t, () => worker.stop({ now: true }));

@@ -304,5 +304,5 @@ test("the library's modules have no import cycle, even through types, and load n
   for (const entry of ['index', 'cli', 'child', 'supervisor']) visit(entry, []);
   assert.deepEqual(['testing', 'replay-testing', 'memory-steps'].filter((name) => checked.has(name)), []);
   visit('testing', []);
-  assert.ok(checked.has('sockets') && checked.has('lenient/compatibility'));
+  assert.ok(checked.has('sockets') && checked.has('lenient/rules'));
 });

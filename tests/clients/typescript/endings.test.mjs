@@ -97,7 +97,7 @@ async function interpret(ctx, { world, body, site = '' }) {
   }
 }
 
-const app = new App({ strict: true });
+const app = new App();
 const part = app.task('part', interpret);
 const failing = app.task('failing', () => Promise.reject(new NonRetryableError('no')));
 const rollback = (ctx) => worlds[ctx.payload.world].hooks++;

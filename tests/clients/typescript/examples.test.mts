@@ -17,7 +17,7 @@ const resize = app.task('resize', { maxAttempts: 5 }, async (ctx, image: { path:
 const report = app.task('report', (ctx) => ctx.parents.map((parent) => parent.name));
 
 const bank = { charge: async (cents: number, id: string) => ({ id, cents, time: new Date() }), refund: (id: string) => id };
-const order = app.task('order', { strict: true }, async (ctx, { cents }: { cents: number }) => {
+const order = app.task('order', async (ctx, { cents }: { cents: number }) => {
   const charge = await ctx.step('charge', ({ key }) => bank.charge(cents, key), {
     undo: (charge) => bank.refund(charge.id),
     undoByKey: ({ key }) => bank.refund(key),
@@ -85,7 +85,7 @@ test('manual: durable steps run without a node', async () => {
 });
 
 test('manual: a saga over children, and an entity', async () => {
-  const local = new App({ strict: true });
+  const local = new App();
   const events: string[] = [];
   const flight = local.task('flight', (ctx, { city }: { city: string }) =>
     ctx.step('book', () => city, { undo: (booked) => events.push(`cancel ${booked}`) }),

@@ -26,7 +26,7 @@ after(() => node.stop());
 async function logOf(t, type, definition, handler, { payload, options, end = (x) => x.result().catch(() => {}), ...settings } = {}) {
   const errors = [];
   const onError = (error) => error instanceof TaskFailedError && errors.push(error);
-  const app = new App({ url: node.url, strict: true, onError, ...settings });
+  const app = new App({ url: node.url, onError, ...settings });
   app.task(type, definition, handler);
   const worker = new Worker(app, { ...PATIENT_WORKER, module: 'app.mjs' });
   defer(t, () => worker.stop({ now: true }));

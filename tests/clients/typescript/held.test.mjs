@@ -19,7 +19,7 @@ describe('held tasks', { concurrency: true }, () => {
   after(() => node.stop());
 
   async function deploy(t, type, handler, options = {}) {
-    const app = new App({ url: node.url, timeout: '90s', strict: true });
+    const app = new App({ url: node.url, timeout: '90s' });
     const task = app.task(type, options, handler);
     const worker = new Worker(app, PATIENT_WORKER);
     defer(t, () => worker.stop({ now: true }));
@@ -131,13 +131,5 @@ describe('held tasks', { concurrency: true }, () => {
     await handle.signal('go');
     await handle.result();
     assert.deepEqual((await handle.info()).unreachedSteps, ['charge']);
-  });
-
-  test('the task names an undo that a lenient rollback has skipped', async (t) => {
-    const handler = (ctx) => ctx.step('charge', () => Promise.reject(new Error('no funds')), { undo: ({ id }) => id });
-    const { task } = await deploy(t, 'skipped', handler, { strict: false });
-    const handle = await task.submit();
-    assert.equal(await handle.waitForRollback(), 'done');
-    assert.deepEqual((await handle.info()).skippedUndos, ['charge']);
   });
 });

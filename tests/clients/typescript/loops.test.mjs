@@ -5,7 +5,7 @@ import { after, before, describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { App, Worker } from '@overwatch/client';
 import { LocalNode } from '@overwatch/client/testing';
-import { collect, defer, PATIENT_NODE, PATIENT_WORKER, proxy, stepsProtocol, until } from './support.mjs';
+import { collect, defer, lenientProxy, PATIENT_NODE, PATIENT_WORKER, proxy, stepsProtocol, until } from './support.mjs';
 
 const PAGES = 60;
 const suspended = (handle, reason) => until(async () => (await handle.info()).waitsFor === reason);
@@ -18,7 +18,7 @@ describe('handlers that are kept alive', { concurrency: true }, () => {
   });
   after(() => node.stop());
 
-  const createApp = (options) => new App({ url: node.url, timeout: '90s', strict: true, ...options });
+  const createApp = (options) => new App({ url: node.url, timeout: '90s', ...options });
 
   async function start(t, app) {
     const worker = new Worker(app, PATIENT_WORKER);
@@ -28,12 +28,12 @@ describe('handlers that are kept alive', { concurrency: true }, () => {
 
   for (const [strict, workers] of [[true, 1], [true, 3], [false, 3]]) {
     test(`a ${strict ? 'strict' : 'lenient'} loop over children on ${workers} workers is replayed only while it is short`, async (t) => {
-      const link = await proxy(t, node.url);
-      const app = createApp({ url: link.url, strict });
+      const link = await (strict ? proxy : lenientProxy)(t, node.url);
+      const app = createApp({ url: link.url });
       const page = app.task(`page-${strict}-${workers}`, (_, { index }) => index);
       const effects = [];
       let lateReplays = 0;
-      const pages = app.task(`pages-${strict}-${workers}`, strict ? {} : { keepAlive: true }, async (ctx) => {
+      const pages = app.task(`pages-${strict}-${workers}`, async (ctx) => {
         if (effects.length > PAGES / 3) lateReplays++;
         let sum = 0;
         for (let index = 0; index < PAGES; index++) {
@@ -50,7 +50,8 @@ describe('handlers that are kept alive', { concurrency: true }, () => {
       assert.equal(await handle.result(), (PAGES * (PAGES - 1)) / 2);
       assert.deepEqual(effects, all);
       assert.ok(lateReplays < workers, `${lateReplays} replays`); // a worker may get its first attempt late
-      assert.ok(link.served.filter(({ body }) => body.includes('"after":0')).length < PAGES / 2);
+      const isFullRead = ({ id, after }) => id === handle.id && after === 0;
+      assert.ok(link.served.filter(({ url, body }) => url.endsWith('/steps') && JSON.parse(body).attempts.some(isFullRead)).length < PAGES / 2);
       assert.deepEqual(new Set((await collect(handle.logs())).map(({ message }) => message)), new Set(all.map((index) => `page ${index}`)));
     });
   }
@@ -99,12 +100,12 @@ describe('handlers that are kept alive', { concurrency: true }, () => {
     assert.deepEqual(attempts, [1, 2, 1, 2]);
   });
 
-  test('a lenient handler is replayed at every wake-up, as in version 0.3.0', async (t) => {
-    const app = createApp({ strict: false });
+  test('a handler that declines to be kept alive is replayed at every wake-up', async (t) => {
+    const app = createApp();
     let starts = 0;
-    const task = app.task('lenient', async (ctx) => {
+    const task = app.task('declines', { keepAlive: false }, async (ctx) => {
       starts++;
-      for (let count = 0; count < 40; count++) await ctx.step('fill', () => {});
+      for (let item = 0; item < 40; item++) await ctx.step('fill', () => {}, { item });
       await ctx.sleep('pause', '300ms');
     });
     await start(t, app);

@@ -144,7 +144,7 @@ export function interpret(ctx, ledger, task, statements, childSpec, isRoot = tas
     };
     const options = { maxAttempts, retry: { base: '5ms' }, undo: undo && isRoot ? (_, { key }) => ledger.undo(key) : undefined };
     const undoByKey = options.undo && (({ key }) => ledger.undo(key));
-    return ctx.step(name, action, strict ? { ...options, item: site, errors: [Declined], undoByKey } : options);
+    return ctx.step(name, action, { ...options, undoByKey, ...(strict && { item: site, errors: [Declined] }) });
   }
 
   async function signal(site, wait) {

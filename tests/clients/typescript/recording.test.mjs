@@ -15,7 +15,7 @@ async function offlineApp(t) {
   const requests = [];
   const { url } = await serve(t, (request, response) => response.writeHead(403).end(String(requests.push(request.url))));
   defer(t, () => assert.deepEqual(requests, []));
-  const app = new App({ url, strict: true });
+  const app = new App({ url });
   return { app, url, mail: app.task('mail', { maxAttempts: 3 }, never) };
 }
 

@@ -7,7 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { App, ConflictError, Worker } from '@overwatch/client';
 import { LocalNode } from '@overwatch/client/testing';
 import { generate, interpret, Ledger, Random, withShuffledLoop } from './programs.mjs';
-import { collect, defer, PATIENT_WORKER, serve, stepsProtocol, until } from './support.mjs';
+import { collect, defer, lenientProxy, PATIENT_WORKER, serve, stepsProtocol, until } from './support.mjs';
 
 const [firstSeed, lastSeed] = (process.env.SEEDS ?? '1-24').split('-').map(Number);
 const range = (first, last = first) => Array.from({ length: last - first + 1 }, (_, index) => first + index);
@@ -87,12 +87,12 @@ async function disturb(handle, ledger, sent, isOver) {
 }
 
 /** Starts workers. Returns the function that runs the programs of some seeds at once and returns their violations. */
-async function explorer(t, node, prefix, { change = (write) => [write], strict = false, keepAlive = false } = {}) {
+async function explorer(t, node, prefix, { change = (write) => [write], strict = true, keepAlive = false } = {}) {
   const ledgers = new Map();
   const owners = new Map();
-  const link = await unreliableLink(t, node.url, (id) => owners.get(id), change);
+  const link = await unreliableLink(t, strict ? node.url : (await lenientProxy(t, node.url)).url, (id) => owners.get(id), change);
   const app = new App({ url: link.url, timeout: '90s' });
-  const program = app.task(`${prefix}.program`, { slots: 200, strict, keepAlive }, (ctx, { seed, site, statements }) => {
+  const program = app.task(`${prefix}.program`, { slots: 200, keepAlive }, (ctx, { seed, site, statements }) => {
     owners.set(ctx.id, ledgers.get(seed));
     return interpret(ctx, ledgers.get(seed), site, statements, (at, body) => program.spec({ seed, site: at, statements: body }));
   });
@@ -148,9 +148,9 @@ describe('generated handlers', { concurrency: true }, () => {
 
   // Each gets a third of the seeds.
   for (const [index, [name, options]] of [
-    ['in strict mode, with reordered loops', { strict: true }],
-    ['in strict mode, while two workers keep them alive', { strict: true, keepAlive: true }],
-    ['in lenient mode, while two workers keep them alive', { keepAlive: true }],
+    ['as lenient tasks', { strict: false }],
+    ['while two workers keep them alive', { keepAlive: true }],
+    ['as lenient tasks, while two workers keep them alive', { strict: false, keepAlive: true }],
   ].entries()) {
     test(`keep the rule ${name}`, async (t) => {
       const explore = await explorer(t, node, `mode-${index}`, options);

@@ -21,7 +21,7 @@ after(() => node.stop());
 function createApp(options) {
   const log = [];
   const note = (entry) => log.push(entry);
-  return Object.assign(new App({ url: node.url, timeout: '90s', strict: true, onError: note, onWarning: note, ...options }), { log });
+  return Object.assign(new App({ url: node.url, timeout: '90s', onError: note, onWarning: note, ...options }), { log });
 }
 
 async function start(t, app, options) {

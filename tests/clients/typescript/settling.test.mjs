@@ -33,7 +33,7 @@ before(async () => {
 });
 after(() => node.stop());
 
-const createApp = (options) => new App({ url: node.url, timeout: '90s', strict: true, ...options });
+const createApp = (options) => new App({ url: node.url, timeout: '90s', ...options });
 
 async function start(t, app) {
   const worker = new Worker(app, PATIENT_WORKER);
@@ -130,13 +130,13 @@ describe('defers and hooks', { concurrency: true }, () => {
     await assert.rejects(handles[1].result(), /is held: continueAsNew would drop the defer 'close'/);
   });
 
-  test('the hook of a waiting lenient task gets the reason, and one that throws is listed', async (t) => {
+  test('the hook of a waiting task gets the reason, and one that throws is listed', async (t) => {
     const errors = [];
     const rollback = (ctx, error) => {
       errors.push(error);
       if (ctx.payload.throws) throw new Error('stuck');
     };
-    const { task } = await deploy(t, 'hooked', (ctx) => ctx.sleep('nap', '1h'), { strict: false, rollback });
+    const { task } = await deploy(t, 'hooked', (ctx) => ctx.sleep('nap', '1h'), { rollback });
     for (const throws of [false, true]) {
       const handle = await task.submit({ throws });
       await suspended(handle, 'sleep');
@@ -586,7 +586,7 @@ describe("a handler's own submits", { concurrency: true }, () => {
 
 describe('runTask', () => {
   const define = (handler, options = {}) => {
-    const app = new App({ strict: true });
+    const app = new App();
     const task = app.task('task', options, handler);
     return (runOptions, taskOptions) => runTask(app, task.spec({}, taskOptions), runOptions);
   };
@@ -627,6 +627,5 @@ describe('runTask', () => {
     await assert.rejects(define((ctx) => ctx.step('a', () => ctx.now()))(), ReplayError);
     await assert.rejects(define((ctx) => ctx.cancelChild('flight'))(), /give the value of await ctx.submit/);
     await assert.rejects(define((ctx) => ctx.call('chat', { taskType: 'task', withSignal: { name: 'hi' } }))(), /inside a step/);
-    await assert.rejects(define((ctx) => ctx.now(), { strict: false })(), /ctx.now needs strict steps/);
   });
 });

@@ -6,7 +6,7 @@ import { App, Client, Worker } from '@overwatch/client';
 import { replayTask } from '@overwatch/client/testing';
 import { defer, PATIENT_WORKER, serve, until } from './support.mjs';
 
-export const QUIET = { timeout: '90s', strict: true, onError() {}, onWarning() {} };
+export const QUIET = { timeout: '90s', onError() {}, onWarning() {} };
 
 export const codeBlocks = (markdown) => [...markdown.matchAll(/```ts\n(.*?)```/gs)].map(([, code]) => code);
 

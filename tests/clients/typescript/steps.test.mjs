@@ -36,7 +36,7 @@ describe('steps', { concurrency: 6 }, () => {
     const seen = [];
     const compute = ({ key }) => keys.push(key) && { when: new Date(0), big: 2n ** 63n, none: undefined };
     const replayed = app.task('replayed', { maxAttempts: 2, retry: { base: '10ms' } }, async ({ step, attempt }) => {
-      seen.push([await step('compute', compute), await step('compute', compute), await step('compute#2', () => {})]);
+      seen.push([await step('compute', compute), await step('again', compute), await step('nothing', () => {})]);
       await step('flaky', () => attempt > 1 || fail('once'));
     });
     await start(t, app);
@@ -44,8 +44,8 @@ describe('steps', { concurrency: 6 }, () => {
     await handle.result();
     const value = { when: '1970-01-01T00:00:00.000Z', big: 2n ** 63n };
     assert.deepEqual(seen, times(2, () => [value, value, null]));
-    assert.deepEqual(keys, [`${handle.id}:compute`, `${handle.id}:compute#2`]);
-    assert.deepEqual(Object.keys(await stepsOf(handle)), ['compute', 'compute#2', 'compute#2#2', 'flaky']);
+    assert.deepEqual(keys, [`${handle.id}:compute`, `${handle.id}:again`]);
+    assert.deepEqual(Object.keys(await stepsOf(handle)), ['compute', 'again', 'nothing', 'flaky']);
   });
 
   test('signals come early, late or not at all', async (t) => {
@@ -115,7 +115,7 @@ describe('steps', { concurrency: 6 }, () => {
     const front = await proxy(t, node.url);
     const app = createApp(front.url);
     const square = app.task('square', { slots: 500 }, (_, { n }) => n * n);
-    const fanOut = app.task('fan-out', (ctx) => ctx.map('square', times(count, (n) => square.spec({ n }))));
+    const fanOut = app.task('fan-out', { keepAlive: false }, (ctx) => ctx.map('square', times(count, (n) => square.spec({ n }))));
     const handle = await fanOut.submit();
     await start(t, app, { taskTypes: ['fan-out'] }); // it declares the type of the children
     await suspended(handle, 'children');
@@ -123,7 +123,7 @@ describe('steps', { concurrency: 6 }, () => {
     assert.deepEqual(await handle.result(), times(count, (n) => n * n));
     assert.equal((await collect(handle.steps())).length, count);
     const pages = Math.ceil(count / 1000);
-    assert.equal(front.served.filter(({ url }) => url.endsWith('/workers/steps')).length, 1 + 2 * pages);
+    assert.equal(front.served.filter(({ url }) => url.endsWith('/workers/steps')).length, 3 + 2 * pages); // the mark splits the first batch, which an unknown type repeats
   });
 
   test('a failed or cancelled child throws ChildFailedError', async (t) => {

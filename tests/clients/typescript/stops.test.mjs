@@ -15,7 +15,7 @@ before(async () => {
 });
 after(() => node.stop());
 
-const createApp = (options) => new App({ url: node.url, timeout: '90s', strict: true, onError() {}, ...options });
+const createApp = (options) => new App({ url: node.url, timeout: '90s', onError() {}, ...options });
 
 async function start(t, app, options) {
   const worker = new Worker(app, { ...PATIENT_WORKER, ...options });
@@ -37,30 +37,28 @@ function limiter() {
 }
 
 const limiterTests = () => {
-  for (const strict of [true, false]) {
-    for (const ending of ['cancel', 'timeout', 'shutdown', 'failure']) {
-      test(`is free after a ${ending} of a ${strict ? 'strict' : 'lenient'} task, even for its rollback hook`, async (t) => {
-        const [app, limit, events] = [createApp({ strict }), limiter(), []];
-        const call = (name) => async ({ signal }) => {
-          events.push(name);
-          if (ending !== 'failure') await aborted(signal);
-          if (ending !== 'failure' || name === 'a') throw new Error('cut off');
-        };
-        const options = { timeout: ending === 'timeout' ? '1s' : '5m', rollback: () => limit(() => events.push('hook')) };
-        const task = app.task(`limited-${ending}-${strict}`, options, (ctx) =>
-          Promise.all([...'abcdefgh'].map((name) => limit(() => ctx.step(name, call(name))))),
-        );
-        const worker = await start(t, app);
-        const handle = await task.submit();
-        if (ending === 'cancel' || ending === 'shutdown') await until(() => events.length === 2);
-        if (ending === 'cancel') await handle.cancel();
-        if (ending === 'shutdown') await worker.stop({ now: true });
-        else await assert.rejects(handle.result(), TaskFailedError);
-        if (ending !== 'timeout') await until(() => events.includes('hook')); // a timeout may come before the handler starts
-        await until(() => limit.pending === 0);
-        assert.ok(!events.includes('h'), 'a step has started after the end');
-      });
-    }
+  for (const ending of ['cancel', 'timeout', 'shutdown', 'failure']) {
+    test(`is free after a ${ending}, even for its rollback hook`, async (t) => {
+      const [app, limit, events] = [createApp(), limiter(), []];
+      const call = (name) => async ({ signal }) => {
+        events.push(name);
+        if (ending !== 'failure') await aborted(signal);
+        if (ending !== 'failure' || name === 'a') throw new Error('cut off');
+      };
+      const options = { timeout: ending === 'timeout' ? '1s' : '5m', rollback: () => limit(() => events.push('hook')) };
+      const task = app.task(`limited-${ending}`, options, (ctx) =>
+        Promise.all([...'abcdefgh'].map((name) => limit(() => ctx.step(name, call(name))))),
+      );
+      const worker = await start(t, app);
+      const handle = await task.submit();
+      if (ending === 'cancel' || ending === 'shutdown') await until(() => events.length === 2);
+      if (ending === 'cancel') await handle.cancel();
+      if (ending === 'shutdown') await worker.stop({ now: true });
+      else await assert.rejects(handle.result(), TaskFailedError);
+      if (ending !== 'timeout') await until(() => events.includes('hook')); // a timeout may come before the handler starts
+      await until(() => limit.pending === 0);
+      assert.ok(!events.includes('h'), 'a step has started after the end');
+    });
   }
 
   test('gets a warning when a suspension has kept its places, and a handler without steps gets none', async (t) => {

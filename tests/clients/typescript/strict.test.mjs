@@ -1,14 +1,14 @@
-// Strict steps, and the remedies that apply in both modes. `held.test.mjs` covers what a refusal does to the task.
+// The rules of steps, and what a stored lenient task gets instead. `held.test.mjs` covers what a refusal does to the task.
 
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { after, before, describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { inspect } from 'node:util';
-import { App, NonRetryableError, Refused, ReplayError, RetryAfterError, registerCodec, Worker } from '@overwatch/client';
+import { App, Client, NonRetryableError, Refused, ReplayError, RetryAfterError, registerCodec, Worker } from '@overwatch/client';
 import { LocalNode, replayTask, runTask } from '@overwatch/client/testing';
 import * as z from 'zod';
-import { aborted, collect, defer, PATIENT_NODE, PATIENT_WORKER, stepsProtocol, until } from './support.mjs';
+import { aborted, collect, defer, lenientProxy, PATIENT_NODE, PATIENT_WORKER, stepsProtocol, until } from './support.mjs';
 
 const suspended = (handle, reason) => until(async () => (await handle.info()).waitsFor === reason);
 const warnings = async (handle) => (await collect(handle.logs())).filter(({ level }) => level === 'warning').map(({ message }) => message);
@@ -35,7 +35,7 @@ describe('with a node', { concurrency: 8 }, () => {
 
   /** Starts a worker for one handler. `define` may add other task types and returns the handler. */
   async function deploy(t, type, define, { strict = true, ...options } = {}) {
-    const app = new App({ url: node.url, timeout: '90s', strict });
+    const app = new App({ url: strict ? node.url : (await lenientProxy(t, node.url)).url, timeout: '90s' });
     const task = app.task(type, options, define(app));
     const worker = new Worker(app, PATIENT_WORKER);
     defer(t, () => worker.stop({ now: true }));
@@ -118,21 +118,6 @@ describe('with a node', { concurrency: 8 }, () => {
     assert.deepEqual([await handle.waitForRollback(), undone], ['done', ['bob', 'ann']]);
   });
 
-  test('a task from before the handler became strict finds its numbered steps', async (t) => {
-    const ran = [];
-    const define = (hasItems) => () => async (ctx) => {
-      for (const item of ['ann', 'bob']) await ctx.step('charge', () => ran.push(item), hasItems ? { item } : {});
-      return ctx.waitForSignal('go');
-    };
-    const { task, worker } = await deploy(t, 'adopted', define(false), { strict: false });
-    const handle = await task.submit();
-    await suspended(handle, 'signal:go');
-    await worker.stop();
-    await deploy(t, 'adopted', define(true));
-    await handle.signal('go', 1);
-    assert.deepEqual([await handle.result(), ran], [1, ['ann', 'bob']]);
-  });
-
   test('a changed item is reported by replayTask and in the task log', async (t) => {
     const handler = (item) => (ctx) => ctx.step('charge', () => 1, { item }).then(() => ctx.waitForSignal('go'));
     const { task, worker } = await deploy(t, 'renamed', () => handler('ann'));
@@ -175,9 +160,12 @@ describe('with a node', { concurrency: 8 }, () => {
     assert.equal(await inbox.result(), 4);
   });
 
-  test('a lenient app learns that an equal signal was ignored', async () => {
+  test('only an equal message id makes a signal a repeat', async () => {
     const handle = await new App({ url: node.url }).task('unserved', () => {}).submit();
-    assert.deepEqual([await handle.signal('pause'), await handle.signal('pause')], [{ existing: false }, { existing: true }]);
+    const plain = new Client({ url: node.url }).handle(handle.id);
+    const receipts = [];
+    for (const messageId of [undefined, undefined, 'a', 'a']) receipts.push((await plain.signal('pause', null, { messageId })).existing);
+    assert.deepEqual(receipts, [false, false, false, true]);
   });
 
   for (const strict of [false, true]) {
@@ -254,7 +242,7 @@ describe('with a node', { concurrency: 8 }, () => {
       await ctx.waitForSignal('go');
       return errors.filter(({ body }) => body).length;
     };
-    const handle = await (await deploy(t, 'many-errors', define, { strict: false })).task.submit();
+    const handle = await (await deploy(t, 'many-errors', define, { strict: false, keepAlive: false })).task.submit();
     await suspended(handle, 'signal:go');
     await handle.signal('go');
     assert.equal(await handle.result(), 32);
@@ -306,23 +294,6 @@ describe('with a node', { concurrency: 8 }, () => {
     assert.deepEqual(tries, [...Array(150).fill(2), ...Array(10).fill(1)]);
   });
 
-  test('a lenient handler that relies on a guess gets one warning', async (t) => {
-    const define = () => async (ctx) => {
-      const error = await ctx.step('card', throwing(new GatewayError())).catch((caught) => caught);
-      await ctx.sleep('pause', '200ms');
-      return error instanceof GatewayError;
-    };
-    const { task } = await deploy(t, 'guessing', define, { strict: false });
-    const logged = [];
-    for (const _ of [1, 2]) {
-      const handle = await task.submit();
-      assert.equal(await handle.result(), true);
-      logged.push(...(await warnings(handle)));
-    }
-    assert.equal(logged.length, 1);
-    assert.match(logged[0], /set strict: true .* errors: \[GatewayError\]/);
-  });
-
   test('long tracing lists lose whole members instead of failing the submit', async () => {
     const context = { baggage: `user=7,${'x'.repeat(300)}=1,plan=pro`, tracestate: 'y'.repeat(300) };
     const handle = await new App({ url: node.url }).task('traced', () => {}).submit({}, { context });
@@ -331,8 +302,8 @@ describe('with a node', { concurrency: 8 }, () => {
 });
 
 describe('without a node', () => {
-  const run = (handler, options, strict = true) => {
-    const app = new App({ strict });
+  const run = (handler, options) => {
+    const app = new App();
     return runTask(app, app.task('local', handler).spec(), options);
   };
 
@@ -376,7 +347,7 @@ describe('without a node', () => {
       [/signal 'count' is invalid.*stays queued/, (ctx) => ctx.waitForSignal('count', { schema: z.int() })],
       [/stored result of 'old' does not decode/, (ctx) => ctx.step('old', () => 1, { schema: z.int() })],
     ]) {
-      const app = new App({ strict: true });
+      const app = new App();
       app.use((_, next) => next().catch(() => 'swallowed'));
       const task = app.task('mistaken', async (ctx) => {
         await ctx.step('charge', () => 1, { undo: () => undone.push(pattern) });
@@ -402,29 +373,41 @@ describe('without a node', () => {
     assert.match(String(logged), /continueAsNew drops the undo of step 'hold'/);
   });
 
-  test('the environment selects strict mode, and the meanings of 0.2.0', async (t) => {
-    t.after(() => {
-      for (const name of ['OVERWATCH_STRICT_STEPS', 'OVERWATCH_COMPAT']) Reflect.deleteProperty(process.env, name);
-    });
-    const twice = (ctx) => ctx.step('a', () => 1).then(() => ctx.step('a', () => 2));
-    process.env.OVERWATCH_STRICT_STEPS = '1';
-    const app = new App();
-    await assert.rejects(runTask(app, app.task('default', twice).spec()), /called twice/);
-    assert.equal(await runTask(app, app.task('exempt', { strict: false }, twice).spec()), 2);
-
-    process.env.OVERWATCH_COMPAT = '0.2';
-    const undone = [];
-    const debit = async (ctx) => {
-      await ctx.step('reserve', () => ({ seat: 7, release() {} }), { undo: (result) => undone.push(result) });
-      await ctx.step('debit', throwing(new NonRetryableError('declined')), { undo: () => undone.push('credit') });
+  test('a DOMException needs no entry in errors', async () => {
+    const waits = async () => {
+      const signal = AbortSignal.timeout(1);
+      while (!signal.aborted) await sleep(1);
+      throw signal.reason;
     };
-    await assert.rejects(run(debit, {}, false), /declined/);
-    assert.deepEqual(undone, [{ seat: 7 }]);
-    await assert.rejects(run((ctx) => ctx.step('lossy', () => new Set())), /JSON would lose/);
+    const seen = [];
+    await run(async (ctx) => {
+      const error = await ctx.step('fetch', waits).catch((caught) => caught);
+      seen.push([error instanceof DOMException, error.name, error.code, error.message, inspect(error).includes('TimeoutError')]);
+      await ctx.step('fallback', () => {});
+    });
+    assert.deepEqual(seen, Array(2).fill([true, 'TimeoutError', 23, 'The operation was aborted due to timeout', true]));
+  });
 
-    process.env.OVERWATCH_COMPAT = '0.3';
-    assert.doesNotThrow(() => new App());
-    process.env.OVERWATCH_COMPAT = '0.1';
-    assert.throws(() => new App(), /OVERWATCH_COMPAT is '0.1'; set it to 0.2/);
+  test('strict has no effect, and its opposite names the upgrade step', async () => {
+    const withVariable = (name, value) => {
+      process.env[name] = value;
+      try {
+        return new App();
+      } finally {
+        Reflect.deleteProperty(process.env, name);
+      }
+    };
+    const twice = (ctx) => ctx.step('a', () => 1).then(() => ctx.step('a', () => 2));
+    for (const app of [new App({ strict: true }), withVariable('OVERWATCH_STRICT_STEPS', '1')]) {
+      await assert.rejects(runTask(app, app.task('twice', { strict: true }, twice).spec()), /called twice/);
+    }
+    for (const start of [
+      () => new App({ strict: false }),
+      () => new App().task('exempt', { strict: false }, twice),
+      () => withVariable('OVERWATCH_STRICT_STEPS', '0'),
+      () => withVariable('OVERWATCH_COMPAT', '0.2'),
+    ]) {
+      assert.throws(start, /no longer supported.*run your tests with OVERWATCH_STRICT_STEPS=1, fix the refusals/);
+    }
   });
 });

@@ -91,6 +91,14 @@ export async function proxy(t, target) {
   return Object.assign(state, server);
 }
 
+/** A `proxy` through which each task looks as if an earlier version had begun it with lenient steps. */
+export async function lenientProxy(t, target) {
+  const mark = { number: 0, kind: 'mark', name: 'values', status: 'completed' };
+  const addMark = (_, page) => (page?.total === 0 ? { ...page, steps: [mark] } : page);
+  const edit = (json) => (json.includes('"total":0') ? JSON.stringify(JSON.parse(json, addMark)) : json.replaceAll('"resumed":false', '"resumed":true'));
+  return Object.assign(await proxy(t, target), { edit });
+}
+
 /** For `proxy.lose`: the first response to a request whose URL or body contains `part`. */
 export function first(part) {
   let seen = false;

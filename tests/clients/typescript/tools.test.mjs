@@ -48,7 +48,7 @@ test('Next.js builds and serves a route that submits, with the library in its bu
   mkdirSync('app/order', { recursive: true });
   const route = `
     import { App, InvalidRequestError } from '@overwatch/client';
-    const order = new App({ strict: true }).task('order', (ctx) => ctx.step('charge', () => 1));
+    const order = new App().task('order', (ctx) => ctx.step('charge', () => 1));
     export async function POST() {
       const refusal = await order.submit({}, { priority: 'unknown' }).catch((error) => error);
       return Response.json([(await order.submit({ cents: 450 })).id, refusal instanceof InvalidRequestError, refusal.name]);
@@ -70,7 +70,7 @@ const shop = (type, mentioned) => `
   class Declined extends Refused {}
   class Fraud extends Refused {}
   globalThis.unrelated = [${mentioned}, ${mentioned}];
-  const app = new App({ strict: true });
+  const app = new App();
   app.task('${type}', async (ctx) => {
     const error = await ctx.step('charge', () => Promise.reject(new Fraud()), { errors: [Declined, Fraud] }).catch((x) => x);
     await ctx.waitForSignal('reviewed');

@@ -123,7 +123,7 @@ describe('values', () => {
         return this.#secret;
       }
     }
-    const containers = [new Set([1]), new Map([[1, 2]]), new Uint8Array(1), new ArrayBuffer(1), new URLSearchParams('a=1')];
+    const containers = [new Set([1]), new Map([[1, 2]]), new Uint8Array(1), Buffer.from('a'), new ArrayBuffer(1), new URLSearchParams('a=1')];
     const others = [Number.NaN, -1 / 0, new Date('soon'), /x/, new Error('x'), Promise.resolve(), () => 1, Symbol('x')];
     const nested = [circular, new Hidden(), { toJSON: () => new Set() }, [1].values(), Object(Number.NaN)];
     const handle = await echo.submit();
@@ -146,7 +146,7 @@ describe('values', () => {
     }
     const shared = Object.freeze({ at: new Date(0) });
     const plain = { shared: [shared, shared], none: undefined, holes: [undefined], bare: Object.create(null) };
-    const payload = { ...plain, point: new Point(), url: new URL('http://a/'), bytes: Buffer.from('a'), n: Object(1) };
+    const payload = { ...plain, point: new Point(), url: new URL('http://a/'), n: Object(1) };
     assert.deepEqual(await (await echo.submit(payload)).result(), JSON.parse(JSON.stringify(payload)));
   });
 

@@ -436,9 +436,9 @@ describe('worker', { concurrency: 6 }, () => {
     assert.equal(await (await limited.submit()).result({ timeout: '90s' }), 2);
   });
 
-  for (const where of ['handler', 'lenient-step', 'strict-step']) {
+  for (const where of ['handler', 'step']) {
     test(`a ${where} that holds its limit and throws RetryAfterError spends no attempt`, async (t) => {
-      const app = createApp({ strict: where === 'strict-step' });
+      const app = createApp();
       const calls = [];
       const send = async (ctx) => {
         if (calls.push(ctx.attempt) > 2) return 'sent';
@@ -535,7 +535,7 @@ describe('worker', { concurrency: 6 }, () => {
   test('an unknown option gets a warning that names it', () => {
     const warnings = [];
     const known = { url: node.url, onWarning: (message) => warnings.push(message) };
-    const app = new App({ ...known, name: 'shop', strict: true, defaults: {}, unset: undefined });
+    const app = new App({ ...known, name: 'shop', defaults: {}, unset: undefined });
     app.task('typo', { slot: 3, slots: 3, maxAttempts: 2, cron: '* * * * *' }, () => {});
     new Worker(app, { slots: 1, autorun: false });
     app.configure({ ...known, strict: false });
@@ -568,7 +568,7 @@ describe('worker', { concurrency: 6 }, () => {
 
   test('an unknown option of a call on ctx gets one warning', async () => {
     const warnings = [];
-    const app = createApp({ strict: true, onWarning: (message) => warnings.push(message) });
+    const app = createApp({ onWarning: (message) => warnings.push(message) });
     const child = app.task('options-child', () => {});
     const task = app.task('options', async (ctx) => {
       for (const item of [1, 2]) await ctx.step('charge', () => {}, { item, attempts: 3, retry: { base: '1s', delay: 5 } });

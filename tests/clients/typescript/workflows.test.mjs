@@ -5,11 +5,11 @@ import { after, before, describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { App, NonRetryableError, StepTimeoutError, Worker } from '@overwatch/client';
 import { exportTask, LocalNode, replayTask, runTask } from '@overwatch/client/testing';
-import { aborted, collect, defer, PATIENT_WORKER, stepsProtocol, until } from './support.mjs';
+import { aborted, collect, defer, lenientProxy, PATIENT_WORKER, stepsProtocol, until } from './support.mjs';
 
 const suspended = (handle, reason) => until(async () => (await handle.info()).waitsFor === reason);
 const hasStep = (handle, name) => until(async () => (await collect(handle.steps())).some((step) => step.name === name));
-const QUICK_RETRY = { maxAttempts: 2, retry: { base: '10ms' } };
+const LENIENT = { isLenient: true };
 
 function fail(message) {
   throw new Error(message);
@@ -26,8 +26,8 @@ describe('workflows', { concurrency: 8 }, () => {
   const createApp = (url = node.url) => new App({ url, timeout: '90s' });
 
   /** Starts a worker for one handler. `define` may add other task types and returns the handler. */
-  async function deploy(t, type, define, { url, ...options } = {}) {
-    const app = createApp(url);
+  async function deploy(t, type, define, { isLenient, ...options } = {}) {
+    const app = createApp(isLenient ? (await lenientProxy(t, node.url)).url : node.url);
     const task = app.task(type, options, define(app));
     const worker = new Worker(app, PATIENT_WORKER);
     defer(t, () => worker.stop({ now: true }));
@@ -46,7 +46,7 @@ describe('workflows', { concurrency: 8 }, () => {
     const seen = [];
     const { task } = await deploy(t, 'caught', () => async (ctx) => {
       try {
-        await ctx.step('card', () => ran.push('card') === 1 && Promise.reject(new Declined('no', { cause: new TypeError('down') })));
+        await ctx.step('card', () => ran.push('card') === 1 && Promise.reject(new Declined('no', { cause: new TypeError('down') })), { errors: [Declined] });
       } catch (error) {
         seen.push([error instanceof Declined, error.isHard, error.message, error.cause instanceof TypeError]);
         await ctx.step('wallet', () => ran.push('wallet'));
@@ -58,30 +58,11 @@ describe('workflows', { concurrency: 8 }, () => {
     assert.deepEqual(seen, [0, 1].map(() => [true, true, 'no', true]));
   });
 
-  test('a failure that ends the attempt runs again, and its branch keeps its own cleanup', async (t) => {
-    const define = () => async (ctx) => {
-      const branch = async (user, ms) => {
-        let receipt;
-        try {
-          await ctx.step('pay', () => sleep(ms).then(() => user === 'bob' || ctx.attempt > 1 || fail('down')));
-        } finally {
-          receipt = await ctx.step('cleanup', () => user);
-        }
-        return receipt;
-      };
-      const branches = [branch('ann', 0), branch('bob', 300)];
-      await Promise.allSettled(branches);
-      return Promise.all(branches);
-    };
-    const { task } = await deploy(t, 'reopened', define, QUICK_RETRY);
-    assert.deepEqual(await (await task.submit()).result(), ['ann', 'bob']);
-  });
-
   for (const [index, [what, pause]] of [
     ['a step', (ctx, ms) => ctx.step('load', () => sleep(ms))],
     ['something else', (ctx, ms) => sleep(ctx.attempt === 1 ? ms : 300 - ms)],
   ].entries()) {
-    test(`branches that share names keep their results after they await ${what}`, async (t) => {
+    test(`lenient branches that share names keep their results after they await ${what}`, async (t) => {
       const { task } = await deploy(t, `branches-${index}`, () => async (ctx) => {
         const bill = async (user, ms) => {
           await pause(ctx, ms);
@@ -90,12 +71,12 @@ describe('workflows', { concurrency: 8 }, () => {
         const invoices = await Promise.all([bill('ann', 300), bill('bob', 0)]);
         await ctx.sleep('pause', '200ms');
         return invoices;
-      });
+      }, LENIENT);
       assert.deepEqual(await (await task.submit()).result(), ['ann', 'bob']);
     });
   }
 
-  test('a deploy may add a step to branches that share names', async (t) => {
+  test('a deploy may add a step to lenient branches that share names', async (t) => {
     const define = (isNew) => () => async (ctx) => {
       const bill = async (user, ms) => {
         await ctx.step('load', () => sleep(ms));
@@ -107,7 +88,7 @@ describe('workflows', { concurrency: 8 }, () => {
       await ctx.sleep('pause', '200ms');
       return invoices;
     };
-    const { task, worker } = await deploy(t, 'inserted', define(false));
+    const { task, worker } = await deploy(t, 'inserted', define(false), LENIENT);
     const handle = await task.submit();
     await suspended(handle, 'signal:go');
     await worker.stop();
@@ -116,7 +97,7 @@ describe('workflows', { concurrency: 8 }, () => {
     assert.deepEqual(await handle.result(), ['ann', 'bob']);
   });
 
-  test('a deploy that swaps the names of two branches fails the task', async (t) => {
+  test('a deploy that swaps the names of two lenient branches holds the task', async (t) => {
     const define = (isNew) => () => async (ctx) => {
       const bill = async (user) => {
         if (isNew && user === 'ann') await ctx.step('check', () => {});
@@ -124,7 +105,7 @@ describe('workflows', { concurrency: 8 }, () => {
       };
       return [await Promise.all([bill('ann'), bill('bob')]), await ctx.waitForSignal('go')];
     };
-    const { task, worker } = await deploy(t, 'swapped', define(false));
+    const { task, worker } = await deploy(t, 'swapped', define(false), LENIENT);
     const handle = await task.submit();
     await suspended(handle, 'signal:go');
     await worker.stop();
@@ -217,9 +198,7 @@ describe('workflows', { concurrency: 8 }, () => {
     });
     const handle = await cart.submit();
     const items = Array.from({ length: 110 }, (_, index) => index); // more than an attempt can wait for at once
-    for (const item of items) await handle.signal('add', item);
-    await handle.signal('add', 0);
-    await handle.signal('add', 0, { messageId: 'again' });
+    for (const item of [...items, 0]) await handle.signal('add', item);
     const worker = new Worker(app, PATIENT_WORKER);
     defer(t, () => worker.stop({ now: true }));
     await worker.start();
@@ -320,12 +299,12 @@ describe('workflows', { concurrency: 8 }, () => {
         await sleep(500);
         events.push(signal.reason instanceof StepTimeoutError);
       };
-      return ctx.step('charge', charge, { timeout: '50ms', undo: (result) => events.push(result) });
+      return ctx.step('charge', charge, { timeout: '50ms', undoByKey: () => events.push('undone') });
     });
     handle = await task.submit();
     await assert.rejects(handle.result(), /step 'charge' did not finish within 50ms/);
     assert.equal(await handle.waitForRollback(), 'done');
-    assert.deepEqual(events, [true, undefined]);
+    assert.deepEqual(events, [true, 'undone']);
   });
 
   test('a step without a result is undone by its key', async (t) => {
@@ -336,28 +315,14 @@ describe('workflows', { concurrency: 8 }, () => {
         charging ||= cancel;
         return cancel ? sleep(90_000, undefined, { signal }) : new Set([1]);
       };
-      return ctx.step('charge', charge, { undo: (result, { key }) => undone.push([result, key]) });
+      return ctx.step('charge', charge, { undoByKey: ({ key }) => undone.push(key) });
     });
     const [unstorable, cancelled] = [await task.submit({}), await task.submit({ cancel: true })];
     assert.equal(await unstorable.waitForRollback(), 'done');
     await until(() => charging);
     await cancelled.cancel();
     assert.equal(await cancelled.waitForRollback(), 'done');
-    assert.deepEqual(undone, [unstorable, cancelled].map(({ id }) => [undefined, `${id}:charge`]));
-  });
-
-  test('a declined step whose undo reads the result does not fail the rollback', async (t) => {
-    const undone = [];
-    const { app, task } = await deploy(t, 'declined', () => async (ctx) => {
-      await ctx.step('reserve', () => 'seat', { undo: (seat) => undone.push(seat) });
-      await ctx.step('charge', () => fail('no funds'), { undo: ({ id }) => undone.push(id) });
-    });
-    const handle = await task.submit();
-    assert.deepEqual([await handle.waitForRollback(), undone], ['done', ['seat']]);
-    const steps = await (await fetch(`${node.url}/api/overwatch/tasks/${handle.id}/steps`)).json();
-    const rollback = app.client.handle(steps.rollback_task);
-    assert.deepEqual(await rollback.result(), { undone: 1, skipped: ['charge'] });
-    assert.match((await collect(rollback.logs()))[0].message, /step 'charge' threw Error: no funds.* skipped/);
+    assert.deepEqual(undone, [unstorable, cancelled].map(({ id }) => `${id}:charge`));
   });
 
   test('steps that a deploy has added do not block an undo', async (t) => {
@@ -507,25 +472,8 @@ describe('workflows without a node', () => {
       const lost = () => Promise.reject(new Error('lost', { cause: { code: 'ECONNRESET' } }));
       await ctx.step('charge', lost, { undo: (charge) => undone.push(charge.id) });
     };
-    await assert.rejects(run(handler), /step 'charge' has no result, and its undo failed with TypeError/);
+    await assert.rejects(run(handler), /step 'charge' has no result and may have had an effect/);
     assert.deepEqual(undone, ['seat']);
-  });
-
-  test('an undo that needs a result is skipped only if every try of its step was refused', async () => {
-    const declined = () => fail('declined');
-    const gateway = () => Promise.reject(Object.assign(new Error('bad gateway'), { status: 502 }));
-    const order = (tries, undo = (charge) => charge.id) => (ctx) =>
-      ctx.step('charge', () => tries.shift()(), { undo, maxAttempts: tries.length || 1 });
-    await assert.rejects(run(order([declined, declined])), { message: 'declined' });
-    for (const handler of [
-      order([gateway]),
-      order([gateway, declined]),
-      order([() => Promise.reject(new TypeError('fetch failed'))]),
-      order([() => new Set()]),
-      order([declined], () => fail('the bank is down')),
-    ]) {
-      await assert.rejects(run(handler), /step 'charge' has no result, and its undo failed/);
-    }
   });
 
   test("the program's own races are unchanged", async () => {

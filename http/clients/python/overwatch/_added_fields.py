@@ -12,7 +12,7 @@ from typing import Any
 
 from ._text import encode
 from ._unset_fields import is_model
-from ._unset_nulls import Path
+from ._lenient.unset_nulls import Path
 from ._values import to_json
 
 Field = tuple[type, str]

@@ -19,7 +19,6 @@ from typing import TYPE_CHECKING, Any, Concatenate, Generic, ParamSpec, Protocol
 from ._async_client import AsyncClient, AsyncTaskHandle
 from ._celery_options import check_celery_options
 from ._client import Client, DelayedHandle, TaskHandle
-from ._compat import is_like_0_2, resolve_strict
 from ._context import Context
 from ._middleware import wrapper_of
 from ._origins import Origins, codec_origins
@@ -28,10 +27,9 @@ from ._registry import Annotations, FunctionHandler, Handler, Registration, Regi
 from ._schedules import Missed, Overlap, definition
 from ._spec import TaskOptions, TaskSpec, check_options, merged_options, signal_field
 from ._step_errors import RetryOn
+from ._strict_option import check_strict
 from ._submitter import task_id
-from ._unset_fields import has_models
-from ._unset_nulls import null_members
-from ._values import in_mode, plain_text, to_json_as
+from ._values import plain_text, to_json_as
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack
@@ -79,8 +77,6 @@ class Task(Generic[P, R]):
 
     def __call__(self, ctx: Context, /, *args: P.args, **kwargs: P.kwargs) -> R:
         """Calls the function directly."""
-        if issubclass(type(ctx), Context):  # not a mock
-            ctx._on_direct_call(self.task_type, self._app._is_strict(self.task_type))
         return self._function(ctx, *args, **kwargs)
 
     def options(self, **options: Unpack[TaskOptions]) -> Task[P, R]:
@@ -110,17 +106,10 @@ class Task(Generic[P, R]):
             is_rest = self._signature.parameters[name].kind == inspect.Parameter.VAR_KEYWORD
             payload.update(value if is_rest else {name: value})
         spec = TaskSpec(self.task_type, **self._options)
-        is_strict = self._app._is_strict(self.task_type)
-        spec._annotations = self._types.converted(payload, is_strict) if self._types.converts else {}
-
-        def encode(omits_unset: bool) -> dict[str, Any]:
-            return self._types.convert(payload, lambda x, y, z: to_json_as(x, in_mode(y, is_strict), z, omits_unset))
-
-        spec._payload = (None if spec._annotations else plain_text(payload)) or encode(omits_unset=is_strict)
-        if spec._annotations and not is_strict and has_models():
-            if nulls := {x for x in null_members(spec.payload) if len(x) > 1}:
-                spec._unset = nulls.difference(null_members(encode(omits_unset=True)))
-        spec._result_type = in_mode(self._types.result, is_strict)
+        spec._annotations = self._types.converted(payload) if self._types.converts else {}
+        encode = functools.partial(to_json_as, omits_unset=True)
+        spec._payload = (None if spec._annotations else plain_text(payload)) or self._types.convert(payload, encode)
+        spec._result_type = self._types.result
         spec._declares_type, spec._signal = True, self._signal
         return spec
 
@@ -228,7 +217,6 @@ class App(Registry):
     """A set of task types, with clients to submit them. The arguments are those of `AsyncClient`.
 
     `name` (1 to 64 characters of a-z, 0-9, `_` and `-`) is needed for schedules, and must be unique in the cluster.
-    `strict` selects strict mode for the steps of new tasks, and gives every signal a message id.
     With `optional_context`, a handler gets the context only if its first parameter is named `ctx` or is annotated as
     `Context`. `eager` is for tests; see `configure`.
     `defaults` are task options for every function that `task` registers; its own options take precedence.
@@ -253,11 +241,11 @@ class App(Registry):
         defaults: TaskOptions | None = None,
         imports: Sequence[str] = (),
     ) -> None:
-        is_like_0_2()  # reports an invalid value at once
         if name is not None and not _APP_NAME.fullmatch(name):
             raise ValueError(f"invalid app name {name!r}: use 1 to 64 characters of a-z, 0-9, '_' and '-'")
         self.name = name
-        super().__init__(resolve_strict(strict))
+        check_strict(strict)
+        super().__init__()
         self._optional_context = check_switch("optional_context", optional_context)
         self._defaults = check_defaults("defaults", {} if defaults is None else defaults)
         self._imports = check_imports("imports", imports)
@@ -283,8 +271,8 @@ class App(Registry):
 
         With `eager`, the app uses no cluster. A submit makes all attempts of its task at once, like `testing.run_task`.
         """
-        self.client = Client(url, key=key, ca_file=ca_file, timeout=timeout, strict=self._strict)
-        self.async_client = AsyncClient(url, key=key, ca_file=ca_file, timeout=timeout, strict=self._strict)
+        self.client = Client(url, key=key, ca_file=ca_file, timeout=timeout)
+        self.async_client = AsyncClient(url, key=key, ca_file=ca_file, timeout=timeout)
         self.client._core._submit_hooks = self.async_client._submit_hooks = self._submit_hooks
         self.client._core._recorder = self.async_client._recorder = self._recorder
         if check_switch("eager", eager):
@@ -341,12 +329,12 @@ class App(Registry):
         a child process that can be killed. `slots` is the number of concurrent attempts per worker (1 to 10,000).
         `rollback` is called like `Handler.rollback`. `options` are the defaults for submits through the `Task`.
         With `cron` or `interval`, the task also runs on a schedule, without arguments; see `schedule`.
-        `strict` replaces the app's setting for the steps of this type. `keep_alive` decides whether a handler with
-        many steps stays in memory while its task waits; by default a strict one does.
+        A handler with many steps stays in memory while its task waits, unless `keep_alive` is false.
         With `retry_on`, an exception of any other class fails the task at once, and `max_attempts` defaults to 4.
         """
         if callable(task_type):
             return self.task()(task_type)
+        check_strict(strict)
         given = merged_options(self._defaults, cast(TaskOptions, options))
         if retry_on is not None and "max_attempts" not in {**given, **given.get("retry", {})}:
             options["retry"] = {**options.get("retry", {}), "max_attempts": _ATTEMPTS_WITH_RETRY_ON}
@@ -356,7 +344,7 @@ class App(Registry):
             task: Task[..., Any] = kind(self, task_type or function.__name__, function).options(**options)
             on_loop = inspect.iscoroutinefunction(function)
             handler = FunctionHandler(function, rollback, task._takes_context)
-            registration = Registration(slots, process, on_loop, [handler], None, strict, keep_alive, retry_on)
+            registration = Registration(slots, process, on_loop, [handler], None, keep_alive, retry_on)
             self._register(task.task_type, registration)
             if any(x is not None for x in (cron, interval, time_zone, missed, overlap)):
                 try:
@@ -409,8 +397,9 @@ class App(Registry):
         """Registers handler objects for a task type. The first whose `can_handle` returns true runs the attempt."""
         if not handlers or not all(isinstance(handler, Handler) for handler in handlers):
             raise TypeError(f"add_handler needs one or more instances of overwatch.Handler, not {handlers!r}")
+        check_strict(strict)
         on_loop = all(inspect.iscoroutinefunction(handler.execute) for handler in handlers)
-        self._register(task_type, Registration(slots, process, on_loop, list(handlers), strict=strict))
+        self._register(task_type, Registration(slots, process, on_loop, list(handlers)))
 
     def rule(self, *, interval: float | timedelta, name: str | None = None) -> Callable[[Rule], Rule]:
         """Registers a function that returns or yields the tasks to submit.
@@ -494,8 +483,6 @@ class App(Registry):
             raise ValueError(f"the task type {task_type!r} is already registered; give one of them another name")
         if registration.slots is not None:
             check_slots(registration.slots)
-        if registration.strict is not None:
-            resolve_strict(registration.strict)
         if registration.keep_alive is not None:
             check_switch(f"keep_alive of {task_type!r}", registration.keep_alive)
         if (retry_on := registration.retry_on) is not None:

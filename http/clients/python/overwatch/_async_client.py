@@ -17,7 +17,6 @@ from typing import TYPE_CHECKING, Any, Generic, TypeVar, cast
 from urllib.parse import quote, urlencode
 
 from ._bridge import AsyncSignal, Call, Signal, call_async, io_loop, wait_at_most
-from ._compat import resolve_strict
 from ._context import current_context
 from ._errors import (
     AccessDeniedError,
@@ -35,13 +34,13 @@ from ._recorder import Recorder
 from ._records import Event, KeyValue, LogEntry, RollbackStatus, SignalReceipt, Step, TaskInfo, Workflow
 from ._spec import Duration, TaskOptions, TaskSpec, Time, api_fields, task_fields
 from ._step_place import new_message_id, new_task_ids, place_in
+from ._strict_option import check_strict
 from ._submitter import Submission, Submitter
 from ._task_waits import FINAL, TaskWaits
 from ._text import encode
 from ._tracebacks import details_of
 from ._transport import Response, Settings, Transport
-from ._unset_nulls import keeping_entry
-from ._values import from_json, in_mode, to_json
+from ._values import from_json, to_json
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack
@@ -152,7 +151,7 @@ class AsyncTaskHandle(Generic[R]):
         task_id, version, what = self.id, 0, f"the published value {name!r}"
         while (page := await self._await_change(task_id, name, version, timeout))["values"]:
             task_id, version, value = page["id"], page["values"][0]["version"], page["values"][0]["value"]
-            yield from_json(value, in_mode(Any if type is None else type, True), what)
+            yield from_json(value, Any if type is None else type, what)
         if not version:
             raise NotFoundError(f"task {page['id']} has completed without publishing {name!r}", "not_found")
 
@@ -196,22 +195,15 @@ class AsyncTaskHandle(Generic[R]):
     async def signal(self, name: str, data: object = None, *, message_id: str | None = None) -> SignalReceipt:
         """Stores a signal with data of up to 1 MiB, and wakes the task if it waits for it.
 
-        Signals of one name form a queue. A repeat is ignored: one with the same `message_id` (1 to 256 bytes), or
-        without an id, one with the same data. A strict app or client gives every signal an id.
+        Signals of one name form a queue. A repeat with the same `message_id` (1 to 256 bytes) is ignored. By default
+        each call gets an id of its own, which inside a step is the same in every try.
         Raises `ConflictError` if the task ended without the signal.
         """
         body = to_json(data, f"signal {name!r}")
-        if message_id is None and self._client._strict:
+        if message_id is None:
             message_id = new_message_id(self.id, name, body)
         path, query = self._path + _path("signals", name), {"message_id": message_id}
-        receipt = cast(SignalReceipt, await self._client._object("POST", path, body, query=query))
-        if message_id is None and receipt.get("existing"):
-            _logger.warning(
-                "task %s already had the signal %r with this data, so it was not stored again; "
-                "pass a `message_id`, or set `strict=True` on the app or client",
-                *(self.id, name),
-            )
-        return receipt
+        return cast(SignalReceipt, await self._client._object("POST", path, body, query=query))
 
     async def hold_limit(self, duration: Duration, name: str | None = None) -> None:
         """Starts no task that shares a limit with this running task for `duration`, which is 1 ms to 30 days.
@@ -281,7 +273,6 @@ class AsyncClient:
     `url` is one address, a list, or a comma-separated string. `key` is an access key. `ca_file` is a PEM file that
     replaces the system's CAs. They default to `OVERWATCH_URL` (else the local node), `OVERWATCH_KEY` and
     `OVERWATCH_CA_FILE`. A request is retried across the addresses for `timeout` seconds.
-    With `strict` (default: `OVERWATCH_STRICT_STEPS`), every signal gets a message id, so equal ones all arrive.
 
     Methods raise a subclass of `ApiError` when the cluster refuses, and `UnavailableError` when it cannot be reached.
     """
@@ -297,7 +288,7 @@ class AsyncClient:
         timeout: float = 30.0,
         strict: bool | None = None,
     ) -> None:
-        self._strict = resolve_strict(strict)
+        check_strict(strict)
         self._settings = Settings.resolve(url, key, ca_file, timeout)
         self._call: Call = call_async
         self._new_signal: Callable[[], Signal] = AsyncSignal
@@ -643,11 +634,9 @@ class AsyncClient:
             fields["payload"] = {**spec.payload, **spec._stamps}
         if parent := current_context.get():
             fields["origin"] = {"kind": "task", "id": parent.id}
-        if self._submit_hooks:
-            with keeping_entry(fields):
-                for hook in self._submit_hooks:
-                    fields.setdefault("context", {})
-                    hook(fields)
+        for hook in self._submit_hooks:
+            fields.setdefault("context", {})
+            hook(fields)
         if parent and "traceparent" in parent.context and "traceparent" not in fields.get("context", {}):
             trace = {name: parent.context[name] for name in ("traceparent", "tracestate") if name in parent.context}
             fields["context"] = {**fields.get("context", {}), **trace}
@@ -661,7 +650,7 @@ class AsyncClient:
         return fields
 
     async def _id_in_step(self, collection: str, specs: Sequence[TaskSpec], content: object = None) -> str | None:
-        """Returns the id that makes the submit of a strict step idempotent, and reports a submit outside steps.
+        """Returns the id that makes the submit of a step idempotent, and reports a submit outside steps.
 
         It passes over the tasks whose failure an earlier try has read, or a step that waits for one could never
         succeed. A rollback task cannot store what it has read, so there every failure counts.
@@ -670,7 +659,7 @@ class AsyncClient:
             return None
         if not (place := place_in(ctx._steps.history)):
             ctx._steps.note_submit(specs[0].task_type)
-        elif place.key and ctx._steps.rules.derives_task_ids:
+        elif place.key:
             # Times are often computed from the clock, and then differ in each try.
             timeless = [{**task_fields(x), "scheduled_at": 0, "deadline": 0} for x in specs]
             for candidate in new_task_ids(place, [content, timeless]):

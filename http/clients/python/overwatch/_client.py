@@ -108,8 +108,8 @@ class TaskHandle(Generic[R]):
     def signal(self, name: str, data: object = None, *, message_id: str | None = None) -> SignalReceipt:
         """Stores a signal with data of up to 1 MiB, and wakes the task if it waits for it.
 
-        Signals of one name form a queue. A repeat is ignored: one with the same `message_id` (1 to 256 bytes), or
-        without an id, one with the same data. A strict app or client gives every signal an id.
+        Signals of one name form a queue. A repeat with the same `message_id` (1 to 256 bytes) is ignored. By default
+        each call gets an id of its own, which inside a step is the same in every try.
         Raises `ConflictError` if the task ended without the signal.
         """
         return run_inline(self._core.signal(name, data, message_id=message_id))

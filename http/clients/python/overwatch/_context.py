@@ -16,6 +16,7 @@ from typing import TYPE_CHECKING, Any, Generic, NoReturn, TypeVar, cast, get_arg
 from . import _text
 from ._annotations import return_type
 from ._failures import Counts, claimed_counts
+from ._lenient.unset_nulls import CONTEXT_KEY, UnsetMembers
 from ._records import Level
 from ._spec import Duration, TaskSpec
 from ._step_function import policy_of
@@ -24,7 +25,6 @@ from ._step_names import Item
 from ._step_rules import warn_once
 from ._steps import Child, First, Steps
 from ._stop_request import StopRequest
-from ._unset_nulls import CONTEXT_KEY, UnsetMembers
 from ._values import to_json
 
 T = TypeVar("T")
@@ -48,7 +48,7 @@ class Context:
     """One attempt of a task. Workers create it; tests use `overwatch.testing.FakeContext`. Thread-safe.
 
     Every attempt runs the handler from the top, and a finished step returns its stored result. Steps are found by
-    their names, of 1 to 256 bytes. In a strict task, `item` (a string, an integer or a UUID) tells the calls of one
+    their names, of 1 to 256 bytes. `item` (a string, an integer or a UUID) tells the calls of one
     name apart, and a step or child must not repeat both. Steps may run concurrently, but not inside one another.
     A replay gets results, caught errors and signals in the order of the first run, or ends with `ReplayError`.
     A call that has to wait suspends the task, which frees its slot, as soon as no other step is running.
@@ -187,7 +187,7 @@ class Context:
         return cast(T, self._steps.step(name, function, item, undo, undo_by_key, policy, annotation))
 
     def defer(self, name: str, function: Callable[[], object], *, item: Item = None) -> Any:
-        """Calls `function` when the task ends in any way, even while it waits, or continues as new. Strict mode only.
+        """Calls `function` when the task ends in any way, even while it waits, or continues as new.
 
         Deferred functions and undos run newest first, on any worker, and again after an error or a crash.
         `overwatch.step_key()` is the idempotency key. Like a `finally` block, the function sees the last values of its
@@ -196,7 +196,7 @@ class Context:
         return self._steps.defer(name, function, item)
 
     def publish(self, name: str, value: object) -> Any:
-        """Stores a value that clients read with `handle.published`, and replaces an earlier one. Strict mode only.
+        """Stores a value that clients read with `handle.published`, and replaces an earlier one.
 
         A task has up to 1,000 names and 1 MiB of values. They outlast the end of the task, and `continue_as_new` until
         newer ones need their room. A replay does not bring back older values. It also works inside a step, an undo or
@@ -205,11 +205,11 @@ class Context:
         return self._steps.publish(name, value)
 
     def now(self, name: str = "now", *, item: Item = None) -> datetime:
-        """Returns the cluster's time at the first run of this call, in UTC. Strict mode only."""
+        """Returns the cluster's time at the first run of this call, in UTC."""
         return cast(datetime, self._steps.now(name, item))
 
     def sleep_until(self, name: str, when: datetime, *, item: Item = None) -> Any:
-        """Like `sleep`, until a time with a time zone. A time in the past does not wait. Strict mode only."""
+        """Like `sleep`, until a time with a time zone. A time in the past does not wait."""
         return self._steps.sleep_until(name, when, item)
 
     def sleep(self, name: str, duration: Duration, *, item: Item = None) -> Any:
@@ -221,8 +221,8 @@ class Context:
     ) -> Any:
         """Returns the data of the next signal with this name, as `type`. Raises `SignalTimeoutError` after `timeout`.
 
-        The signal may have come earlier. `item` identifies the wait, and does not select among signals. A strict task
-        refuses a second open wait for one name.
+        The signal may have come earlier. `item` identifies the wait, and does not select among signals. A second open
+        wait for one name is refused.
         """
         return self._steps.wait_for_signal(name, timeout, Any if type is None else type, item)
 
@@ -248,7 +248,7 @@ class Context:
         """Submits a child, once, and returns its result. Raises `ChildFailedError` if it has none.
 
         A child inherits `context` and `subsystem`, and is cancelled if this task fails or is cancelled. With
-        `undo_with_parent`, which needs strict mode, this task's rollback also undoes the steps of a completed child.
+        `undo_with_parent`, this task's rollback also undoes the steps of a completed child.
         """
         return self._steps.call(name, spec, item, undo_with_parent)
 
@@ -273,7 +273,7 @@ class Context:
         return cast(Child, self._steps.submit(name, spec, item, undo_with_parent))
 
     def cancel_child(self, child: Child) -> Any:
-        """Cancels a submitted child unless it has ended, and does not wait for it. Strict mode only."""
+        """Cancels a submitted child unless it has ended, and does not wait for it."""
         return self._steps.cancel_child(child)
 
     def wait_for_child(self, child: Child) -> Any:
@@ -314,9 +314,6 @@ class Context:
         self.attempt, self.token, self.timeout = attempt["attempt"], attempt["token"], attempt["limit"]
         self.priority, self.tags = attempt["priority"], attempt["tags"]
         self._report, self._has_held_limit, self._counts = report, False, claimed_counts(attempt)
-
-    def _on_direct_call(self, task_type: str, strict: bool) -> None:
-        """A `Task` is called as a function. In a worker, it shares the mode of the running task."""
 
     def _stop(self, reason: str) -> None:
         stopping = self._stopping

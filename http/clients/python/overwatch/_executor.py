@@ -98,7 +98,6 @@ class Executor:
         self._runs: dict[str, Run] = {}
         self._has_refused = False
         self._kept = KeptHandlers(app._waiting_handlers if waiting_handlers is None else waiting_handlers)
-        self._keeps_all = waiting_handlers is not None
         self._waiting: queue.SimpleQueue[Run | None] = queue.SimpleQueue()
         self._idle_threads: deque[None] = deque()  # a counter that needs no lock
 
@@ -174,7 +173,7 @@ class Executor:
                     continue
             ctx = Context(attempt, functools.partial(self._send_report, key), self._steps, self._read_task)
             ctx._loop = self._loop
-            if self._app._keeps_alive(ctx.task_type, self._keeps_all):
+            if self._app._types[ctx.task_type].keep_alive is not False:
                 ctx._steps.keeper = _Keeper(self, key)
             run = self._runs[key] = Run(key, ctx, self._app._types[ctx.task_type])
             runs.append(run)

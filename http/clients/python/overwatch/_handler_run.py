@@ -10,13 +10,15 @@ from typing import Any
 from ._bridge import call_any, wait_at_most
 from ._context import Context, current_context
 from ._errors import ConversionError, NonRetryableError, TaskCancelledError, TaskFailedError, describe
+from ._lenient.rules import LenientRules
+from ._lenient.unset_nulls import read_entry
 from ._middleware import run_wrapped
 from ._registry import FunctionHandler, Handler, Registry, Rollback
+from ._step_errors import ReplayError
 from ._step_place import inside
 from ._step_rollback import roll_back
 from ._text import encode, shorten
 from ._tracebacks import traceback_of
-from ._unset_nulls import read_entry
 from ._values import to_result
 
 
@@ -33,7 +35,7 @@ async def execute(app: Registry, ctx: Context) -> bytes:
 
 async def with_handler(app: Registry, ctx: Context, action: Callable[[Handler, Context], Awaitable[bytes]]) -> bytes:
     """Calls `action` with the task's handler, inside the middleware."""
-    ctx._steps.choose_rules(ctx.task_type, app._is_strict(ctx.task_type))
+    ctx._steps.choose_rules()
     ctx._unset = read_entry(ctx._unset_entry, ctx.task_type, ctx.payload)
     ctx._result = None  # the attempts of an eager task share one context
     registration = app._types[ctx.task_type]
@@ -41,8 +43,9 @@ async def with_handler(app: Registry, ctx: Context, action: Callable[[Handler, C
     async def choose_and_act() -> bytes:
         for handler in registration.handlers:
             if await call_any(handler.can_handle, ctx):
-                if isinstance(handler, FunctionHandler) and handler.converts_arguments:
-                    await ctx._steps.choose_values(functools.partial(handler.execute, ctx))
+                if isinstance(ctx._steps.rules, LenientRules):
+                    converted = handler.converted(ctx.payload) if isinstance(handler, FunctionHandler) else {}
+                    await ctx._steps.choose_values(functools.partial(handler.execute, ctx), ctx.payload, converted)
                 return await action(handler, ctx)
         raise LookupError(f"no handler of the task type {ctx.task_type!r} can handle this task")
 
@@ -85,9 +88,9 @@ async def _run_handler(handler: Handler, ctx: Context) -> bytes:
         if ctx._stopping.voids_result:
             raise asyncio.CancelledError
         try:
-            encoded = to_result(result, ctx._steps.in_mode(handler._result_type), "the result")
+            encoded = to_result(result, handler._result_type, "the result")
         except (ConversionError, NonRetryableError) as error:
-            raise ctx._steps.rules.refusal(str(error)) from None
+            raise ReplayError(str(error)) from None
         await ctx._steps.run_defers()
         ctx._has_result, ctx._result = True, result
         return encoded

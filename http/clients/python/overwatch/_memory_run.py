@@ -14,11 +14,11 @@ from contextlib import nullcontext, suppress
 from typing import Any
 
 from ._bridge import on_event_loop, run_inline
-from ._compat import resolve_strict
 from ._context import Context
 from ._errors import NonRetryableError
 from ._failures import Counts
 from ._handler_run import execute
+from ._lenient.unset_nulls import CONTEXT_KEY
 from ._log_capture import capture_logging
 from ._memory_steps import MemorySteps
 from ._records import Unsettled
@@ -27,11 +27,10 @@ from ._spec import TaskSpec, check_signal, task_fields
 from ._step_check import check_replay
 from ._step_errors import ReplayError, is_retryable
 from ._step_history import StepStore
-from ._step_mode import first_marks
-from ._step_rules import LOGGER
+from ._step_rules import LOGGER, STRICT_MARK
 from ._steps import Steps
+from ._strict_option import check_strict
 from ._text import encode
-from ._unset_nulls import CONTEXT_KEY
 from ._values import from_json, to_json
 
 _GENERATIONS = 1000
@@ -41,7 +40,7 @@ class FakeContext(Context):
     """A context that records what a handler reports. Pass it to a `Task` directly, or to `run_task`.
 
     Its steps never wait. `steps` has the results of steps that count as finished, whose functions do not run; a step
-    with an item is named `NAME(ITEM)`. It has the mode of the first task that gets it, or else `strict`.
+    with an item is named `NAME(ITEM)`.
     `signals` has the data of received signals, which every wait for them gets. `queued_signals` lists pairs of a name
     and data in the order of their arrival; each is received once. A wait for any other signal times out at once.
     A child runs when it is submitted: a function of `children`, by task type, gets its payload as keywords. With
@@ -97,9 +96,11 @@ class FakeContext(Context):
         self.published = self._store.values
         """The newest published values as JSON data, by name."""
         super().__init__(fields, self._record, self._store)
-        self._given_steps = len(self._store.records)
-        self._has_task = False
-        self._choose_mode(self.task_type, resolve_strict(strict))
+        check_strict(strict)
+        if steps:
+            self._store.add_mark(STRICT_MARK, 1)
+        run_inline(self._steps.load())
+        self._steps.choose_rules()
 
     def stop(self, reason: str = "cancelled") -> None:
         """Sets `stopping` and `stop_reason`, as a worker does."""
@@ -116,20 +117,6 @@ class FakeContext(Context):
         steps = super()._new_steps(attempt, store)
         steps.clock = self._store.clock
         return steps
-
-    def _on_direct_call(self, task_type: str, strict: bool) -> None:
-        if not self._has_task and len(self._store.records) == self._given_steps:
-            self._choose_mode(task_type, strict)
-        self._has_task = True
-
-    def _choose_mode(self, task_type: str, strict: bool) -> None:
-        """The given steps count as those of a task that began in this mode."""
-        if self._given_steps:
-            self._store.set_marks(first_marks(strict))
-            self._given_steps = len(self._store.records)
-        self._steps = self._new_steps(self._fields, self._store)
-        run_inline(self._steps.load())
-        self._steps.choose_rules(task_type, strict)
 
     def _run_child(self, child_id: str, spec: TaskSpec) -> Any:
         if spec.task_type in self._children:
@@ -161,7 +148,7 @@ def run_task(app: Registry, spec: TaskSpec, ctx: FakeContext | None = None, *, a
     failure, the undos run, and deferred functions run at every ending. An async handler gets a new event loop.
     `continue_as_new` starts it again, up to 1,000 times. A task that would be held is not undone.
 
-    A strict handler that completes is replayed once. `ReplayError` is raised if the replay takes another path, or if a
+    A handler that completes is replayed once. `ReplayError` is raised if the replay takes another path, or if a
     stored step was not reached. Unless `allow_unsettled` is true, a signal that it never took gives a warning, and
     anything else in `ctx.unsettled` raises `AssertionError`. The error of a failed task gets that list as a note.
     """
@@ -187,7 +174,6 @@ def run_task(app: Registry, spec: TaskSpec, ctx: FakeContext | None = None, *, a
         ctx._store.put_signal_first(sent["signal"]["name"], sent["signal"]["data"])
     ctx._fields["on_exhausted"] = sent.get("on_exhausted")
     given_signals = len(ctx._store.untaken_signals())
-    ctx._on_direct_call(spec.task_type, app._is_strict(spec.task_type))
     with capture_logging():
         try:
             result = from_json(json.loads(_run_attempts(app, ctx)), spec._result_type, "the result")
@@ -201,16 +187,16 @@ def run_task(app: Registry, spec: TaskSpec, ctx: FakeContext | None = None, *, a
                     vars(error).setdefault("__notes__", []).append(_describe_unsettled(ctx))
             raise
         _settle(app, spec, ctx, is_undone=False, hands_over=bool(spec._signal) and _took_signals(ctx, given_signals))
-    if ctx._steps.rules.is_replayed_in_tests and ctx._store.records:
+    if ctx._store.records:
         run_inline(ctx._steps.history.write("", []))  # the order of the last deliveries
         export = {"task": {**_fields_of(ctx), "payload": ctx._store.payload}, "steps": ctx._store.records}
         if differences := check_replay(app, export):
             raise ReplayError(f"a replay takes another path: {'; '.join(differences)}; read what changes in a step")
-    if ctx.unsettled and ctx._steps.rules.reports_unreached and not allow_unsettled:
+    if ctx.unsettled and not allow_unsettled:
         message = f"{_describe_unsettled(ctx)}; pass allow_unsettled=True if that is intended"
         if any(x["kind"] != "signal" for x in ctx.unsettled):
             raise AssertionError(message)
-        warnings.warn(message, stacklevel=2)  # a test for an earlier release may queue more signals than it needs
+        warnings.warn(message, stacklevel=2)  # a test may queue more signals than it needs
     return result
 
 

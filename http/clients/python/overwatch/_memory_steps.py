@@ -67,10 +67,8 @@ class MemorySteps:
     def records(self) -> list[Record]:
         return list(self._records.values())
 
-    def set_marks(self, marks: Mapping[Key, object]) -> None:
-        self._records = {key: x for key, x in self._records.items() if key[0] != "mark"}
-        for key, result in marks.items():
-            self._record(key).update(result=result)
+    def add_mark(self, key: Key, result: object) -> None:
+        self._record(key).update(result=result)
 
     def add_results(self, results: Mapping[str, Any]) -> None:
         for name, result in results.items():

@@ -11,13 +11,12 @@ from dataclasses import dataclass
 from typing import Any
 
 from ._annotations import parameter_types, return_type
-from ._compat import is_before_0_4
 from ._context import Context
 from ._kept_handlers import DEFAULT_LIMIT
+from ._lenient.unset_nulls import as_sent, read_entry
 from ._middleware import Wrapper
 from ._step_errors import RetryOn
-from ._unset_nulls import as_sent, read_entry
-from ._values import in_mode, keeps_json
+from ._values import keeps_json
 
 Rollback = Callable[[Context, BaseException], object]
 
@@ -65,9 +64,9 @@ class Annotations:
     def converts(self) -> bool:
         return not all(map(keeps_json, self._arguments.values()))
 
-    def converted(self, names: Iterable[str], is_strict: bool) -> dict[str, Any]:
+    def converted(self, names: Iterable[str]) -> dict[str, Any]:
         """Returns the annotations of those arguments that do not stay JSON data."""
-        annotations = self.convert(dict.fromkeys(names), lambda _, annotation, __: in_mode(annotation, is_strict))
+        annotations = self.convert(dict.fromkeys(names), lambda _, annotation, __: annotation)
         return {name: x for name, x in annotations.items() if not keeps_json(x)}
 
     def convert(self, payload: Mapping[str, Any], how: Callable[[Any, Any, str], Any]) -> dict[str, Any]:
@@ -86,15 +85,13 @@ class FunctionHandler(Handler):
     def execute(self, ctx: Context) -> Any:
         payload = ctx.payload if self._takes_payload else {}
         unset = ctx._unset or read_entry(ctx._unset_entry, ctx.task_type, payload)
-        if unset and not is_before_0_4():
-            annotations = self._types.converted(payload, ctx._steps.rules.converts_strictly)
-            payload = as_sent(unset, payload, annotations)
+        if unset:
+            payload = as_sent(unset, payload, self._types.converted(payload))
         arguments = self._types.convert(payload, ctx._steps.restore)
         return self._function(ctx, **arguments) if self._takes_context else self._function(**arguments)
 
-    @property
-    def converts_arguments(self) -> bool:
-        return self._types.converts
+    def converted(self, payload: Mapping[str, Any]) -> dict[str, Any]:
+        return self._types.converted(payload) if self._types.converts else {}
 
     def rollback(self, ctx: Context, error: BaseException) -> Any:
         return self._rollback(ctx, error) if self._rollback else None
@@ -113,8 +110,7 @@ class Registration:
     on_loop: bool
     handlers: list[Handler]
     interval: float | None = None  # seconds; set for rules
-    strict: bool | None = None  # None: as the app
-    keep_alive: bool | None = None  # None: if it is strict, or the worker asks
+    keep_alive: bool | None = None  # None: it does
     retry_on: RetryOn | None = None  # None: every exception
 
 
@@ -123,8 +119,7 @@ class Registry:
 
     _waiting_handlers = DEFAULT_LIMIT
 
-    def __init__(self, strict: bool) -> None:
-        self._strict = strict
+    def __init__(self) -> None:
         self._imports: Sequence[str] = ()
         self._types: dict[str, Registration] = {}
         self._middleware: list[Wrapper] = []
@@ -133,12 +128,3 @@ class Registry:
         """They import the app, so this cannot happen when it is created."""
         for name in self._imports:
             importlib.import_module(name)
-
-    def _is_strict(self, task_type: str) -> bool:
-        strict = self._types[task_type].strict if task_type in self._types else None
-        return self._strict if strict is None else strict
-
-    def _keeps_alive(self, task_type: str, keeps_all: bool) -> bool:
-        """A kept handler does not run its top again, and delays its `finally` blocks. So a program has to ask."""
-        asked = self._types[task_type].keep_alive
-        return (keeps_all or self._is_strict(task_type)) if asked is None else asked

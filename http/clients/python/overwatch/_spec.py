@@ -7,13 +7,12 @@ import copy
 import enum
 import json
 import re
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from datetime import datetime, timedelta, timezone
 from typing import TYPE_CHECKING, Any, Literal, TypedDict, cast
 
 from ._errors import InvalidRequestError
 from ._text import encode
-from ._unset_nulls import Path, add_entry
 from ._values import plain_text, to_json
 
 if TYPE_CHECKING:
@@ -124,7 +123,6 @@ class TaskSpec:
         self._result_type: Any = Any
         self._signal: dict[str, Any] | None = None
         self._annotations: Mapping[str, Any] = {}  # of the arguments that the handler converts
-        self._unset: Collection[Path] = ()  # the null members of the payload that are unset fields of a model
         self._stamps: Mapping[str, Any] = {}  # further members of the payload, which differ in each try of a step
 
     @property
@@ -211,8 +209,6 @@ def task_fields(spec: TaskSpec, parses_payload: bool = True) -> dict[str, Any]:
             fields["unique_key"] = f"{spec.task_type}:{fields['unique_key']}"
         if isinstance(cache := fields.get("cache"), dict) and cache.get("key"):
             cache["key"] = f"{spec.task_type}:{cache['key']}"
-    if spec._unset:
-        add_entry(fields, spec._unset)
     return fields
 
 

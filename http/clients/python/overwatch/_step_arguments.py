@@ -15,12 +15,12 @@ from typing import Any
 
 from ._added_fields import Field, default_members, likely_additions, without_members
 from ._errors import ConversionError
+from ._lenient.unset_nulls import null_members, without
 from ._spec import TaskSpec
 from ._step_earlier import child_name
 from ._step_history import History, Record, note_of
 from ._step_names import child_fingerprint
 from ._text import digest, encode
-from ._unset_nulls import without
 from ._values import from_json, has_custom_codecs, to_json
 
 _MARK = "arguments "
@@ -63,21 +63,19 @@ class Arguments:
             return spec, fingerprint
         if not (self._fingerprints or has_custom_codecs()):
             return spec, fingerprint
-        varying: Record = {}
-        for form in (spec, _without_unset(spec)) if spec._unset else (spec,):
-            try:
-                values = _decode(form, form.payload)
-                encoded = _encode(values)
-                again = _encode(values) if has_custom_codecs() else encoded
-            except ConversionError:  # the payload was changed after `spec()`; the child reports that
-                return spec, fingerprint
-            if varying := {x: spec.payload[x] for x in values if encoded[x] != again[x]}:
-                if stored := self._claim(form, {x: values[x] for x in varying}):
-                    return _with_arguments(name, form, stored)
-                continue
-            for older in (_with_arguments(name, form, {}), _with_arguments(name, form, encoded)):
-                if older[1] in self._fingerprints:
-                    return older
+        try:
+            values = _decode(spec, spec.payload)
+            encoded = _encode(values)
+            again = _encode(values) if has_custom_codecs() else encoded
+        except ConversionError:  # the payload was changed after `spec()`; the child reports that
+            return spec, fingerprint
+        varying = {x: spec.payload[x] for x in values if encoded[x] != again[x]}
+        for arguments in ({}, *_lenient_forms(spec, encoded)):
+            form, older = _with_arguments(name, spec, arguments)
+            if varying and (stored := self._claim(form, {x: values[x] for x in varying})):
+                return _with_arguments(name, form, stored)
+            if older in self._fingerprints:
+                return form, older
         if self._unmatched and (earlier := self._before_added_fields(name, spec)):
             return earlier
         if varying and self._stores:
@@ -111,11 +109,9 @@ def _rest(spec: TaskSpec, varying: Record) -> str:
     return digest([spec.task_type, {**spec.payload, **dict.fromkeys(varying)}, sorted(varying)])
 
 
-def _without_unset(spec: TaskSpec) -> TaskSpec:
-    """Returns what version 0.4.0 submitted."""
-    sparse = copy.copy(spec)
-    sparse.payload, sparse._unset = without(spec.payload, spec._unset), ()
-    return sparse
+def _lenient_forms(spec: TaskSpec, encoded: Record) -> list[Record]:
+    """A lenient app submitted every field of a model. Version 0.4.0 left out those that were unset and null."""
+    return [encoded, without(encoded, set(null_members(encoded)).difference(null_members(spec.payload)))]
 
 
 def _decode(spec: TaskSpec, payload: Record) -> dict[str, Any]:

@@ -1,4 +1,4 @@
-"""The children that a strict task had before a retry, or before it was resumed.
+"""The children that a task had before a retry, or before it was resumed.
 
 The node describes them in marks. The library reports in other marks which of them the handler changes or drops, and
 the node refuses those while work stands in the way. `docs/protocols.md` describes these marks.

@@ -26,9 +26,9 @@ _ARGS = vars(BaseException)["args"]  # a replayed error may hide it
 
 
 class ReplayError(NonRetryableError):
-    """A replay cannot see what an earlier attempt saw, or strict mode refuses a call that could not be replayed.
+    """A replay cannot see what an earlier attempt saw, or the handler makes a call that could not be replayed.
 
-    It ends the attempt even if the handler catches it. A strict task with stored steps is held; any other task fails.
+    It ends the attempt even if the handler catches it. A task with stored steps is held; any other task fails.
     """
 
 
@@ -90,7 +90,7 @@ def error_details(error: BaseException, parts_of: Callable[[object], dict[str, A
     """Returns the error's classes and the attributes that can be stored exactly, and names the other attributes.
 
     Lenient tasks pass `parts_of`, which returns what stays readable of such an attribute. They also keep an attribute
-    that only equals its JSON form, such as an `OrderedDict`. `bases` is for the workers of version 0.3.0.
+    that only equals its JSON form, such as an `OrderedDict`. They fall back on `bases`.
     """
     classes = [cls for cls in type(error).__mro__ if issubclass(cls, Exception) and "_is_replayed" not in vars(cls)]
     values = _attributes(error)
@@ -185,7 +185,8 @@ def stored_error(step: str, text: str, details: Mapping[str, Any], known: type |
 def lost_attribute_error(step: str, name: str) -> ReplayError:
     return ReplayError(
         f"the error of step {step!r} is replayed without its attribute {name!r}, which is not a small JSON "
-        "value; catch the error inside the step and return what the handler needs"
+        "value; catch the error inside the step and return what the handler needs. If the handler has gone on from "
+        "this error, it is final: keep catching it outside too, without reading that attribute"
     )
 
 

@@ -18,7 +18,6 @@ from ._bridge import call_any, new_future, on_event_loop, thread_scope, wait_at_
 from ._errors import NonRetryableError, RetryAfterError
 from ._spec import Duration, parse_duration
 from ._step_errors import StepTimeoutError, leaves
-from ._step_rules import Rules
 
 _LONGEST_SECONDS = 3650 * 86400
 _MOST_TRIES = 10_000
@@ -89,8 +88,7 @@ def _seconds(duration: object) -> float:
 class Execution:
     """One call of a function. `threads` has the id of its thread while it runs in one."""
 
-    def __init__(self, stopping: threading.Event, threads: set[int], rules: Rules) -> None:
-        self._rules = rules
+    def __init__(self, stopping: threading.Event, threads: set[int]) -> None:
         self._stopping = stopping
         self._threads = threads
         self._in_thread: Future[Any] | None = None
@@ -105,7 +103,7 @@ class Execution:
             return StepTimeoutError(f"step {step!r} did not finish within its timeout of {timeout:g} s")
 
         started_at = time.monotonic()
-        if self._rules.runs_on_loop(function, timeout) if on_event_loop() else timeout is None:
+        if inspect.iscoroutinefunction(function) if on_event_loop() else timeout is None:
             value = function()
         else:
             outcome = self._in_thread = self._start_thread(function)
@@ -134,10 +132,8 @@ class Execution:
 
     def _start_thread(self, function: Callable[[], object]) -> Future[Any]:
         outcome = new_future()
-        loop = asyncio.get_running_loop() if on_event_loop() and self._rules.lends_event_loop else None
 
         def call() -> None:
-            asyncio.set_event_loop(loop)  # for libraries whose plain functions return a future
             try:
                 try:
                     self._threads.add(threading.get_ident())

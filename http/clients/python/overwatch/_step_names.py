@@ -16,6 +16,7 @@ from ._text import digest
 Item = str | int | uuid.UUID | None
 
 NAME_BYTES = 256
+SAME_ORDER = "let the branches call it in their first order, then retry the task. New names would repeat the steps"
 
 
 class Names:
@@ -40,7 +41,7 @@ class Names:
         if (kind, stored) in self._uses:
             raise ReplayError(
                 f"concurrent branches call step {given!r} in another order than in an earlier attempt, and "
-                f"another branch has got {stored!r}; give the steps of each branch their own names"
+                f"another branch has got {stored!r}; {SAME_ORDER}"
             )
         if not (name := stored):
             name, uses = given, self._uses.get((kind, given), 1)
@@ -77,11 +78,16 @@ class Names:
 def check_list(name: str, adds: bool, removed: Sequence[str], delivered: bool) -> None:
     """Raises `ReplayError` if the list of a `map` has changed too much between two attempts."""
     if removed and (adds or delivered):
-        raise ReplayError(
-            f"map {name!r} no longer has the arguments of its child {removed[0]!r}; compute its list in a step"
-        )
+        raise changed_arguments(f"map {name!r} no longer has the arguments of its child {removed[0]!r}")
     if delivered and adds:
-        raise ReplayError(f"map {name!r} has more children than when it returned; compute its list in a step")
+        raise changed_arguments(f"map {name!r} has more children than when it returned")
+
+
+def changed_arguments(problem: str) -> ReplayError:
+    return ReplayError(
+        f"{problem}. This task has to pass what its stored children have: after a deploy, keep the former code behind "
+        "`ctx.version`, then retry the task. For new tasks, compute lists, times and random ids in a step"
+    )
 
 
 def check_name(name: object, error: type[Exception] = NonRetryableError) -> None:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import logging
 from collections.abc import Callable
 from typing import Any
 
@@ -13,15 +12,13 @@ from ._step_place import inside
 from ._step_undos import DryRun, is_undo_owed
 from ._steps import Steps
 
-_logger = logging.getLogger("overwatch.worker")
-
 
 async def roll_back(steps: Steps, handler: Callable[[], object]) -> dict[str, Any]:
     """Replays the handler to find the undos, and runs them, newest step first."""
     history = steps.history
     owed = sorted(filter(is_undo_owed, history.records.values()), key=lambda x: -int(x["number"]))
     undos, ending = await _find_undos(steps, handler, {step["name"] for step in owed})
-    problems, doubts, skipped = [], [], []
+    problems, doubts = [], []
     for step in owed:
         name = step["name"]
         history.raise_if_stopped()
@@ -38,7 +35,6 @@ async def roll_back(steps: Steps, handler: Callable[[], object]) -> dict[str, An
                 "Raise `overwatch.Refused` in a step that has had no effect"
             )
         else:
-            write = {"kind": "undo", "name": name}
             try:
                 with inside(history, undo_place(step), f"{history.scope_of(name)}:{name}"):
                     await steps.execution().run(undo)
@@ -46,21 +42,13 @@ async def roll_back(steps: Steps, handler: Callable[[], object]) -> dict[str, An
                 has_result = step["status"] == "completed"
                 if has_result and not isinstance(error, ReplayError):
                     raise  # the older steps may depend on this one being undone first
-                if not steps.rules.skips_undo(step, error):
-                    subject = f"step {name!r}" if has_result else f"step {name!r}, which began and has no result,"
-                    problems.append(f"the undo of {subject} raised {describe(error)}")
-                    continue
-                _logger.warning(
-                    "step %r raised %s, so its undo, which needs a result, is skipped. To rule out this guess, "
-                    "set `strict=True`, and give the step `undo_by_key` or raise `overwatch.Refused` in it",
-                    *(name, step["error"]),
-                )
-                skipped.append(name)
-                write["op"] = "skip"
-            await history.write(name, [write])
+                subject = f"step {name!r}" if has_result else f"step {name!r}, which began and has no result,"
+                problems.append(f"the undo of {subject} raised {describe(error)}")
+                continue
+            await history.write(name, [{"kind": "undo", "name": name}])
     if problems or doubts:
         raise (OverwatchError if problems else NonRetryableError)("; ".join(problems + doubts))
-    return {"undone": len(owed) - len(skipped), **({"skipped": skipped} if skipped else {})}
+    return {"undone": len(owed)}
 
 
 async def _find_undos(
@@ -68,7 +56,7 @@ async def _find_undos(
 ) -> tuple[dict[str, Callable[[], object] | None], str]:
     """Also returns how the last replay of the stored outcomes ended.
 
-    A strict loop may now begin with an item that had not finished, so further replays go past such calls.
+    A loop may now begin with an item that had not finished, so further replays go past such calls.
     """
     undos: dict[str, Callable[[], object] | None] = {}
     ending = ""

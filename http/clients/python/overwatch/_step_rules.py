@@ -1,19 +1,28 @@
-"""Everything in which strict and lenient tasks differ. `_step_mode` chooses; no other code asks for the mode."""
+"""A name and an item identify a call, and the first run gets the error that a replay gets.
+
+`_lenient` overrides these rules for the stored tasks that began without them.
+"""
 
 from __future__ import annotations
 
+import hashlib
 import logging
-from abc import ABC, abstractmethod
-from collections.abc import Awaitable, Callable, Iterable, Sequence
-from typing import Literal
+import threading
+import uuid
+from collections.abc import Awaitable, Callable, Iterable, Mapping
+from typing import Any, Literal
 
-from ._errors import NonRetryableError
-from ._step_history import History, Record
-from ._step_names import Item, Names
+from ._step_errors import ReplayError, error_details, stored_error
+from ._step_history import History, Key, Record, note_of
+from ._step_names import Item, Names, check_name
+from ._tracebacks import traceback_of
 
 Branch = Literal["main", "task", "thread"]
 
 LOGGER = "overwatch.steps"
+STRICT_MARK = "mark", "strict"
+
+_ITEM_NAME_BYTES = 240  # leaves room for the index of a map's child
 
 _warned: set[tuple[str, str]] = set()
 
@@ -25,85 +34,82 @@ def warn_once(task_type: str, topic: str, message: str) -> None:
         logging.getLogger(LOGGER).warning("task type %s: %s", task_type, message)
 
 
-class Rules(ABC):
-    """Thread-safe. An instance serves one task. The defaults of the switches are those of strict mode."""
+class Rules:
+    """Thread-safe. An instance serves one task."""
 
     allows_reordering = True  # a replay may make the stored calls in another order
     shares_signals = False  # one signal may go to several waits
-    queues_signals = True  # otherwise every wait gets the first signal
-    holds_on_refusal = True  # a mistake in the code ends the attempt even if it is caught, and holds the task
-    reports_unreached = True  # a handler that ends reports the stored steps that it has not reached
-    registers_undo_first = True  # otherwise only a step with a result has an undo
-    undoes_without_result = False  # `undo` also runs for a step that has no result
+    holds_for_signals = True  # otherwise the handler may catch the error for a signal that does not fit its type
     pins_variables = True  # an undo sees the variables that it would have seen at its step
-    keeps_step_errors = True  # the error of a step is final once the handler has gone on from it
-    repeats_rethrown = False  # unless that error has then ended the attempt
-    checks_arguments = True  # a child whose arguments have changed is refused
-    lends_event_loop = False  # to the thread of a `def` step
-    converts_strictly = True  # see `in_mode`
-    is_replayed_in_tests = True
-    allows_strict_calls = True  # such as `defer` and `publish`
-    derives_task_ids = True  # for the submits inside a step, from its idempotency key
+    refuses_transactions = True  # around a call
     leaves_a_drain = True  # a draining worker releases the task between two steps
+    has_plain_values = False  # the handler gets JSON data, whatever its annotations are
+    keeps_strings = False  # see `Reading`
 
-    names: Names
-
-    def __init__(self, history: History, task_type: str) -> None:
-        self.task_type = task_type
+    def __init__(self, history: History) -> None:
         self._history = history
         self._records = history.records
+        self._lock = threading.Lock()
         self.restart()
 
     def restart(self) -> None:
         """Prepares a run of the handler from its top."""
         self.names = Names(self._records)
+        self._taken: set[Key] = set()
+        self._has_items: dict[Key, bool] = {}  # by kind and given name
+        self.learn(self._records.values())
 
-    @abstractmethod
     def learn(self, records: Iterable[Record]) -> None:
         """Takes note of records that earlier attempts have stored."""
+        self._has_items |= {(x["kind"], note_of(x)["base"]): True for x in records if "base" in note_of(x)}
 
-    @abstractmethod
     def name(self, kind: str, given: str, item: Item, fingerprint: str = "") -> tuple[str, Record]:
         """Returns the name of a call's record, and the note by which a replay finds it."""
+        check_name(given, ReplayError)
+        name = given if item is None else _with_item(given, item)
+        with self._lock:
+            self.check_items(kind, given, item is not None)
+            if item is None and kind in ("sleep", "wait", "now"):
+                return self.names.take(kind, given), {}
+            if (kind, name) in self._taken:
+                raise _called_twice(name, item is not None)
+            self._taken.add((kind, name))
+        return name, {} if item is None else {"base": given}
 
     def name_step(self, given: str, item: Item, function: Callable[..., object], branch: Branch) -> tuple[str, Record]:
         return self.name("run", given, item)
 
-    def name_children(self, name: str, fingerprints: Sequence[str], delivered: bool) -> list[str]:
-        """Returns the name of each child of a `map`."""
-        return self.names.pair(name, fingerprints, delivered)
-
-    @abstractmethod
     def check_items(self, kind: str, given: str, has_item: bool) -> None:
         """Raises `ReplayError` if a call that has gained or lost its item would not find its stored step."""
+        plain = [(kind, given), (kind, f"{given}[0]")] if kind == "child" else [(kind, given)]
+        was_plain = any(key in self._records and "base" not in note_of(self._records[key]) for key in plain)
+        if self._has_items.setdefault((kind, given), has_item) != has_item or (has_item and was_plain):
+            raise ReplayError(
+                f"this task has step {given!r} both with and without an item; keep each call that it has stored as it "
+                "was, behind `ctx.version` if necessary, and give the other calls a new name"
+            )
 
     def claim(self, name: str, note: Record) -> Record | None:
         """Returns a mark to store before the effect of a step without an undo."""
         return None
 
-    @abstractmethod
-    def runs_on_loop(self, function: Callable[..., object], timeout: float | None) -> bool:
-        """Whether a function that an `async def` handler passes is called on the event loop instead of in a thread."""
+    def failure_note(self, error: BaseException) -> Record:
+        return {"error": error_details(error)}
 
-    @abstractmethod
-    def failure_note(self, error: BaseException, earlier: Record | None) -> Record:
-        """`earlier` is the record before this try, if the step has an undo and its own function raised the error."""
-
-    @abstractmethod
     def error_of(self, step: Record, original: Exception | None) -> Exception:
         """Returns what a failed step raises in the handler. Raises `ReplayError` if no replay could raise it."""
+        error = stored_error(step["name"], step["error"], note_of(step).get("error", {}), type(original))
+        if original and (original.__cause__ or original.__context__):  # for the task log
+            vars(error)["__notes__"] = [traceback_of(original)]
+        return error.with_traceback(original.__traceback__) if original else error
 
-    def skips_undo(self, step: Record, error: Exception) -> bool:
-        """Whether the error of an undo means that there was nothing to undo."""
-        return False
-
-    @property
-    def has_plain_values(self) -> bool:
-        """Whether the handler gets JSON data, whatever its annotations are."""
-        return False
-
-    @abstractmethod
-    async def choose_values(self, is_replaying: bool, count_unreached: Callable[[], Awaitable[int]]) -> None:
+    async def choose_values(
+        self,
+        payload: Mapping[str, Any],
+        annotations: Mapping[str, Any],
+        is_replaying: bool,
+        count_unreached: Callable[[], Awaitable[int]],
+    ) -> None:
         """`count_unreached` replays the handler without running a step, and counts the stored steps that it misses."""
 
     def orders_sets(self, is_replaying: bool) -> bool:
@@ -113,10 +119,23 @@ class Rules(ABC):
         """Whether a signal that fits two classes is refused. `is_first_reading`: of the exact form of both."""
         return True
 
-    @abstractmethod
-    def refusal(self, message: str) -> NonRetryableError:
-        """Returns the error for a mistake in the handler's code."""
 
-    @abstractmethod
-    def tolerate(self, problem: str) -> None:
-        """Raises `ReplayError` in a strict task, and warns otherwise."""
+def _called_twice(name: str, has_item: bool) -> ReplayError:
+    others = "other items" if has_item else "a new name with an item"
+    return ReplayError(
+        f"step {name!r} is called twice; give each call its own `item=`, such as the id of its customer, but never its "
+        "position in a list that may change. If the task is held, it has stored the first call: keep that call as it "
+        f"is for the entry that it ran for, give the other calls {others}, then retry the task"
+    )
+
+
+def _with_item(given: str, item: object) -> str:
+    if isinstance(item, bool) or not isinstance(item, str | int | uuid.UUID):
+        raise ReplayError(f"the item of step {given!r} is {item!r}; give a string or an integer, such as its id")
+    # The text of an enum's member depends on the version of Python.
+    text = str.__str__(item) if isinstance(item, str) else int.__repr__(item) if isinstance(item, int) else str(item)
+    data = text.encode(errors="surrogatepass")
+    if len(given.encode()) + len(data) + 2 > _ITEM_NAME_BYTES or data != text.encode(errors="replace"):
+        text = hashlib.sha256(data).hexdigest()[:32]
+    check_name(name := f"{given}({text})", ReplayError)
+    return name

@@ -14,7 +14,7 @@ from typing import Any
 from ._bridge import new_future, pause
 from ._errors import ConversionError, NonRetryableError, OverwatchError
 from ._step_backoffs import Backoffs
-from ._step_errors import Refused, step_error_text
+from ._step_errors import Refused, ReplayError, step_error_text
 from ._step_function import Execution, Policy
 from ._step_history import HOLD_SECONDS, History, Record, key_of, note_of
 from ._step_names import NAME_BYTES, derived_name
@@ -89,12 +89,11 @@ class StepRun:
         history, name = self.history, self.call.name
         write: Record = {"kind": "run", "name": name}
         earlier = history.records.get(("run", name), {})
-        if (scope := history.scope_of(name, self._registers_undo)) != history.scope:
+        if (scope := history.scope_of(name, bool(self.undo))) != history.scope:
             write["scope"] = scope
         if self.undo:
             label = getattr(self.undo, "__name__", "")
             write["undo"] = label[: NAME_BYTES // 4] if label.isidentifier() else "undo"
-        if self._registers_undo:
             await history.write(name, [{**write, "op": "begin", **({"note": self.note} if self.note else {})}])
             if history.records["run", name]["status"] == "completed":  # by an earlier attempt that ended late
                 return None
@@ -102,17 +101,15 @@ class StepRun:
             if claim := self.rules.claim(name, self.note):
                 history.defer(claim)
             await history.flush()
-        execution = Execution(history.stopping, self.threads, self.rules)
-        started_at, has_returned = time.monotonic(), False
+        execution = Execution(history.stopping, self.threads)
+        started_at = time.monotonic()
         try:
             history.raise_if_stopped()
             with inside(history, f"step {name!r}", f"{scope}:{name}"), watched(history, name):
                 value = await execution.run(self.function, self.policy.timeout, name)
-            has_returned = True
             result = self._encode(value)
         except Exception as error:
-            is_own = bool(self.undo) and not (has_returned or history.stopping.is_set())
-            failure = self._failure(write, error, execution, started_at, earlier if is_own else None)
+            failure = self._failure(write, error, execution, started_at)
             if "in_doubt" in failure and isinstance(error, Refused) and not earlier.get("in_doubt"):
                 failure["in_doubt"] = False
             if isinstance(error, Refused) and not failure.get("in_doubt"):
@@ -132,36 +129,23 @@ class StepRun:
             return error, self._failure(write, error, execution, started_at)
         return None
 
-    @property
-    def _registers_undo(self) -> bool:
-        """Whether the undo is stored before the effect. Otherwise only a step with a result has one."""
-        return bool(self.undo and self.rules.registers_undo_first)
-
     def _encode(self, value: object) -> bytes:
         what = f"the result of step {self.call.name!r}"
         try:
             return to_result(value, self.annotation, what, omits_unset=True)
         except (ConversionError, NonRetryableError) as error:
-            refusal = self.rules.refusal(str(error))
-            raise (self.order.diverge(refusal) if self.rules.holds_on_refusal else refusal) from None
+            raise self.order.diverge(ReplayError(str(error))) from None
 
-    def _failure(
-        self,
-        write: Record,
-        error: BaseException,
-        execution: Execution,
-        started_at: float,
-        earlier: Record | None = None,
-    ) -> Record:
+    def _failure(self, write: Record, error: BaseException, execution: Execution, started_at: float) -> Record:
         history = self.history
         failure: Record = {
             "kind": "run",
             **{x: write[x] for x in ("name", "scope") if x in write},
             "error": shorten(step_error_text(error)),
             "execution_time": round(time.monotonic() - started_at, 6),
-            "note": {**self.note, **self.rules.failure_note(error, earlier)},
+            "note": {**self.note, **self.rules.failure_note(error)},
         }
-        if self._registers_undo:
+        if self.undo:
             failure |= {"undo": write["undo"], "in_doubt": True}
             if straggler := execution.straggler:
                 failure["duration"] = HOLD_SECONDS
@@ -174,7 +158,7 @@ class StepRun:
     def _undo_waits(self) -> contextlib.AbstractContextManager[object]:
         """Lets `Steps.on_stop` hold back the undo until the outcome of a try is stored."""
         stack = contextlib.ExitStack()
-        if held := self.call.name if self._registers_undo else self.newest_defer:
+        if held := self.call.name if self.undo else self.newest_defer:
             self.undoable_runs[ended := new_future()] = held
             stack.callback(ended.set_result, None)
             stack.callback(self.undoable_runs.pop, ended)

@@ -1,4 +1,4 @@
-"""Which signal of its queue each wait takes. In a strict task, one signal goes to one wait."""
+"""Which signal of its queue each wait takes. One signal goes to one wait."""
 
 from __future__ import annotations
 

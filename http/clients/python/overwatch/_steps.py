@@ -20,6 +20,7 @@ import time
 import weakref
 from collections.abc import Awaitable, Callable, Iterable, Iterator, Mapping, Sequence
 from concurrent.futures import Future
+from contextvars import ContextVar
 from dataclasses import dataclass, field
 from datetime import datetime, timedelta, timezone
 from typing import Any, Literal, NamedTuple
@@ -47,7 +48,7 @@ from ._step_errors import ReplayError, causes, leaves
 from ._step_function import Execution, Policy
 from ._step_history import ABANDONED, History, Key, Record, StepStore, is_refusal, key_of, note_of
 from ._step_mode import choose_rules
-from ._step_names import Item, check_name, derived_name
+from ._step_names import Item, changed_arguments, check_name, derived_name
 from ._step_order import Call, Order, current_branch
 from ._step_place import inside, place_in
 from ._step_rules import Branch, Rules, warn_once
@@ -67,7 +68,7 @@ from ._step_values import Publications
 from ._stop_request import StopRequest
 from ._text import digest
 from ._tracebacks import traceback_of
-from ._values import Reading, in_mode, to_json
+from ._values import Reading, to_json
 
 _DRY_RUN_GRACE_SECONDS = 1.0  # for branches that await something other than a step before they reach their undo
 _LISTED_NAMES = 10
@@ -75,6 +76,7 @@ _EFFECTS = ("run", "submit", "child", "map")  # the kinds of calls that start so
 _HOOK_REGISTRATION = {"kind": "rollback", "name": "rollback", "op": "begin"}
 
 _logger = logging.getLogger("overwatch.worker")
+_rehearsal: ContextVar[DryRun | None] = ContextVar("overwatch_rehearsal", default=None)  # of `choose_values`
 
 
 @dataclass(frozen=True)
@@ -100,7 +102,6 @@ class _Outcome(NamedTuple):
     value: Any = None
     error: Exception | None = None  # is raised
     failed: Sequence[Key] = ()  # the records that become final when the handler goes on
-    listed: Sequence[BaseException] = ()  # errors that the handler sees in another way
     winner: str = ""
 
 
@@ -211,48 +212,59 @@ class Steps:
             self._start(None)
         return payload
 
-    def choose_rules(self, task_type: str, strict: bool) -> None:
-        self.rules = choose_rules(self.history, task_type, strict, self._owed_marks)
+    def choose_rules(self) -> None:
+        self.rules = choose_rules(self.history, self._owed_marks)
 
-    async def choose_values(self, handler: Callable[[], object]) -> None:
-        """For a handler whose arguments are converted."""
+    async def choose_values(
+        self, handler: Callable[[], object], payload: dict[str, Any], annotations: Mapping[str, Any]
+    ) -> None:
+        """`annotations` are those of the arguments that the handler converts."""
 
         async def count_unreached() -> int:
-            await self.replay(handler, DryRun(None, True, ends_early=True))
+            records, arguments = copy.deepcopy(self.history.records), dict(payload)  # the handler may change them
+            with contextlib.suppress(TypeError):  # middleware has added what cannot be copied
+                payload.update(copy.deepcopy(payload))
+            token = _rehearsal.set(dry_run := DryRun(None, True, ends_early=True))
+            try:
+                await self.replay(handler, dry_run)
+            finally:
+                _rehearsal.reset(token)
             count = len(self.uncalled)
+            self.history.records.update(records)
+            payload.clear()
+            payload.update(arguments)
             self._restart(None)
             return count
 
-        await self.rules.choose_values(bool(self.uncalled), count_unreached)
-
-    def in_mode(self, annotation: Any) -> Any:
-        return in_mode(annotation, self.rules.converts_strictly)
+        await self.rules.choose_values(payload, annotations, bool(self.uncalled), count_unreached)
 
     def restore(self, data: Any, annotation: Any, what: str, wait: str = "", was_delivered: bool = False) -> Any:
         """Converts stored data, or the signal that `wait` took. Every attempt would get the same error."""
         if self.rules.has_plain_values or annotation is Any:
             return data
         refuses = functools.partial(self._refuses_ambiguity, wait, was_delivered) if wait else None
-        reading = Reading(lambda: self.rules.orders_sets(bool(self.uncalled)), refuses)
+        reading = Reading(lambda: self.rules.orders_sets(bool(self.uncalled)), refuses, None, self.rules.keeps_strings)
         try:
-            return self._defaults.read(data, self.in_mode(annotation), what, reading, f"{what} {wait}")
+            return self._defaults.read(data, annotation, what, reading, f"{what} {wait}")
         except ConversionError as error:
+            if wait and not self.rules.holds_for_signals:
+                raise NonRetryableError(str(error)) from None
             fix = ". The signal stays queued; deploy a handler that accepts it, then retry the task"
-            raise self._refuse(f"{error}{fix if wait and self.rules.holds_on_refusal else ''}") from None
+            raise self._refuse(f"{error}{fix if wait else ''}") from None
 
     def _refuses_ambiguity(self, wait: str, was_delivered: bool, is_exact: bool) -> bool:
         is_first_reading = is_exact and not (was_delivered or self.uncalled)
         return self.rules.refuses_ambiguity(wait, is_first_reading, bool(self._dry_run))
 
     def execution(self) -> Execution:
-        return Execution(self.history.stopping, self.threads, self.rules)
+        return Execution(self.history.stopping, self.threads)
 
     async def hold_after(self, error: BaseException) -> bool:
         """Asks the node to hold the task if the error is a mistake in the code, which must not start the undos."""
         history = self.history
         if self.suspended or history.stopping.is_set():
             return False
-        is_mistake = self.rules.holds_on_refusal and any(isinstance(x, ReplayError) for x in leaves(error))
+        is_mistake = any(isinstance(x, ReplayError) for x in leaves(error))
         is_covered = self._attempt.get("on_exhausted") == "hold" and any(map(is_refusal, causes(error).values()))
         if not (is_covered or (is_mistake and self._has_steps())):
             return False
@@ -314,7 +326,7 @@ class Steps:
     async def _report_unreached(self) -> None:
         """A step whose name or item has changed has had its effect twice."""
         history = self.history
-        if not self.rules.reports_unreached or history.stopping.voids_result:
+        if history.stopping.voids_result:
             return
         self.unreached = [key for key in self.uncalled if _may_have_had_effect(history.records[key])]
         if self.unreached:
@@ -360,7 +372,7 @@ class Steps:
         if history.stopping.was_made if error else history.stopping.voids_result:
             return
         if error:
-            self._reopen(failures, error)
+            self._reopen(failures)
             if not self._is_behind:
                 self._publications.release()
             # Until its delivery is stored, a signal counts as untaken, and a successor would fail on it again.
@@ -381,19 +393,11 @@ class Steps:
         else:
             await (history.write("", writes) if (writes := self._hook_writes()) else history.flush())
 
-    def _reopen(self, failures: Iterable[_Failure], error: BaseException) -> None:
-        """A failure is final only if the handler went on from it, and it is not what has ended the attempt.
-
-        In a strict task, going on is enough.
-        """
-        culprits = causes(error) if self.rules.repeats_rethrown else {}
+    def _reopen(self, failures: Iterable[_Failure]) -> None:
+        """A failure is final only if the handler went on from it."""
         for failure in failures:
             call, outcome = failure.call, failure.outcome
-            went_on = failure.calls_before < self._calls or failure.was_final
-            is_culprit = any(id(x) in culprits for x in (outcome.error, *outcome.listed))
-            if went_on and is_culprit and call.kind == "run" and outcome.failed:
-                self.rules.tolerate(f"step {call.name!r} runs again, although the handler went on from its error")
-            if not went_on or is_culprit:
+            if failure.calls_before == self._calls and not failure.was_final:
                 self.history.reopen(call.label, outcome.failed, call.contested)
                 for other in failure.abandoned:
                     self.history.reopen(other.label, (), True)
@@ -430,7 +434,6 @@ class Steps:
     ) -> Any:
         if not callable(function):
             raise TypeError(f"step {name!r} needs a function, such as `lambda: charge(order)`, not {function!r}")
-        annotation = self.in_mode(annotation)
         gets_result = bool(undo and takes_result(name, undo))
         if undo_by_key:
             check_undo_by_key(name, undo_by_key)
@@ -476,7 +479,7 @@ class Steps:
 
         def found_undo() -> FoundUndo | None:
             rules = self.rules
-            if undo and (records[key]["status"] == "completed" or (rules.undoes_without_result and not undo_by_key)):
+            if undo and records[key]["status"] == "completed":
                 return FoundUndo(undo, (result(),) if gets_result else (), rules.pins_variables)
             return FoundUndo(undo_by_key, (), rules.pins_variables) if undo_by_key else None
 
@@ -488,7 +491,7 @@ class Steps:
         return self._perform(call, prepare, outcome)
 
     def defer(self, name: str, function: Callable[[], object], item: Item) -> Any:
-        self._check_strict(name, "ctx.defer")
+        self._check_place(name)
         check_deferred(name, function)
         if variable := unset_variable(function):
             fix = "assign it first, or call `defer` after the step that returns it"
@@ -510,7 +513,8 @@ class Steps:
 
     def publish(self, name: str, value: object) -> Any:
         is_in_step = bool((place := place_in(self.history)) and place.key)
-        self._check_strict(name, "ctx.publish", checks_place=not is_in_step)
+        if not is_in_step:
+            self._check_place(name)
         is_dry, what = bool(self._dry_run and not is_in_step), f"the published value {name!r}"
         try:
             check_name(name)
@@ -538,7 +542,6 @@ class Steps:
         return None
 
     def now(self, given: str, item: Item) -> Any:
-        self._check_strict(given, "ctx.now")
         key = "mark", derived_name("now:", self._name("now", given, item)[0])
 
         async def read() -> datetime:
@@ -553,7 +556,7 @@ class Steps:
     def cancel_child(self, child: Child) -> Any:
         if not (self._dry_run or isinstance(child, Child)):
             raise TypeError(f"cancel_child needs what `ctx.submit` has returned, not {child!r}")
-        self._check_strict("cancel_child", "ctx.cancel_child")
+        self._check_place("cancel_child")
 
         async def cancel() -> None:
             if not (self._dry_run or self.history.has_ended(("child", child.name))):
@@ -563,7 +566,6 @@ class Steps:
         return self._aside("cancel_child", cancel, is_a_call=True)
 
     def sleep_until(self, name: str, when: datetime, item: Item) -> Any:
-        self._check_strict(name, "ctx.sleep_until")
         if isinstance(when, datetime) and when.utcoffset() is not None:
             return self.sleep(name, math.ceil((when.timestamp() - self.clock()) * 1000) / 1000, item)
         if isinstance(when, Unknown):
@@ -582,8 +584,6 @@ class Steps:
 
     def wait_for_signal(self, signal: str, timeout: Duration | None, annotation: Any, item: Item) -> Any:
         write = self._signal_wait(*self._name("wait", signal, item), signal, timeout)
-        if not self.rules.queues_signals:
-            write["position"] = 1
         call = self._new_call("wait", write["name"], [])
         return self._wait(call, [write], lambda: self._received(call, call.keys[0], signal, annotation))
 
@@ -611,7 +611,8 @@ class Steps:
             ended = {":".join(key): key for key in call.keys if self.history.has_ended(key)}
             winner = call.entry.detail if call.entry else min(ended, key=lambda x: order.arrival(records[ended[x]]))
             if winner not in ended:
-                raise order.diverge(ReplayError(f"wait_for_first {name!r} no longer waits for its winner {winner!r}"))
+                fix = "keep the former call behind `ctx.version`"
+                raise self._refuse(f"wait_for_first {name!r} no longer waits for its winner {winner!r}; {fix}")
             key = ended[winner]
             self._abandon_waits(x for x in call.keys if x != key)
             if key[0] == "sleep":
@@ -652,7 +653,7 @@ class Steps:
     def map(
         self, name: str, given: Iterable[TaskSpec], return_exceptions: bool, item: Item, undo_with_parent: bool
     ) -> Any:
-        undo = self._child_undo(name, undo_with_parent)
+        undo: Record = {"undo": "child"} if undo_with_parent else {}
         (name, note), group = self._name("child", name, item), next(self._groups)
         settled = [self._settle(f"{name}[{i}]", spec) for i, spec in enumerate(given)]
         specs, fingerprints = [spec for spec, _ in settled], [fingerprint for _, fingerprint in settled]
@@ -663,7 +664,7 @@ class Steps:
             if self._earlier:
                 names, changes = self._earlier.pair(name, fingerprints, delivered)
             else:
-                names, changes = self.rules.name_children(name, fingerprints, delivered), []
+                names, changes = self.rules.names.pair(name, fingerprints, delivered), []
         notes = ({**note, "args": fingerprint} for fingerprint in fingerprints)
         writes = [{**self._child_wait(x, group), **undo, "note": y} for x, y in zip(names, notes, strict=True)]
         children = [Child("", x, spec._result_type) for x, spec in zip(names, specs, strict=True)]
@@ -710,7 +711,7 @@ class Steps:
             records = list(self.history.records.values())
             if any(is_undo_owed(x) and not x.get("defer") for x in records) and not self._dry_run:
                 problem = "`continue_as_new` drops the undos of earlier steps; pass on what a later undo has to revert"
-                warn_once(self.rules.task_type, "dropped undos", problem)
+                warn_once(self._attempt["task_type"], "dropped undos", problem)
             self._continuation = b'{"kind":"continue","name":"continue","result":%s}' % encoded
             raise self.order.halt()
 
@@ -719,25 +720,21 @@ class Steps:
     # Calls
 
     def _check_place(self, name: str, writes: bool = True) -> None:
+        if _rehearsal.get() not in (None, self._dry_run):  # a branch that has outlived it must have no effect
+            raise asyncio.CancelledError
         if place := place_in(self.history):
             raise self._refuse(f"step {name!r} is called inside {place.description}; call it from the handler")
         if self._dry_run:
             return
-        if writes and self.in_transaction():
+        if writes and self.rules.refuses_transactions and self.in_transaction():
             with self._checked():
-                self.rules.tolerate(
+                raise ReplayError(
                     f"step {name!r} is called inside a database transaction, which a suspension or a failure rolls "
                     "back while the step stays stored; open the transaction inside the step"
                 )
         with self._lock:
             while self._owed_marks:
                 self.history.defer(self._owed_marks.pop(0))
-
-    def _check_strict(self, name: str, feature: str, checks_place: bool = True) -> None:
-        if not self.rules.allows_strict_calls:
-            raise self._refuse(f"{feature} needs strict mode; set `strict=True` on the task or app")
-        if checks_place:
-            self._check_place(name)
 
     def _warn(self, topic: str, message: str) -> None:
         if warn := self._warn_method():
@@ -755,8 +752,7 @@ class Steps:
             self._publications.release()
 
     def _refuse(self, message: str) -> Exception:
-        error = self.rules.refusal(message)
-        return self.order.diverge(error) if self.rules.holds_on_refusal else error
+        return self.order.diverge(ReplayError(message))
 
     def _branch(self) -> Branch:
         if self._main_branch in (None, current_branch()):
@@ -768,8 +764,7 @@ class Steps:
         try:
             yield
         except ReplayError as error:
-            if self.rules.holds_on_refusal:
-                self.order.raise_if_ended()  # a handler that catches `Suspended` and repeats the call made no mistake
+            self.order.raise_if_ended()  # a handler that catches `Suspended` and repeats the call made no mistake
             self.order.diverge(error)
             raise
 
@@ -793,7 +788,7 @@ class Steps:
             self._warn(
                 "finally",
                 f"step {name!r} is in a `finally` or `except` block that a suspension has cut off, so it does not run "
-                "if the task is cancelled or misses its deadline while it waits; use `ctx.defer` in strict mode",
+                "if the task is cancelled or misses its deadline while it waits; use `ctx.defer`",
             )
         call = Call(kind, name)
         self._claim(call, keys)
@@ -868,11 +863,11 @@ class Steps:
             if not (call.needs_all or call.entry or dry_run):
                 await self._read_rival_signals(call)
             return self._deliver(call, read_outcome())
-        except asyncio.CancelledError as error:
+        except asyncio.CancelledError:
             if order.abandon(call):
                 self._abandon_waits(call.keys)
                 call.contested = True  # so that reopening it always writes an entry
-                self._failures.append(_Failure(call, _Outcome(listed=[error]), self._calls, bool(call.entry)))
+                self._failures.append(_Failure(call, _Outcome(), self._calls, bool(call.entry)))
                 if self._last_failure:
                     self._last_failure.abandoned.append(call)
             raise
@@ -944,8 +939,7 @@ class Steps:
         self._last_failure = None
         if outcome.failed and not self._dry_run:
             was_final = all(self.history.records[key].get("final") for key in outcome.failed)
-            runs_again = call.kind == "run" and not self.rules.keeps_step_errors
-            self.history.make_final(() if was_final or runs_again else outcome.failed)
+            self.history.make_final(() if was_final else outcome.failed)
             self._last_failure = _Failure(call, outcome, self._calls, was_final)
             self._failures.append(self._last_failure)
         if outcome.error:
@@ -1047,7 +1041,7 @@ class Steps:
         try:
             return _Outcome(self.restore(step["result"], annotation, f"signal {signal!r}", key[1], bool(call.entry)))
         except NonRetryableError as error:
-            if self.rules.holds_on_refusal:
+            if self.rules.holds_for_signals:
                 raise
             return _Outcome(None, error)  # the handler may catch it and wait for the next signal
 
@@ -1058,30 +1052,20 @@ class Steps:
             self._arguments = self._arguments or Arguments(self.history, stores=not self._dry_run)
         return self._arguments.settle(name, spec)
 
-    def _child_undo(self, name: str, undo_with_parent: bool) -> Record:
-        if not undo_with_parent:
-            return {}
-        self._check_strict(name, "undo_with_parent")
-        return {"undo": "child"}
-
     def _new_child(
         self, given: str, spec: TaskSpec, item: Item, undo_with_parent: bool
     ) -> tuple[Record, TaskSpec, Sequence[Record]]:
         """Returns the child's write, the spec to submit, and the marks that report other arguments in a retry."""
-        undo = self._child_undo(given, undo_with_parent)
+        undo: Record = {"undo": "child"} if undo_with_parent else {}
         self._check_place(given)
         spec, fingerprint = self._settle(given, spec)
         with self._checked():
             name, note = self.rules.name("child", given, item, fingerprint)
         stored = note_of(self.history.records.get(("child", name))).get("args", fingerprint)
         changes = self._earlier.report_change(name, fingerprint) if self._earlier else None
-        if stored != fingerprint and self.rules.checks_arguments and changes is None:
-            raise self.order.diverge(
-                ReplayError(
-                    f"child {name!r} has another task type or other arguments than in an earlier attempt; "
-                    "compute values that change, such as times and random ids, in a step"
-                )
-            )
+        if stored != fingerprint and changes is None:
+            problem = f"child {name!r} has another task type or other arguments than in an earlier attempt"
+            raise self.order.diverge(changed_arguments(problem))
         write = {"kind": "child", "name": name, "wait": False, **undo, "note": {**note, "args": fingerprint}}
         return write, spec, changes or ()
 
@@ -1117,7 +1101,7 @@ class Steps:
             errors[key] = ChildFailedError(message + (reason and f": {reason}"), step["child"], cancelled, reason)
             results.append(errors[key])
         listed = list(errors.values())
-        return _Outcome(results, listed[0] if listed and not return_exceptions else None, list(errors), listed)
+        return _Outcome(results, listed[0] if listed and not return_exceptions else None, list(errors))
 
 
 def _is_unwinding() -> bool:

@@ -21,14 +21,11 @@ def is_model(cls: type) -> bool:
     return any(issubclass(cls, getattr(module, "BaseModel", ())) for module in modules)
 
 
-def with_needed_fields_set(model: Any, omits_only_none: bool) -> Any:
-    """Returns a copy in which a field is unset only if a receiver with the same class will give it the same value.
-
-    With `omits_only_none`, every other default is sent, for a receiver that has another default or none.
-    """
+def with_needed_fields_set(model: Any) -> Any:
+    """Returns a copy in which a field is unset only if a receiver with the same class will give it the same value."""
     duplicate = copy.deepcopy(model)
     for were_set, name, value, field in _unset_fields(duplicate):
-        if (omits_only_none and value is not None) or not _is_default(value, field):
+        if not _is_default(value, field):
             were_set.add(name)
     return duplicate
 

@@ -27,7 +27,6 @@ from pathlib import Path, PosixPath, PurePath, PurePosixPath
 from typing import Any, Literal, NamedTuple, TypeVar, Union, get_args, get_origin
 
 from ._annotations import field_types, mapping_types, underlying
-from ._compat import is_before_0_4, is_like_0_2
 from ._errors import ConversionError, check_result_size, describe, encode_result
 from ._ordered_sets import ordered_set
 from ._origins import codec_origins
@@ -50,10 +49,6 @@ class _Codec(NamedTuple):
     expected: str | None = None  # describes the JSON form of a built-in codec
 
 
-class _OfStrictTask(NamedTuple):
-    annotation: Any
-
-
 class Reading(NamedTuple):
     """How a handler reads stored data."""
 
@@ -61,12 +56,12 @@ class Reading(NamedTuple):
     # For data whose sender did not know the annotation. It is told whether the data is the exact form of each class.
     refuses_ambiguity: Callable[[bool], bool] | None = None
     on_generated: Callable[[], object] | None = None  # a default factory has filled in a missing field
+    keeps_strings: bool = False  # for paths and pydantic's times outside dataclasses and models, in a lenient task
 
 
 _PLAIN_READING = Reading()
 _reading: ContextVar[Reading] = ContextVar("overwatch_reading", default=_PLAIN_READING)
 _omits_unset: ContextVar[bool] = ContextVar("overwatch_omits_unset", default=False)
-_is_strict: ContextVar[bool] = ContextVar("overwatch_strict_values", default=False)
 
 
 class _Mismatch(Exception):
@@ -99,15 +94,6 @@ def register_codec(cls: type[T], encode: Callable[[T], object], decode: Callable
     codec_origins.note()
 
 
-def in_mode(annotation: Any, is_strict: bool) -> Any:
-    """Returns the annotation for `to_json_as` and `from_json`, with the mode of the code that declares it.
-
-    Strict code gets paths and pydantic's times in place of their strings, and a model with all its unset fields unset.
-    """
-    needs_mode = is_strict and not (isinstance(annotation, _OfStrictTask) or keeps_json(annotation))
-    return _OfStrictTask(annotation) if needs_mode else annotation
-
-
 def plain_text(value: object) -> bytes | None:
     """Serializes a list or dictionary of plain JSON data in one pass. Returns None if the value needs `to_json`.
 
@@ -124,7 +110,6 @@ def to_result(value: object, annotation: Any, what: str, omits_unset: bool = Fal
     """Like `to_json_as`, but it returns JSON text. Raises `NonRetryableError` if that has more than 1 MiB."""
     if keeps_json(annotation) and (text := plain_text(value)):
         return check_result_size(text, what)
-    omits_unset = omits_unset and (isinstance(annotation, _OfStrictTask) or not is_before_0_4())
     return encode_result(to_json_as(value, annotation, what, omits_unset), what)
 
 
@@ -138,12 +123,8 @@ def to_json_as(value: object, annotation: Any, what: str, omits_unset: bool = Fa
 
     With `omits_unset`, a model's fields that were not set stay so. Other languages need them, so results have them.
     """
-    if isinstance(annotation, _OfStrictTask):
-        return _strictly(to_json_as, value, annotation.annotation, what, omits_unset)
     if keeps_json(annotation) and (data := _plain_copy(value)):
         return data
-    if is_like_0_2():
-        return _report(what, _dump, value)
     if omits_unset and not keeps_json(annotation) and has_models():
         with contextlib.suppress(ConversionError):  # then the receiver needs them to choose a member of a union
             return _report(what, _dump_checked, value, annotation, True)
@@ -152,15 +133,9 @@ def to_json_as(value: object, annotation: Any, what: str, omits_unset: bool = Fa
 
 def from_json(data: Any, annotation: Any, what: str, reading: Reading = _PLAIN_READING) -> Any:
     """Returns the value that JSON data stands for. Raises `ConversionError`."""
-    if isinstance(annotation, _OfStrictTask):
-        return _strictly(from_json, data, annotation.annotation, what, reading)
-    if keeps_json(annotation) or is_like_0_2():
+    if keeps_json(annotation):
         return data
-    token = _reading.set(reading)
-    try:
-        return _report(what, _load, data, annotation, False)
-    finally:
-        _reading.reset(token)
+    return _read(reading, _report, what, _load, data, annotation, False)
 
 
 def has_custom_codecs() -> bool:
@@ -183,12 +158,12 @@ def _plain_copy(value: object) -> Any:
     return None
 
 
-def _strictly(convert: Callable[..., T], *arguments: Any) -> T:
-    token = _is_strict.set(True)
+def _read(reading: Reading, convert: Callable[..., T], *arguments: Any) -> T:
+    token = _reading.set(reading)
     try:
         return convert(*arguments)
     finally:
-        _is_strict.reset(token)
+        _reading.reset(token)
 
 
 def _report(what: str, convert: Callable[..., Any], *arguments: Any) -> Any:
@@ -279,7 +254,7 @@ def _dump_model(model: Any) -> Any:
     forms = [(model, True, False), (model, False, False), (model, True, True)]
     if _omits_unset.get():
         with contextlib.suppress(TypeError, ValueError):  # a field cannot be copied or compared
-            sparse = with_needed_fields_set(model, omits_only_none=not _is_strict.get())
+            sparse = with_needed_fields_set(model)
             forms[:0] = [(sparse, True, True), (sparse, False, True)]
     for source, by_alias, exclude_unset in forms:
         options = {"by_alias": by_alias, "exclude_unset": exclude_unset}
@@ -434,7 +409,7 @@ def _construct(data: Any, annotation: Any, cls: Any) -> Any:
             return model
         if _is_pydantic_time(cls):
             return sys.modules["pydantic"].TypeAdapter(cls).validate_json(encode(data))
-        return _strictly(_load_dataclass, data, annotation, cls)  # its fields never get a string for a path
+        return _read(_reading.get()._replace(keeps_strings=False), _load_dataclass, data, annotation, cls)
     except (_Mismatch, RecursionError):
         raise
     except Exception as error:
@@ -477,7 +452,7 @@ def _load_dataclass(data: Any, annotation: Any, cls: Any) -> Any:
 
 def _is_converted(cls: type) -> bool:
     if _is_built_in_path(cls) or _is_pydantic_time(cls):
-        return _is_strict.get()
+        return not _reading.get().keeps_strings
     return cls in _codecs or issubclass(cls, enum.Enum) or dataclasses.is_dataclass(cls) or is_model(cls)
 
 
@@ -566,10 +541,9 @@ def _compare(sent: Any, received: Any) -> None:
         same_type = type(received) is cls or isinstance(received, set | frozenset)
     if same_type:
         raise _Mismatch(f"would change from {reprlib.repr(sent)} to {reprlib.repr(received)}; send it in another type")
-    mode = " and set `strict=True`" if _is_built_in_path(cls) and not _is_strict.get() else ""
     raise _Mismatch(
         f"is not JSON: the {cls.__name__} would arrive as {type(received).__name__}; "
-        f"annotate it as {cls.__name__} (for a step, pass `type=`){mode}, or convert it"
+        f"annotate it as {cls.__name__} (for a step, pass `type=`), or convert it"
     )
 
 

@@ -48,8 +48,7 @@ class Worker:
     `placement` of tasks. With `memory_mb`, the `resources` of tasks count against this worker and not its node.
     With `schedules=False`, it leaves the schedules of the app and its rules to other workers.
     Up to `waiting_handlers` (0 to 10,000; default 100, with Django 10) handlers with many steps stay in memory while
-    their tasks wait, which saves their replay. Unless it is given, only handlers that are strict or have
-    `keep_alive=True` stay.
+    their tasks wait, which saves their replay.
     """
 
     def __init__(

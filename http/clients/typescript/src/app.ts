@@ -10,6 +10,7 @@ import { childId } from './ids';
 import { CLIENT_OPTIONS, type OptionNames, warnOfUnknownOptions } from './known-options';
 import { Recorder } from './recorder';
 import { checkSchema, OUTPUT, prepareValue, type Schema, withInput } from './schemas';
+import { checkStrict } from './strict-option';
 import type { ClientOptions, Duration, TaskOptions, TaskSpec, Timing } from './types';
 
 /** Runs one attempt. The payload is a JSON object; the result is any JSON value of up to 1 MiB. */
@@ -31,10 +32,7 @@ export type Middleware = (ctx: Context, next: () => Promise<unknown>) => unknown
 export interface AppOptions extends ClientOptions {
   /** 1 to 64 characters of `a-z`, `0-9`, `_` and `-`. Schedules need it, and it must be unique in the cluster. */
   name?: string;
-  /**
-   * Whether its tasks have strict steps, and each signal that it sends gets a message id. Default: whether
-   * `OVERWATCH_STRICT_STEPS` is 1.
-   */
+  /** @deprecated Steps are always strict, and `false` is an error. */
   strict?: boolean;
 }
 
@@ -48,11 +46,11 @@ export interface TaskDefinition extends Omit<TaskOptions, 'id' | 'withSignal'>, 
   /** Runs each attempt in a reusable child process, which is killed if it does not stop. */
   process?: boolean;
   rollback?: Rollback;
-  /** Refuses the durable calls that a replay could confuse. A task keeps the mode of its first step. Default: the app's. */
+  /** @deprecated Steps are always strict, and `false` is an error. */
   strict?: boolean;
   /**
    * Whether a worker keeps a suspended handler in memory, and continues it instead of replaying it. It then keeps what
-   * middleware has set up for its first attempt. Default: once a strict task has 32 records, if the app has no
+   * middleware has set up for its first attempt. Default: once a task has 32 records, if the app has no
    * middleware.
    */
   keepAlive?: boolean;
@@ -107,7 +105,6 @@ interface Registration {
   rollback: Rollback | undefined;
   slots: number | undefined;
   process: boolean;
-  strict: boolean;
   keepAlive: boolean | undefined;
 }
 
@@ -128,7 +125,6 @@ export class App {
   readonly name: string | undefined;
   readonly #recorder = new Recorder();
   readonly #submitHooks: ((spec: TaskSpec) => void)[] = [];
-  readonly #strict: boolean;
   #client!: Client;
 
   /** Sends no request. */
@@ -138,7 +134,7 @@ export class App {
       throw new TypeError(`the app's name is ${inspect(name)}; use 1 to 64 characters of a-z, 0-9, _ and -`);
     }
     this.name = name;
-    this.#strict = checkFlag('strict', options.strict) ?? strictByDefault();
+    checkStrict(options.strict);
     this.#adopt(new Client(options, 'App', APP_OPTIONS));
   }
 
@@ -155,7 +151,6 @@ export class App {
     this.#client = client;
     this.#client.connection.ownTypes = this.types;
     this.#client.connection.submitHooks = this.#submitHooks;
-    this.#client.connection.givesMessageIds = this.#strict;
     this.#client.recorder = this.#recorder; // last, because it may replace the connection
   }
 
@@ -190,9 +185,9 @@ export class App {
     if (this.types.has(taskType)) throw new TypeError(`the task type '${taskType}' is already defined; rename one`);
     const { slots, process = false, rollback, input, output, ...rest }: TaskDefinition & TaskSchemas<Schema, Schema> =
       definition;
-    const { cron, interval, timeZone, missed, overlap, strict = this.#strict, keepAlive, ...own } = rest;
+    const { cron, interval, timeZone, missed, overlap, strict, keepAlive, ...own } = rest;
     warnOfUnknownOptions(`task('${taskType}')`, definition, DEFINITION_OPTIONS, this.#client.connection.onWarning);
-    checkFlag('strict', strict);
+    checkStrict(strict);
     checkFlag('keepAlive', keepAlive);
     if (slots !== undefined) checkSlots(slots);
     checkSchema('input', input);
@@ -201,7 +196,7 @@ export class App {
     const timing = { cron, interval, timeZone, missed, overlap } as Timing;
     if (Object.values(timing).some((value) => value !== undefined)) this.schedule(taskType, task.spec(), timing);
     const converting = handlers.map((each) => withConversion(each, input, output));
-    this.types.set(taskType, { handlers: converting, rollback, slots, process, strict, keepAlive });
+    this.types.set(taskType, { handlers: converting, rollback, slots, process, keepAlive });
     for (const notify of this.onDefinition) notify('task type', taskType);
     return task;
   }
@@ -273,15 +268,9 @@ export class App {
   }
 }
 
-function checkFlag(name: string, value: boolean | undefined): boolean | undefined {
-  if (value === undefined || typeof value === 'boolean') return value;
+function checkFlag(name: string, value: boolean | undefined): void {
+  if (value === undefined || typeof value === 'boolean') return;
   throw new TypeError(`${name} is ${inspect(value)}; give true or false`);
-}
-
-function strictByDefault(): boolean {
-  const value = process.env.OVERWATCH_STRICT_STEPS || '0';
-  if (value !== '0' && value !== '1') throw new TypeError(`OVERWATCH_STRICT_STEPS is '${value}'; set it to 1 or 0`);
-  return value === '1';
 }
 
 function checkName(what: string, name: string): void {

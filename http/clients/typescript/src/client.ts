@@ -65,7 +65,7 @@ export class Client {
 
   /**
    * Submits a task and resolves when it is durable. Concurrent calls share requests, but succeed or fail alone. They
-   * are stored in the order of the calls. Inside a strict step, a repeat of the step does not submit it again.
+   * are stored in the order of the calls. Inside a step, a repeat of the step does not submit it again.
    */
   async submit<Result = unknown>(
     taskType: string,

@@ -4,7 +4,7 @@ import { ApiError, InvalidRequestError, NotFoundError } from './errors';
 import { type Fields, fromApi, pathOf, taskFields, toApi, withQuery } from './fields';
 import { encode } from './json';
 import { currentContext } from './context';
-import { checkCompatibility } from './lenient/compatibility';
+import { checkStrict } from './strict-option';
 import { Submitter } from './submitter';
 import { Semaphore } from './sync';
 import { TaskWaits } from './task-waits';
@@ -37,14 +37,12 @@ export class Connection {
   /** Task types with a handler in this program. They are not typos, so they are declared if the cluster lacks them. */
   ownTypes: { has(taskType: string): boolean } = new Set();
   submitHooks: readonly ((spec: TaskSpec) => void)[] = [];
-  /** Whether a signal without a message id gets one. */
-  givesMessageIds = false;
   readonly #settings: Settings;
   readonly #requests = new Semaphore(MAX_REQUESTS);
   readonly #declaring = new Map<string, Promise<unknown>>();
 
   constructor(options: ClientOptions, settings = resolveSettings(options)) {
-    checkCompatibility();
+    checkStrict();
     this.#settings = settings;
     this.transport = new Transport(this.#settings);
     const declareOwn = (taskType: string) => (this.ownTypes.has(taskType) ? this.declare(taskType) : undefined);
@@ -61,8 +59,8 @@ export class Connection {
 
   /** Returns a connection of the same app with other settings. */
   withSettings(settings: Settings): Connection {
-    const { onError, onWarning, ownTypes, submitHooks, givesMessageIds } = this;
-    return Object.assign(new Connection({ onError, onWarning }, settings), { ownTypes, submitHooks, givesMessageIds });
+    const { onError, onWarning, ownTypes, submitHooks } = this;
+    return Object.assign(new Connection({ onError, onWarning }, settings), { ownTypes, submitHooks });
   }
 
   /** Returns the body of `POST /tasks`, after the submit hooks and with the running task as its origin. */

@@ -62,7 +62,7 @@ export type Json<T> = T extends NonNullable<CodecTypes[keyof CodecTypes]>
 
 /** What a step's function and its undo are told. */
 export interface StepInfo {
-  /** With an item it is `charge(ann)`. A lenient task numbers repeated names: `charge`, `charge#2`. */
+  /** With an item it is `charge(ann)`. */
   readonly name: string;
   /** An idempotency key. It is the same in every try and attempt, and in the undo. A retry changes it only if the step was undone or refused. */
   readonly key: string;
@@ -74,7 +74,7 @@ export type ErrorClass = abstract new (...parameters: never[]) => Error;
 
 export interface ItemOption {
   /**
-   * In a strict task, it tells apart the calls of one name: the id of a loop's element, or the number of a round. Never
+   * It tells apart the calls of one name: the id of a loop's element, or the number of a round. Never
    * use the position in a list that may change. It is not the idempotency key, but a part of it.
    */
   item?: string | number | bigint;
@@ -82,8 +82,8 @@ export interface ItemOption {
 
 export interface StepOptions<T, Stored = Json<Awaited<T>>> extends ItemOption {
   /**
-   * Runs on any worker if the task later fails for good or is cancelled, newest step first. It may run twice. In a
-   * strict task it runs only with a result. In a lenient one without `undoByKey`, `result` may be `undefined`.
+   * Runs on any worker if the task later fails for good or is cancelled, newest step first. It may run twice. It
+   * runs only with a result.
    */
   undo?: (result: Stored, step: StepInfo) => unknown;
   /**
@@ -99,7 +99,7 @@ export interface StepOptions<T, Stored = Json<Awaited<T>>> extends ItemOption {
   timeout?: Duration;
   /** Validates the result, and restores the types in it that JSON lacks. */
   schema?: Schema;
-  /** The classes that the step's errors keep. A strict handler can go on after an error of its own classes only if listed. */
+  /** The classes that the step's errors keep. A handler can go on after an error of its own classes only if listed. */
   errors?: readonly ErrorClass[];
 }
 
@@ -107,8 +107,7 @@ export interface SignalOptions<Data = unknown> extends ItemOption {
   /** Up to 10 years. Default: none. */
   timeout?: Duration;
   /**
-   * Validates the data. An invalid signal stays queued and holds a strict task. A lenient task takes it from the queue,
-   * and its wait throws `NonRetryableError`.
+   * Validates the data. An invalid signal stays queued and holds the task.
    */
   schema?: Schema<unknown, Data>;
 }
@@ -116,7 +115,7 @@ export interface SignalOptions<Data = unknown> extends ItemOption {
 export interface ChildOptions extends ItemOption {
   /**
    * Runs the undos of the completed child if this task fails or is cancelled, in reverse order with its own. Otherwise the
-   * child's effects stand, and this task lists it in `unsettled`. Needs strict steps.
+   * child's effects stand, and this task lists it in `unsettled`.
    */
   undoWithParent?: boolean;
 }
@@ -174,24 +173,24 @@ export interface DurableSteps {
   step<T>(name: string, action: (step: StepInfo) => T, options?: StepOptions<T>): Promise<Json<Awaited<T>>>;
   /** Waits for up to 10 years, counted from the first call. A negative duration, like a negative `timeout`, does not wait. */
   sleep(name: string, duration: Duration, options?: ItemOption): Promise<void>;
-  /** Waits until `time`, by the worker's clock. A string needs a UTC offset. A past time does not wait. Needs strict steps. */
+  /** Waits until `time`, by the worker's clock. A string needs a UTC offset. A past time does not wait. */
   sleepUntil(name: string, time: Date | string, options?: ItemOption): Promise<void>;
-  /** Returns the cluster's time at the first call, and the same in every replay. `name` defaults to `now`. Needs strict steps. */
+  /** Returns the cluster's time at the first call, and the same in every replay. `name` defaults to `now`. */
   now(name?: string, options?: ItemOption): Promise<Date>;
   /**
    * Registers a cleanup that runs when the task ends in any way or continues as new, newest first. It may run twice, and on
-   * any worker. It sees the handler's variables as the stored steps have left them. Needs strict steps.
+   * any worker. It sees the handler's variables as the stored steps have left them.
    */
   defer(name: string, cleanup: (step: StepInfo) => unknown, options?: ItemOption): Promise<void>;
   /**
    * Stores a JSON value for `TaskHandle.published`, in place of the last one with this name. A task has up to 1,000 names
    * with 1 MiB in all; those from before `continueAsNew` make room for newer ones. A replay does not bring back older values.
-   * It also works inside a step, an undo or a defer. Needs strict steps.
+   * It also works inside a step, an undo or a defer.
    */
   publish(name: string, value: unknown): Promise<void>;
   /**
-   * Returns the data of the next signal with this name, which may have come earlier. A strict task refuses a second open
-   * wait for it; in a lenient one they share the signal. Throws `SignalTimeoutError` after `timeout`.
+   * Returns the data of the next signal with this name, which may have come earlier. A second open wait for it is
+   * refused. Throws `SignalTimeoutError` after `timeout`.
    */
   waitForSignal<Data = unknown>(name: string, options?: SignalOptions<Data>): Promise<Data>;
   /**
@@ -211,7 +210,7 @@ export interface DurableSteps {
   continueAsNew(payload?: object): Promise<never>;
   /** Submits a child, once. It inherits `context` and `subsystem`, and is cancelled if this task does not complete. */
   submit<Result>(name: string, spec: TaskSpec<Result>, options?: ChildOptions): Promise<Child<Result>>;
-  /** Cancels a child from `submit` unless it has ended. It does not wait, and the child may still complete. Needs strict steps. */
+  /** Cancels a child from `submit` unless it has ended. It does not wait, and the child may still complete. */
   cancelChild(child: Child): Promise<void>;
   /** Submits a child and returns its result. Throws `ChildFailedError` if it has none. */
   call<Result>(name: string, spec: TaskSpec<Result>, options?: ChildOptions): Promise<Result>;

@@ -8,9 +8,8 @@ export interface InputKeeper {
   keepDefaults(given: unknown, parsed: unknown): unknown;
 }
 
-/** The part of an attempt's records that values and submits need. */
+/** The part of an attempt's records that submits need. */
 export interface ScopeRecords {
-  readonly rules: { readonly isLike02: boolean; readonly derivesTaskIds: boolean };
   readonly assignment: { readonly resumed: boolean; readonly rollbackOf: string | undefined };
   get(kind: 'mark', name: string): object | undefined;
   write(name: string, writes: readonly string[]): Promise<void>;

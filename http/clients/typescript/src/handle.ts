@@ -13,8 +13,6 @@ import { isSettled } from './task-waits';
 import type { Duration, LogEntry, RetryOptions, RollbackStatus, Step, TaskInfo } from './types';
 import { fromJson, toJson } from './values';
 
-let hasWarnedOfRepeat = false;
-
 const ROLLBACK_POLL_MS = 250;
 const LOG_PAGE = 10_000;
 
@@ -153,8 +151,8 @@ export class TaskHandle<Result = unknown> {
 
   /**
    * Stores a signal with JSON data of up to 1 MiB, and wakes the task if it waits for it. Signals of one name form a
-   * queue. A repeated `messageId` changes nothing, and the result then has `existing`. A strict app gives each call an
-   * id, which is stable inside a step; without an id, equal data counts as a repeat. Throws `ConflictError` if the task
+   * queue. A repeated `messageId` changes nothing, and the result then has `existing`. By default each call gets an id
+   * of its own, which inside a step is the same in every try. Throws `ConflictError` if the task
    * has ended without the signal.
    */
   signal<Receipt extends SignalReceipt = SignalReceipt>(name: string, data?: unknown, options?: SendOptions): Promise<Receipt>;
@@ -165,14 +163,9 @@ export class TaskHandle<Result = unknown> {
   async signal(name: string, data: unknown = null, options: SendOptions = {}): Promise<SignalReceipt> {
     warnOfUnknownOptions('signal', options, SEND_OPTIONS, this.#connection.onWarning);
     const body = toJson(data, 'data');
-    const id = options.messageId ?? (this.#connection.givesMessageIds ? newMessageId(this.id, name, body) : undefined);
+    const id = options.messageId ?? newMessageId(this.id, name, body);
     const path = this.#path + pathOf('signals', name);
     const { existing = false } = await this.#connection.bodyOf<{ existing?: boolean }>('POST', path, { body, query: { message_id: id } });
-    if (existing && id === undefined && !hasWarnedOfRepeat) {
-      hasWarnedOfRepeat = true;
-      const fix = 'to send equal data twice, give each signal a messageId or set strict: true on the app';
-      this.#connection.onWarning(`task ${this.id} already has the signal '${name}' with this data, so it is ignored; ${fix}`);
-    }
     return { existing } as SignalReceipt;
   }
 

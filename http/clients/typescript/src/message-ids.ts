@@ -1,4 +1,4 @@
-// The message ids that a strict app gives to its signals, and the identity of anything else that a step sends.
+// The message ids of signals, and the identity of anything else that a step sends.
 
 import { createHash, randomUUID } from 'node:crypto';
 import { type Scope, scopes } from './current';

@@ -21,7 +21,7 @@ function contentOf({ context: _context, scheduled_at: _start, deadline: _deadlin
 }
 
 /**
- * Returns the id for a task or workflow without one, if the caller is a strict step, undo or defer, which may run twice.
+ * Returns the id for a task or workflow without one, if the caller is a step, undo or defer, which may run twice.
  * `tasks` are bodies of `POST /tasks`.
  */
 export function idOfOwnSubmit(name: string, tasks: readonly Fields[], read: Read): Promise<string> | undefined {
@@ -29,7 +29,7 @@ export function idOfOwnSubmit(name: string, tasks: readonly Fields[], read: Read
   if (!scope || scope.run.ended) return undefined;
   const { steps } = scope.run;
   if (!scope.place) steps.noteSubmit(name);
-  const identity = steps.records.rules.derivesTaskIds ? identityInStep([name, tasks.map(contentOf)]) : undefined;
+  const identity = identityInStep([name, tasks.map(contentOf)]);
   if (identity === undefined) return undefined;
   return chooseId(steps.records, identity, scope.key, read).then((id) => {
     submitted.set(scope, (submitted.get(scope) ?? new Set()).add(id));

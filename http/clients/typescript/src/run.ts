@@ -214,10 +214,9 @@ export class Run implements StepHost, ContextHost {
     if (middleware) return middleware(ctx, () => this.#call(app, depth + 1));
     const registration = app.types.get(ctx.taskType);
     if (!registration) throw new TypeError(`the app has no task type '${ctx.taskType}'; define it with app.task`);
-    const { strict, keepAlive } = registration;
-    this.steps.mode.wantsStrict = strict;
+    const { keepAlive } = registration;
     // Middleware may give each attempt resources of its own, which a handler from an earlier attempt would not see.
-    if (keepAlive ?? (strict && !app.middleware.length)) this.steps.continuesFrom = keepAlive ? 0 : KEEP_ALIVE_RECORDS;
+    if (keepAlive ?? !app.middleware.length) this.steps.continuesFrom = keepAlive ? 0 : KEEP_ALIVE_RECORDS;
     if (this.#started && this.steps.canContinue) return this.#runHandler(this.#started.execute);
     for (const handler of registration.handlers) {
       if (handler.canHandle && !(await handler.canHandle(ctx, ctx.payload))) continue;

@@ -7,7 +7,7 @@ import { scopes } from './current';
 import { digest } from './ids';
 import { encode } from './json';
 import { Backoffs } from './step-backoffs';
-import { type ChildRef, Children, childResult } from './step-children';
+import { type ChildRef, Children, changedArguments, childResult } from './step-children';
 import { Defers } from './step-defers';
 import { ReplayError } from './step-errors';
 import { checkName } from './step-names';
@@ -29,7 +29,7 @@ export interface CallListener extends SchedulerListener {
 
 /** Follows a replay that runs no step and writes nothing. */
 export interface DryRun {
-  /** Whether a failure that is not final counts as unknown, and in a strict task also a wait that has not ended. */
+  /** Whether a failure that is not final counts as unknown, and unless the task is lenient also a wait that has not ended. */
   readonly skipsFailures?: boolean;
   /** A defer counts as a step with `undoByKey`. */
   onStep(name: string, options: StepOptions<unknown>): void;
@@ -95,7 +95,6 @@ export class StepCalls {
 
   defer(name: string, cleanup: (step: StepInfo) => unknown, options?: ItemOption): Promise<unknown> {
     return this.#call('run', name, options, true, async (call) => {
-      this.records.rules.admit('ctx.defer');
       if (typeof cleanup !== 'function') throw new TypeError(`the defer '${call.name}' must be a function, such as () => close(session)`);
       this.#claimStep(call, true);
       if (this.dryRun) this.dryRun.onStep(call.name, { undoByKey: cleanup });
@@ -108,7 +107,6 @@ export class StepCalls {
   publish(name: string, value: unknown): Promise<void> {
     if (this.records.host.place && scopes.getStore()?.key) return this.#publishInStep(name, value);
     return this.#enter(name, true, () => {
-      this.records.rules.admit('ctx.publish');
       checkName(name);
       return this.scheduler.interlude(this.dryRun ? Promise.resolve() : this.#values.publish(name, value));
     });
@@ -117,7 +115,6 @@ export class StepCalls {
   /** It needs no turn among the calls, so it also works after the handler has ended. */
   async #publishInStep(name: string, value: unknown): Promise<void> {
     try {
-      this.records.rules.admit('ctx.publish');
       checkName(name);
       this.records.host.throwIfStopped();
       await this.#values.publishInStep(name, value);
@@ -131,7 +128,6 @@ export class StepCalls {
   now(name = 'now', options?: ItemOption): Promise<unknown> {
     return this.#call('now', name, options, true, async (call) => {
       const { records } = this;
-      records.rules.admit('ctx.now');
       const mark = derivedName('now:', call.name);
       call.stored = records.get('mark', mark) !== undefined;
       if (!call.stored && !this.dryRun) await records.write(call.name, [encode({ kind: 'mark', name: mark })]);
@@ -141,10 +137,7 @@ export class StepCalls {
   }
 
   sleepUntil(name: string, time: Date | string, options?: ItemOption): Promise<unknown> {
-    return this.#call('sleep', name, options, false, async (call) => {
-      this.records.rules.admit('ctx.sleepUntil');
-      return this.waits.sleepUntil(call, time);
-    });
+    return this.#call('sleep', name, options, false, (call) => this.waits.sleepUntil(call, time));
   }
 
   sleep(name: string, duration: Duration, options?: ItemOption): Promise<unknown> {
@@ -163,7 +156,7 @@ export class StepCalls {
 
   submit(name: string, spec: TaskSpec, options?: ChildOptions): Promise<unknown> {
     return this.#call('child', name, options, true, async (call) => {
-      const ref = this.#children.single(call, spec, this.#undoesChild(options));
+      const ref = this.#children.single(call, spec, Boolean(options?.undoWithParent));
       const report = this.#children.report(call.name, this.scheduler.dry);
       if (report) await report;
       if (!this.scheduler.claim(call, 'child', ref.name) && !this.dryRun) await this.#children.write([ref]);
@@ -178,7 +171,6 @@ export class StepCalls {
 
   cancelChild(child: Child): Promise<unknown> {
     return this.#call('cancel', this.#refs.get(child)?.name ?? 'cancelChild', undefined, true, async (call) => {
-      this.records.rules.admit('ctx.cancelChild');
       // A dry run may have given the handler a placeholder.
       const cancelling = this.dryRun ? undefined : this.#children.cancel(this.#refOf(child, 'cancelChild'));
       call.stored = !cancelling;
@@ -189,7 +181,7 @@ export class StepCalls {
 
   call(name: string, spec: TaskSpec, options?: ChildOptions): Promise<unknown> {
     return this.#call('child', name, options, false, async (call) => {
-      const ref = this.#children.single(call, spec, this.#undoesChild(options));
+      const ref = this.#children.single(call, spec, Boolean(options?.undoWithParent));
       const report = this.#children.report(call.name, this.scheduler.dry);
       if (report) await report;
       return this.#result(call, ref);
@@ -198,13 +190,12 @@ export class StepCalls {
 
   map(name: string, specs: Iterable<TaskSpec>, options?: ChildOptions): Promise<unknown> {
     return this.#call('child', name, options, false, async (call) => {
-      const children = this.#children.many(call, specs, this.#undoesChild(options));
+      const children = this.#children.many(call, specs, Boolean(options?.undoWithParent));
       const report = this.#children.report(call.name, this.scheduler.dry);
       if (report) await report;
       const detail = digest(String(children.map(({ args }) => args).sort()));
       if ((call.entry.detail ?? detail) !== detail) {
-        const fix = 'compute its list from the payload or inside a step';
-        throw new ReplayError(`map '${call.name}' now has other items than when it returned its results; ${fix}`);
+        throw changedArguments(`map '${call.name}' now has other items than when it returned its results`);
       }
       const outcome = await this.#results(call, call.name, children);
       return outcome && { ...outcome, detail };
@@ -249,11 +240,6 @@ export class StepCalls {
     throw new TypeError(`a child of ${user} is ${inspect(child)}; give the value of await ctx.submit(...)`);
   }
 
-  #undoesChild(options: ChildOptions | undefined): boolean {
-    if (options?.undoWithParent) this.records.rules.admit('undoWithParent');
-    return Boolean(options?.undoWithParent);
-  }
-
   /** Steps and defers share their names, and neither may pass for the other. */
   #claimStep(call: Call, isDefer: boolean): StoredStep | undefined {
     const record = this.scheduler.claim(call, 'run', call.name);
@@ -294,8 +280,8 @@ export class StepCalls {
   #admit(given: string): void {
     const { place } = this.records.host;
     if (place) {
-      const error = this.records.rules.refusal(`step '${given}' is called inside ${place}; call it from the handler itself`);
-      if (error instanceof ReplayError) this.listener.onMismatch(error);
+      const error = new ReplayError(`step '${given}' is called inside ${place}; call it from the handler itself`);
+      this.listener.onMismatch(error);
       throw error;
     }
     for (const write of this.listener.onCall?.() ?? []) this.scheduler.journal.add(write);

@@ -22,7 +22,10 @@ export interface ChildRef extends Arguments {
   readonly undoWithParent: boolean;
 }
 
-const FIX = 'compute the arguments of children from the payload or inside a step';
+export function changedArguments(problem: string): ReplayError {
+  const fix = 'This task has to pass what its stored children have: after a deploy, keep the former code behind ctx.version, then retry the task';
+  return new ReplayError(`${problem}. ${fix}. For new tasks, compute lists, times and random ids in a step`);
+}
 
 function childRef(name: string, spec: TaskSpec, base: string | undefined, undoWithParent: boolean): ChildRef {
   if (!spec?.taskType) throw new TypeError(`child '${name}' is ${inspect(spec)}; use task.spec(payload)`);
@@ -79,7 +82,7 @@ export class Children {
       this.#reports = reportsOf(this.records, 'changed', [known]);
       return child;
     }
-    throw new ReplayError(`child '${name}' now has another task type or payload than when it was submitted; ${FIX}`);
+    throw changedArguments(`child '${name}' now has another task type or payload than when it was submitted`);
   }
 
   /** Gives each spec the stored child with the same arguments, or a free name. `report` must follow. */
@@ -108,7 +111,7 @@ export class Children {
     const added = paired.indexOf(undefined);
     const dropped = added < 0 ? [] : [...unpaired.values(), ...surplus];
     const own = dropped.find((record) => !isEarlier(this.records, record));
-    if (own) throw new ReplayError(`item ${added} of map '${name}' is new, and the arguments of '${own.name}' are gone; ${FIX}`);
+    if (own) throw changedArguments(`item ${added} of map '${name}' is new, and the arguments of '${own.name}' are gone`);
     this.#reports = reportsOf(this.records, 'dropped', dropped);
     let spare = wanted.length;
     return wanted.map((child, index) => {

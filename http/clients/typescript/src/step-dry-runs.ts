@@ -119,11 +119,11 @@ async function findUndos(records: StepRecords, steps: readonly StoredStep[], han
 }
 
 /** The result of a rollback task. */
-export type Undone = { undone: number; skipped?: string[] };
+export type Undone = { undone: number };
 
 /** Runs the owed undos, newest step first. One that cannot run does not keep the others from running. */
 export async function rollBack(records: StepRecords, handler: () => unknown, attach: Attach): Promise<Undone> {
-  const { host, rules } = records;
+  const { host } = records;
   const isOwed = (x: StoredStep) => x.undo && !x.undone_at && (x.status === 'completed' || x.in_doubt);
   const owed = records.all().filter(isOwed);
   if (!owed.length) return { undone: 0 };
@@ -131,7 +131,6 @@ export async function rollBack(records: StepRecords, handler: () => unknown, att
   const defers = await findUndos(records, owed.filter(({ defer }) => defer), handler, attach);
   const problems: string[] = [];
   const doubts: string[] = [];
-  const skipped: string[] = [];
   for (const step of owed.sort((a, b) => b.number - a.number)) {
     const { name, status, result = null, undo: undoName, until, defer } = step;
     const { found, how } = defer ? defers : undos;
@@ -147,12 +146,11 @@ export async function rollBack(records: StepRecords, handler: () => unknown, att
       problems.push(`step '${name}' may still be running, so it cannot be undone yet`);
       continue;
     }
-    if (!rules.undoesWithoutResult && status !== 'completed' && !undoByKey) {
+    if (status !== 'completed' && !undoByKey) {
       const fix = 'give it undoByKey, then retry this task. Throw Refused in a step that has had no effect';
       doubts.push(`step '${name}' has no result and may have had an effect; ${fix}`);
       continue;
     }
-    let op: 'skip' | undefined;
     try {
       const info = stepInfo(name, records);
       const byKey = undo && status === 'completed' ? undefined : undoByKey;
@@ -161,18 +159,14 @@ export async function rollBack(records: StepRecords, handler: () => unknown, att
       await host.within(place, () => (byKey ? byKey(info) : undo?.(value, info)), info.key);
     } catch (error) {
       if (status === 'completed') throw error; // the earlier steps may be what it depends on
-      if (undoByKey || !rules.skipsUndo(step, error)) {
-        problems.push(`step '${name}' has no result, and its undo failed with ${describe(error)}`);
-        continue;
-      }
-      skipped.push(name);
-      op = 'skip';
+      problems.push(`step '${name}' has no result, and its undo failed with ${describe(error)}`);
+      continue;
     }
-    await records.write(name, [encode({ kind: 'undo', name, op })]);
+    await records.write(name, [encode({ kind: 'undo', name })]);
   }
   if (problems.length) throw new OverwatchError([...problems, ...doubts].join('; '));
   if (doubts.length) throw new NonRetryableError(doubts.join('; '));
-  return { undone: owed.length - skipped.length, ...(skipped.length > 0 && { skipped }) };
+  return { undone: owed.length };
 }
 
 /** What is known about the stored run. Of a `whole` one, the replay must make no further call. */

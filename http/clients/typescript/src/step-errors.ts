@@ -8,7 +8,7 @@ import { printed } from './text';
 
 /**
  * The handler's calls do not match the stored ones, or could not be replayed. The handler cannot catch it. It holds a
- * strict task that has stored steps, and fails any other.
+ * task that has stored steps, and fails any other.
  */
 export class ReplayError extends NonRetryableError {}
 

@@ -70,7 +70,7 @@ const IN_TEXT = ['stack', 'message', 'name', 'cause'];
 
 const KNOWN_CLASSES: readonly ErrorClass[] = [
   ...BUILT_IN_ERRORS,
-  ...[RetryAfterError, StepTimeoutError],
+  ...[DOMException, RetryAfterError, StepTimeoutError],
   ...(Object.values(libraryErrors) as unknown[]).filter(
     (value): value is ErrorClass => typeof value === 'function' && value.prototype instanceof Error,
   ),
@@ -201,11 +201,13 @@ export function replayedError(text: string | undefined, details: ErrorDetails | 
   const [, stored, code, message] = /^([^\s:]+)(?: \[(\w+)\])?:(?: |$)(.*)$/s.exec(text ?? '') ?? [];
   const { classes, foreign = 0, name = stored, members = {}, lost = [], partial = {}, cause, errors } = details ?? {};
   const losesCause = cause && !guessClass && unlistedClass(cause.details, listed) !== undefined;
-  const error = new Error(message ?? text, cause && { cause: replayedError(cause.text, cause.details, restoring) });
   // In the text, a subclass that sets no name appears as `Error`, so that name does not identify a class.
   const names = classes ?? [stored === 'Error' ? '' : (stored ?? ''), 'OverwatchError'];
   const own = listedClass({ ...details, classes: names }, listed);
   const [type = Error] = typeof own === 'function' ? [own] : names.slice(foreign).flatMap((each) => KNOWN_CLASSES.filter((x) => x.name === each));
+  // The properties of a `DOMException` work only on an object that its constructor has created.
+  const error = type === DOMException || type.prototype instanceof DOMException ? new DOMException(message, name) : new Error(message ?? text);
+  if (cause) Object.defineProperty(error, 'cause', { value: replayedError(cause.text, cause.details, restoring), writable: true, configurable: true });
   Object.setPrototypeOf(error, type.prototype); // its constructor may need arguments that were not stored
   if (name) Object.defineProperty(error, 'name', { value: name, writable: true, configurable: true });
   for (const [key, member] of Object.entries({ ...(code && { code }), ...(restore(members) as object) })) {

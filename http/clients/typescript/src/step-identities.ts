@@ -1,4 +1,4 @@
-// In a strict task, the name and the item of a call identify it. Its record is named `NAME` or `NAME(ITEM)`.
+// The name and the item of a call identify it. Its record is named `NAME` or `NAME(ITEM)`.
 
 import { createHash } from 'node:crypto';
 import { inspect } from 'node:util';
@@ -41,14 +41,15 @@ export class Identities implements Naming {
     const name = hasItem ? nameWithItem(given, item) : given;
     const isMapped = kind === 'child' && this.#withoutItem.has(`${family}[0]`);
     if (hasItem ? this.#withoutItem.has(family) || isMapped : this.#withItem.has(family)) {
-      const fix = 'give every call an item, and add or remove one only behind ctx.version';
+      const fix = 'keep each call that it has stored as it was, behind ctx.version if necessary, and give the other calls a new name';
       throw new ReplayError(`this task has step '${given}' with and without an item; ${fix}`);
     }
     const exact = hasItem || kind === 'run' || kind === 'child';
     if (exact && this.replay.names.isTaken(`${kind}:${name}`)) {
-      const fix = 'give each call its own item, such as { item: order.id }';
-      const limit = 'Use a counter only for rounds, never for the position in a list that may change';
-      throw new ReplayError(`step '${name}' is called twice; ${fix}. ${limit}`);
+      const fix = 'give each call its own item, such as { item: order.id }, but never its position in a list that may change';
+      const others = `give the other calls ${hasItem ? 'other items' : 'a new name with an item'}, then retry the task`;
+      const ifHeld = `If the task is held, it has stored the first call: keep that call as it is for the entry that it ran for, ${others}`;
+      throw new ReplayError(`step '${name}' is called twice; ${fix}. ${ifHeld}`);
     }
     (hasItem ? this.#withItem : this.#withoutItem).add(family);
     return { name, exact, base: hasItem ? given : undefined };

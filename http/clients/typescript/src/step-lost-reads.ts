@@ -1,4 +1,4 @@
-// In a strict task, reading what a stored error lacks is an error instead of `undefined`.
+// Reading what a stored error lacks is an error instead of `undefined`.
 
 import { ReplayError } from './step-errors';
 import { isLost, type LostReads, type Missing } from './step-failures';
@@ -7,7 +7,8 @@ import { isLost, type LostReads, type Missing } from './step-failures';
 export function refuseLostReads(step: string, onRefusal: (error: ReplayError) => void): LostReads {
   const refuse = (path: string): never => {
     const fix = 'catch the error inside the step and return what the handler needs';
-    const error = new ReplayError(`the error of step '${step}' is stored without '${path}', which is not a small JSON value; ${fix}`);
+    const ifFinal = 'If the handler has gone on from this error, it is final: keep catching it outside too, without reading that property';
+    const error = new ReplayError(`the error of step '${step}' is stored without '${path}', which is not a small JSON value; ${fix}. ${ifFinal}`);
     onRefusal(error);
     throw error;
   };

@@ -14,7 +14,6 @@ import { refusedCall, StepTimeoutError, stepErrorText } from './step-errors';
 import { derivedName, isCall, NAME_BYTES, type Note, type StepRecords, type StoredStep } from './step-records';
 import { type Call, endOf, type Outcome, type Scheduler } from './step-scheduler';
 import { watchStep } from './step-watch';
-import { wasRefused } from './stored-step';
 import { shorten } from './text';
 
 const RESULT_BYTES = 1 << 20;
@@ -25,8 +24,7 @@ export const HOLD_SECONDS = 15;
 export const RENEW_MS = 4000;
 
 type Options = StepOptions<unknown>;
-/** `refused` means that the function threw an error that does not suggest a lost response. */
-type Failure = { error: unknown; refused?: boolean };
+type Failure = { error: unknown };
 
 const isErrorClass = (type: ErrorClass) => type === Error || isError(type?.prototype);
 
@@ -107,7 +105,7 @@ export class StepRunner {
     this.#name = name;
     const reverts = undo ?? undoByKey;
     this.#undo = reverts && (reverts.name.slice(0, NAME_BYTES / 4) || 'undo');
-    this.#announced = reverts !== undefined && (undoByKey !== undefined || !records.rules.isLike02);
+    this.#announced = reverts !== undefined;
     this.#note = call.base === undefined ? undefined : { base: call.base };
     this.#timeoutMs = timeout === undefined ? undefined : milliseconds('timeout', timeout);
     this.#delayMs = retry === undefined && maxAttempts === undefined ? () => undefined : backoff(name, options);
@@ -146,7 +144,6 @@ export class StepRunner {
       const note: Note = { ...this.#note, error: this.records.rules.failureNote(failure.error, this.options.errors ?? [], journal) };
       warnOfMinifiedName(this.records.host, note.error?.listing, this.options.errors);
       if (delayMs !== undefined) Object.assign(note, { tries, pause });
-      if (this.#announced && failure.refused && (!earlier?.in_doubt || wasRefused(earlier))) note.refused = true;
       const inDoubt = !(failure.error instanceof Refused) || earlier?.in_doubt === true;
       await this.#storeFailure(failure, note, startedAt, inDoubt);
       if (delayMs === undefined) return this.outcomeOf(this.#record as StoredStep, failure);
@@ -198,17 +195,15 @@ export class StepRunner {
       await this.records.writeAlone(encode({ kind: 'run', name, error: 'stopped before it started', ...doubt, note: { ...this.#note }, scope: this.#ownScope }));
     }
     host.throwIfStopped();
-    let hasReturned = false;
     const unwatch = watchStep(this.records, name);
     try {
       const value = await this.#invoke();
-      hasReturned = true;
       const result = await encodeResult(name, value, this.options);
       const others = this.#undo || this.#note ? `,${encode({ undo: this.#undo, note: this.#note }).slice(1, -1)}` : '';
       await this.#put(`"result":${result}${others}`, startedAt);
       return undefined;
     } catch (error) {
-      return { error, refused: !hasReturned && !host.stopped && this.records.rules.suggestsNoEffect(error) };
+      return { error };
     } finally {
       unwatch();
     }

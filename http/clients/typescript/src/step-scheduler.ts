@@ -1,8 +1,9 @@
 // Delivers the outcomes of a handler's calls one at a time, and in a replay in the recorded order. Between two
 // deliveries the handler runs until it awaits again, so what it does depends only on that order.
 
+import { describe } from './context';
 import { countLeading } from './sorted';
-import { causesOf, ReplayError } from './step-errors';
+import { ReplayError } from './step-errors';
 import { type Entry, Journal } from './step-journal';
 import { StepNames } from './step-names';
 import { type Audience, WaitPromise } from './step-races';
@@ -95,6 +96,12 @@ export const endOf = (record: StoredStep | undefined): number =>
 
 function graceMs({ lagMs = 0, interrupts }: Partial<Entry> = {}): number {
   return interrupts || lagMs > NO_LAG_MS ? PATIENT_GRACE_MS + 2 * lagMs : GRACE_MS;
+}
+
+/** Returns the error that ends the attempt if a stored result does not decode. */
+function undecodable(name: string, cause: unknown): ReplayError {
+  if (cause instanceof ReplayError) return cause;
+  return new ReplayError(`the stored result of '${name}' does not decode: ${describe(cause)}; deploy code that accepts it, then retry the task`, { cause });
 }
 
 export class Scheduler implements Replay {
@@ -356,13 +363,11 @@ export class Scheduler implements Replay {
     return this.#open.size || this.#interludes.length || this.#restedAt === undefined ? 0 : performance.now() - this.#restedAt;
   }
 
-  /** Lets the next attempt repeat the failures that led to `error`, and those that the handler has not moved past. */
-  reopenFailures(error: unknown): void {
-    const causes = causesOf(error);
+  /** Lets the next attempt repeat the failures that the handler has not moved past. */
+  reopenFailures(): void {
     const reopened = new Set<string | undefined>();
-    for (const [index, { entry, failed, calls, error: delivered }] of this.#failures.splice(0).entries()) {
-      const isPassed = calls < this.#calls || index < this.#earlierFailures;
-      if (isPassed && !(causes.has(delivered) && this.records.rules.repeatsRethrown(entry.label))) continue;
+    for (const [index, { entry, failed, calls }] of this.#failures.splice(0).entries()) {
+      if (calls < this.#calls || index < this.#earlierFailures) continue;
       reopened.add(entry.label);
       this.journal.postpone(Object.assign(entry, { retried: true, detail: undefined }));
       for (const { kind, name } of failed) this.journal.add({ kind, name, op: 'update', final: false });
@@ -377,7 +382,7 @@ export class Scheduler implements Replay {
   /** A step that a deploy adds to one branch can make that branch call a shared name later than the other one. */
   #checkPlace(family: string, place: number, name: string): void {
     if (place < (this.#places.get(family) ?? 0) && !this.dry) {
-      const fix = 'give each branch its own names, and guard the new step with ctx.version';
+      const fix = 'guard the new step with ctx.version, then retry the task';
       throw new ReplayError(`a new step has changed which concurrent branch calls '${name}'; ${fix}`);
     }
     this.#places.set(family, place);
@@ -504,7 +509,7 @@ export class Scheduler implements Replay {
   }
 
   /**
-   * Whether the call is held by one that a strict handler makes later this time, as in a loop with another order. Had
+   * Whether the call is held by one that the handler makes later this time, as in a loop with another order. Had
    * they been concurrent, both would have been made by now, unless one of them follows an `await` of something else.
    */
   #isReordered(call: Call): boolean {
@@ -559,7 +564,8 @@ export class Scheduler implements Replay {
       [value, threw] = [error, true];
     }
     this.#delivering = false;
-    const mismatch = threw && record && !failed.length && this.records.rules.undecodable(call.name, value);
+    const isInvalidSignal = record?.kind === 'wait' && !(value instanceof ReplayError); // a lenient handler may catch that
+    const mismatch = threw && record && !failed.length && !isInvalidSignal && undecodable(call.name, value);
     if (mismatch) this.listener.onMismatch(mismatch);
     if (this.closed) return;
     call.outcome = undefined;

@@ -1,6 +1,6 @@
 // The rules of strict steps, which refuse whatever a replay could confuse.
 
-import { describe, type ErrorClass } from './context';
+import type { ErrorClass } from './context';
 import { isError } from './realms';
 import { ReplayError, rememberOriginal } from './step-errors';
 import { changedClass, type ErrorDetails, errorDetails, replayedError, unlistedClass } from './step-failures';
@@ -12,16 +12,9 @@ export const STRICT_MARK = 'strict';
 
 export class StrictRules implements Rules {
   readonly mark = STRICT_MARK;
-  readonly isLike02 = false;
   readonly allowsReordering = true;
   readonly sharesSignals = false;
-  readonly holdsOnRefusal = true;
-  readonly reportsUnreached = true;
-  readonly undoesWithoutResult = false;
-  readonly derivesTaskIds = true;
   readonly leavesDrain = true;
-
-  admit(): void {}
 
   naming(replay: Replay): Naming {
     return new Identities(replay);
@@ -29,10 +22,6 @@ export class StrictRules implements Rules {
 
   branches(): undefined {
     return undefined;
-  }
-
-  suggestsNoEffect(): boolean {
-    return false;
   }
 
   failureNote(error: unknown, listed: readonly ErrorClass[]): ErrorDetails {
@@ -59,29 +48,7 @@ export class StrictRules implements Rules {
     };
   }
 
-  repeatsRethrown(): boolean {
-    return false;
-  }
-
-  skipsUndo(): boolean {
-    return false;
-  }
-
-  refusal(message: string): ReplayError {
-    return new ReplayError(message);
-  }
-
   invalidSignal(problem: string, cause: unknown): ReplayError {
     return new ReplayError(`${problem}; it stays queued, so deploy code that accepts it and retry the task`, { cause });
-  }
-
-  undecodable(name: string, cause: unknown): ReplayError {
-    if (cause instanceof ReplayError) return cause;
-    const fix = 'deploy code that accepts it, then retry the task';
-    return new ReplayError(`the stored result of '${name}' does not decode: ${describe(cause)}; ${fix}`, { cause });
-  }
-
-  tolerate(problem: string, _consequence: string, fix: string): never {
-    throw new ReplayError(`${problem}; ${fix}`);
   }
 }

@@ -130,7 +130,7 @@ export class Waits implements SignalWaits {
     const recorded = call.entry.detail;
     let winner = [...stored, ...ended()].find((record) => labelOf(record) === recorded);
     if (recorded !== undefined && !winner) {
-      throw new ReplayError(`'${call.name}' was won by ${recorded}, for which it no longer waits; use ctx.version`);
+      throw new ReplayError(`'${call.name}' was won by ${recorded}, for which it no longer waits; keep the former call behind ctx.version`);
     }
     if (!winner) {
       let asked = scheduler.dry; // the stored state may lack the earliest one
@@ -252,14 +252,12 @@ export class Waits implements SignalWaits {
     return last + 1;
   }
 
-  /** Waits that are open at once would share a signal, which a strict task refuses. */
+  /** Waits that are open at once would share a signal, which only a lenient task allows. */
   #open(call: Call, writes: readonly WaitWrite[]): void {
     const signals = writes.flatMap(({ signal }) => signal ?? []);
-    for (const [other, open] of signals.length ? this.#undelivered : []) {
+    for (const [other, open] of signals.length && !this.records.rules.sharesSignals ? this.#undelivered : []) {
       const shared = other.setAsideAt === undefined && open.find(({ signal = '' }) => signals.includes(signal))?.signal;
-      if (!shared) continue;
-      this.records.rules.tolerate(`two waits for the signal '${shared}' are open at once`, 'one signal goes to both', ONE_PLACE);
-      break;
+      if (shared) throw new ReplayError(`two waits for the signal '${shared}' are open at once; ${ONE_PLACE}`);
     }
     this.#undelivered.set(call, writes);
   }

@@ -32,13 +32,12 @@ const mayHaveHadEffect = ({ kind, status, in_doubt }: StoredStep) =>
 
 export class Steps implements CallListener {
   suspended = false;
-  /** Of a strict task: the error that ends the attempt, whatever middleware does with it. */
+  /** The error that ends the attempt, whatever middleware does with it. */
   refusal: ReplayError | undefined;
   /** From how many records on a suspended handler can be continued. */
   continuesFrom = Number.POSITIVE_INFINITY;
   /** Whether the handler has a `rollback` hook. */
   hasHook = false;
-  readonly mode = new StepMode();
   readonly records: StepRecords;
   /** Created on demand, so that a handler without steps pays nothing. */
   #calls: StepCalls | undefined;
@@ -62,7 +61,7 @@ export class Steps implements CallListener {
     assignment: Assignment,
     store: StepStore,
   ) {
-    this.records = new StepRecords(host, assignment, store, this.mode);
+    this.records = new StepRecords(host, assignment, store, new StepMode());
   }
 
   get calls(): StepCalls {
@@ -128,7 +127,7 @@ export class Steps implements CallListener {
   }
 
   #noteRefusal(error: unknown): unknown {
-    if (error instanceof ReplayError && this.records.rules.holdsOnRefusal) this.refusal = error;
+    if (error instanceof ReplayError) this.refusal = error;
     return error;
   }
 
@@ -167,7 +166,7 @@ export class Steps implements CallListener {
 
   /** Whether a refusal holds the task instead of failing it: its steps must not be undone for a mistake in the code. */
   get isWorthHolding(): boolean {
-    return this.records.rules.holdsOnRefusal && (findsChildren(this.records) || this.records.all().some(isCall));
+    return findsChildren(this.records) || this.records.all().some(isCall);
   }
 
   /**
@@ -320,7 +319,7 @@ export class Steps implements CallListener {
   /** If the name or item of a stored step has changed, its effect has probably been repeated. */
   async #reportUnreached({ scheduler: { uncalled } }: StepCalls): Promise<void> {
     const { records, host } = this;
-    if (!uncalled.size || !records.rules.reportsUnreached || host.discardsResult) return;
+    if (!uncalled.size || host.discardsResult) return;
     const unreached = records.all().filter((record) => uncalled.has(labelOf(record)) && mayHaveHadEffect(record));
     if (!unreached.length) return;
     const names = unreached.slice(0, SHOWN_NAMES).map(({ name }) => `'${name}'`);
@@ -338,7 +337,7 @@ export class Steps implements CallListener {
     scheduler.journal.release();
     // The order of a replay that has gone wrong is not stored, so that the old code can still resume the task.
     if (error instanceof ReplayError) scheduler.journal.discard();
-    else if (!suspends && !host.stopped) scheduler.reopenFailures(error);
+    else if (!suspends && !host.stopped) scheduler.reopenFailures();
     await drained;
     if (!suspends) return this.#storeFailure(calls, error);
     host.throwIfStopped(); // a step may have been cut short

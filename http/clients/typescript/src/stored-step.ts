@@ -17,8 +17,6 @@ export interface Note {
   /** Of a wait: an attempt ended without receiving its signal, so a replay has to wait again. */
   released?: boolean;
   error?: ErrorDetails;
-  /** Of a step with an undo: every try threw an error that does not suggest a lost response. */
-  refused?: boolean;
   /** Of a published value: the prefix of the idempotency keys at that time, and how often the handler had published it. */
   scope?: string;
   count?: number;
@@ -60,6 +58,3 @@ export interface StoredStep {
   /** A test has supplied the result, so no earlier attempt made this call. */
   supplied?: boolean;
 }
-
-/** Whether every try of the step was refused. */
-export const wasRefused = (record: StoredStep): boolean => record.status === 'failed' && record.note?.refused === true;

@@ -58,7 +58,7 @@ export interface RunOptions {
   onPublish?: Surroundings['onPublish'];
   /** Called with what a node would list in `unsettled`, unless that is empty. */
   onUnsettled?: (unsettled: Unsettled[]) => void;
-  /** Lets a strict task complete although it leaves something unsettled, such as a signal from the pairs in `signals`. */
+  /** Lets a task complete although it leaves something unsettled, such as a signal from the pairs in `signals`. */
   allowUnsettled?: boolean;
 }
 
@@ -72,7 +72,7 @@ const RUN_OPTIONS: OptionNames<RunOptions> = {
  * a worker, middleware, `canHandle` and rollback run, and the payload and the result pass through JSON.
  * Sleeps and backoffs end at once, a child runs when it is submitted, and `continueAsNew` starts the handler again.
  * So do the signals that a task with `withSignal` leaves untaken; the result is that of the first task.
- * After a failure, the undos and defers run unless a node would hold the task. A strict handler that has stored steps and
+ * After a failure, the undos and defers run unless a node would hold the task. A handler that has stored steps and
  * completes is replayed once. The call rejects with `ReplayError` if the replay makes other calls, or if the task leaves
  * something unsettled. After a failure, the `stack` of the error names what is unsettled.
  */
@@ -146,14 +146,14 @@ async function runToJson(app: App, spec: TaskSpec, options: RunOptions): Promise
       const missing = store.missingSignals.map((each) => `'${each}'`).join(' or ');
       throw new NonRetryableError(`the task would wait for the signal ${missing} forever; add it to signals`);
     }
-    const isStrict = run.steps.records.get('mark', STRICT_MARK) !== undefined;
-    if (isStrict) await checkReplay(app, { ...assignment, payload: structuredClone(surroundings.payload), rollbackOf: undefined }, store);
+    const hasSteps = run.steps.records.get('mark', STRICT_MARK) !== undefined;
+    if (hasSteps) await checkReplay(app, { ...assignment, payload: structuredClone(surroundings.payload), rollbackOf: undefined }, store);
     const cause = await store.settle('completed', rollBack).catch((failure) => failure);
     const unsettled = describeUnsettled('completed');
-    if (unsettled && isStrict && !allowUnsettled) {
+    if (unsettled && hasSteps && !allowUnsettled) {
       const message = `the task has completed, but leaves unsettled: ${unsettled}; set allowUnsettled if that is intended`;
       if (store.unsettled('completed').some(({ kind }) => kind !== 'signal')) throw new ReplayError(message, { cause });
-      process.emitWarning(message); // a test for an earlier release may queue more signals than it needs
+      process.emitWarning(message); // a test may queue more signals than it needs
     }
     await runSuccessor();
     return { result: decode(result), undo: store.hasUndos ? () => store.settle('failed', rollBack) : undefined };

@@ -157,7 +157,7 @@ export interface TaskInfo<Result = unknown> extends TaskSummary {
   onExhausted?: 'fail' | 'hold';
   /** The first 10 steps whose undo was skipped. */
   skippedUndos?: string[];
-  /** The first 10 stored steps that its strict handler ended without reaching. */
+  /** The first 10 stored steps that its handler ended without reaching. */
   unreachedSteps?: string[];
   /** The first 10 steps that have been running for more than a few seconds. Lists omit it. */
   runningSteps?: { name: string; since: string }[];

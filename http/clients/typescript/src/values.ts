@@ -1,7 +1,6 @@
 // Converts the application's values (payloads, results, step results and signals) to JSON and back, without losing data.
 
 import { inspect, types } from 'node:util';
-import { followsVersion02 } from './lenient/compatibility';
 import { isError } from './realms';
 
 const TAG = '$overwatch';
@@ -138,8 +137,6 @@ export function toJson(original: unknown, root: string, flatten?: Flatten): unkn
   const refuse = (message: string): never => {
     throw new InvalidValueError([{ field: fieldName(root, path), message }]);
   };
-  // Version 0.2.0 left such values to `JSON.stringify`.
-  const lossy = (value: unknown, message: string) => (followsVersion02() ? value : refuse(message));
   const members = (container: object, isInstance = false) =>
     mapMembers(container, (member, key) => {
       if (isInstance && typeof member === 'function') return member; // a bound method
@@ -149,23 +146,24 @@ export function toJson(original: unknown, root: string, flatten?: Flatten): unkn
       return converted;
     });
   const convert = (value: unknown, mayHaveToJson = true): unknown => {
-    if (typeof value === 'number' && !Number.isFinite(value)) return lossy(value, `JSON has no ${value}; use null or a string`);
-    if (typeof value === 'function' || typeof value === 'symbol') return lossy(value, `JSON has no ${typeof value}; leave it out`);
+    if (typeof value === 'number' && !Number.isFinite(value)) return refuse(`JSON has no ${value}; use null or a string`);
+    if (typeof value === 'function' || typeof value === 'symbol') return refuse(`JSON has no ${typeof value}; leave it out`);
     if (typeof value !== 'object' || value === null) return value;
     for (const codec of codecs.values()) {
       if (codec.is(value)) return members({ [TAG]: codec.name, value: codec.encode(value) });
     }
     const flat = flatten?.(value, path);
     if (flat !== undefined) return convert(flat);
-    if (types.isDate(value) && Number.isNaN(value.getTime())) return lossy(value, 'is an invalid Date');
+    if (types.isDate(value) && Number.isNaN(value.getTime())) return refuse('is an invalid Date');
     const { toJSON } = value as { toJSON?: unknown };
-    if (mayHaveToJson && typeof toJSON === 'function') return convert(toJSON.call(value, String(path.at(-1) ?? '')), false);
+    // That of a `Buffer` would arrive as an object with a list of numbers.
+    if (mayHaveToJson && typeof toJSON === 'function' && !Buffer.isBuffer(value)) return convert(toJSON.call(value, String(path.at(-1) ?? '')), false);
     if (Array.isArray(value) || (isPlain(value) && !(Symbol.iterator in value))) return members(value);
     if (types.isBoxedPrimitive(value)) return convert(value.valueOf());
     if (!hidesData(value)) return members(value, true);
     const type = value.constructor?.name || Object.prototype.toString.call(value).slice(8, -1);
     const fix = types.isPromise(value) ? 'await it' : 'convert it to plain data, declare it in a schema or use registerCodec';
-    return lossy(value, `JSON would lose the contents of this ${type}; ${fix}`);
+    return refuse(`JSON would lose the contents of this ${type}; ${fix}`);
   };
   return convert(original);
 }
@@ -182,6 +180,5 @@ function restoreCodecValues(json: unknown, root: string): unknown {
   if (typeof name !== 'string') return value;
   const codec = codecs.get(name);
   if (codec) return codec.decode(value.value);
-  if (followsVersion02()) return value; // the key was not reserved
   throw new TypeError(`${root} needs the codec '${name}'; call registerCodec for it in this program too`);
 }

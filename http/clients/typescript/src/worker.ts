@@ -219,7 +219,7 @@ export class Worker {
 
   /**
    * Stops claiming, and resolves when the running attempts have ended and their outcomes are durable. Attempts that
-   * outlast `drainTimeout`, or all with `now`, are aborted and handed back, which does not count as a failure. A strict
+   * outlast `drainTimeout`, or all with `now`, are aborted and handed back, which does not count as a failure. A
    * task is handed back earlier, in place of a step that might not end in time.
    */
   stop(options: { now?: boolean } = {}): Promise<void> {

@@ -105,7 +105,7 @@ class BackendTest(NodeTestCase):
             ids.append(tasks.add.enqueue(1).id)
             return 1 / (len(ids) - 1)
 
-        task = app.task("enqueues", strict=True)(lambda ctx: ctx.step("enqueue", enqueue, max_attempts=2))
+        task = app.task("enqueues")(lambda ctx: ctx.step("enqueue", enqueue, max_attempts=2))
         overwatch.testing.run_task(app, task.spec())
         self.assertEqual(ids[0], ids[1])
 

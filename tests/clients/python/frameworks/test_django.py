@@ -71,7 +71,7 @@ class DjangoTest(OutboxCases, DatabaseTestCase):
         self.assertEqual([json.loads(line)["id"] for batch in batches for line in batch.splitlines()], [old, new])
         self.assertEqual([self.client.handle(x).cancel() for x in (old, new)] + self.outbox(), [True, True])
 
-    def test_a_strict_project_refuses_a_step_in_a_transaction_but_not_in_that_of_a_test(self):
+    def test_a_step_is_refused_in_a_transaction_but_not_in_that_of_a_test(self):
         script = """
             from overwatch.testing import run_task
             outside = app.task("outside")(lambda ctx: ctx.step("write", transaction.atomic(lambda: "written")))
@@ -83,8 +83,7 @@ class DjangoTest(OutboxCases, DatabaseTestCase):
                 except overwatch.ReplayError as error:
                     print(error)
         """
-        self.assertRegex(self.script(script, TEST_SETTING='{"STRICT": true}'), "^written\n.*inside a database trans")
-        self.assertEqual(self.script(script), "written\n")
+        self.assertRegex(self.script(script), "^written\n.*inside a database trans")
 
     def test_a_child_process_uses_the_test_database(self):
         script = """
@@ -190,7 +189,7 @@ class DjangoTest(OutboxCases, DatabaseTestCase):
         for setting, message in (
             ({"url": "x"}, "unknown key 'url'; use URL"),
             ({"NAME": "My Shop"}, "OVERWATCH['NAME'] must be"),
-            ({"STRICT": "yes"}, "OVERWATCH: strict must be True or False"),
+            ({"STRICT": False}, "OVERWATCH: strict=False is no longer supported"),
             ({"IMPORTS": "notes"}, "OVERWATCH: IMPORTS must be a list of module names"),
             ({"URL": "ftp://x"}, "OVERWATCH: invalid url"),
             ({"OUTBOX_DATABASES": ["missing"]}, "must list keys of DATABASES"),

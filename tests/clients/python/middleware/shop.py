@@ -19,5 +19,5 @@ class Payment(Base):
     cents: Mapped[int]
 
 
-app = overwatch.App(strict=True)
+app = overwatch.App()
 sessions = async_sessionmaker(create_async_engine(f"sqlite+aiosqlite:///{os.environ['DATABASE']}", poolclass=NullPool))

@@ -4,7 +4,7 @@ import { App } from '@overwatch/client';
 import * as pg from 'pg';
 
 export const errors: unknown[] = [];
-export const app = new App({ strict: true, timeout: '90s', onError: (error) => errors.push(error), onWarning() {} });
+export const app = new App({ timeout: '90s', onError: (error) => errors.push(error), onWarning() {} });
 export const pool = new pg.Pool({ connectionString: process.env.DATABASE_URL });
 export const poolOf = (_tenant: string | undefined) => pool;
 

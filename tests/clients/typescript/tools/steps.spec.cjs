@@ -14,7 +14,7 @@ const FAILURES = {
 
 test.each(Object.keys(FAILURES))('a handler gets the error of Node.js: %s', async (kind) => {
   const [action, members, type] = FAILURES[kind];
-  const app = new App({ strict: true });
+  const app = new App();
   const caught = [];
   const task = app.task('load', (ctx) => ctx.step('load', action, { errors: [DOMException, Error] }).catch((error) => void caught.push(error)));
   await runTask(app, task.spec());
@@ -26,7 +26,7 @@ test.each(Object.keys(FAILURES))('a handler gets the error of Node.js: %s', asyn
 });
 
 test('a worker runs steps, and reports an error of Node.js', async () => {
-  const app = new App({ strict: true, timeout: '90s', onError() {} });
+  const app = new App({ timeout: '90s', onError() {} });
   const task = app.task('jest', async (ctx) => {
     const code = await ctx.step('read', FAILURES.file[0]).catch((error) => error.code);
     await ctx.sleep('pause', '1ms');

@@ -1,1 +1,1 @@
-"""What only tasks without strict mode need: the guesses that strict mode replaces with refusals."""
+"""Reads what earlier versions have stored without strict steps, so that those tasks finish. No new task needs it."""

@@ -18,6 +18,7 @@ from typing import Any
 from .._bridge import on_event_loop
 from .._step_errors import ReplayError
 from .._step_history import Key, Record, note_of
+from .._step_names import SAME_ORDER
 from .._text import digest
 from .captures import Captures
 
@@ -132,5 +133,5 @@ def _task_number() -> int:
 def _indistinct(given: str) -> ReplayError:
     return ReplayError(
         f"concurrent branches call step {given!r}, and this replay cannot tell which stored step belongs to which "
-        f"branch; give the steps of each branch their own names, such as {given + ' 17'!r} for item 17"
+        f"branch; {SAME_ORDER}"
     )

@@ -1,31 +1,16 @@
-"""Infers from an error whether its step had an effect, and rebuilds the errors that earlier versions have stored."""
+"""Reads the errors of the steps of a lenient task."""
 
 from __future__ import annotations
 
 import contextlib
 import json
-import re
 from collections.abc import Iterable, Mapping
 from typing import Any
 
 from .._errors import OverwatchError, message_of
-from .._step_errors import class_name, error_chain, lost_attribute_error, subclasses
+from .._step_errors import class_name, lost_attribute_error, subclasses
 from .._step_history import Record, note_of
 from .._text import encode
-
-_UNANSWERED = re.compile("connect|time(d)?out|deadline|network|transport|protocol|unavailable|operational", re.I)
-
-
-def is_refusal(error: BaseException) -> bool:
-    """Whether nothing in the error, or in those that led to it, suggests a request whose outcome is unknown."""
-    for current in error_chain(error):
-        if isinstance(current, OSError) or any(_UNANSWERED.search(x.__name__) for x in type(current).__mro__):
-            return False
-        fields = {**vars(type(current)), **getattr(vars(current).get("response"), "__dict__", {}), **vars(current)}
-        statuses = (fields.get(name) for name in ("status", "status_code", "http_status", "code"))
-        if any(isinstance(status, int) and 500 <= status < 600 for status in statuses):
-            return False
-    return True
 
 
 def infer_finals(stored: Iterable[Record]) -> None:

@@ -19,12 +19,12 @@ from django.db import DEFAULT_DB_ALIAS, Error, connections, transaction
 from .._app import _APP_NAME, App, check_defaults, check_imports, check_switch
 from .._async_client import AsyncClient
 from .._bridge import call_blocking, run_inline
-from .._compat import resolve_strict
 from .._errors import BatchError, NotFoundError, OverwatchError, UnavailableError
 from .._outbox import BATCH_ROWS, Row, new_row, submit_rows
 from .._outbox_relay import Database, relay
 from .._outbox_sender import send_rows
 from .._spec import TaskSpec
+from .._strict_option import check_strict
 from . import _databases, _outbox
 from ._connections import fresh_connections
 
@@ -74,7 +74,7 @@ class DjangoApp(App):
             allowed = "1 to 64 characters of a-z, 0-9, '_' and '-'"
             raise ImproperlyConfigured(f"OVERWATCH['NAME'] must be {allowed}, not {self.name!r}")
         try:
-            self._strict = resolve_strict(values.get("STRICT"))
+            check_strict(values.get("STRICT"))
             self._optional_context = check_switch("OPTIONAL_CONTEXT", values.get("OPTIONAL_CONTEXT", False))
             self._defaults = check_defaults("DEFAULTS", values.get("DEFAULTS", {}))
             self._imports = check_imports("IMPORTS", values.get("IMPORTS", []))

@@ -37,11 +37,7 @@ export class BranchTags implements Branches {
   /** The labels of the tagged entries by `BRANCH:KIND:GIVEN`, in the order of their calls. */
   readonly #byBranch = new Map<string, string[]>();
 
-  /** `onTag` gets the label of each call that only its tag identifies. */
-  constructor(
-    private readonly journal: Journal,
-    private readonly onTag: (label: string) => void,
-  ) {
+  constructor(private readonly journal: Journal) {
     for (const { label, branch } of journal.entries.values()) {
       if (branch === undefined) continue;
       const key = `${branch}:${label.replace(/#\d+$/, '')}`;
@@ -72,7 +68,6 @@ export class BranchTags implements Branches {
     }
     for (const each of family.untagged.splice(0)) this.journal.save(Object.assign(each, { branch: earlier }), true);
     this.journal.save(Object.assign(entry, { branch }), true);
-    this.onTag(entry.label);
   }
 
   #family(first: string): Family {

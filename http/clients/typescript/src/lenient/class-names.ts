@@ -3,10 +3,10 @@
 
 import type { ErrorClass } from '../context';
 
-let replayed: WeakMap<object, { names: readonly string[]; onMatch(name: string): void }> | undefined;
+let replayed: WeakMap<object, { names: readonly string[]; onMatch(): void }> | undefined;
 
 /** Makes the error an instance of every class with one of these names. */
-export function matchClassesByName(error: Error, names: readonly string[], onMatch: (name: string) => void): void {
+export function matchClassesByName(error: Error, names: readonly string[], onMatch: () => void): void {
   if (!replayed) {
     const builtIn = Function.prototype[Symbol.hasInstance];
     function hasInstance(this: ErrorClass, candidate: object): boolean {
@@ -14,7 +14,7 @@ export function matchClassesByName(error: Error, names: readonly string[], onMat
       const known = replayed?.get(candidate);
       if (!known?.names.includes(this.name)) return false;
       Object.setPrototypeOf(candidate, this.prototype); // it gains the methods
-      known.onMatch(this.name);
+      known.onMatch();
       return true;
     }
     Reflect.defineProperty(Error, Symbol.hasInstance, { value: hasInstance, configurable: true });

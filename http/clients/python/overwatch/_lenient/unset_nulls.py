@@ -1,29 +1,24 @@
-"""Tells a lenient handler which null members of its payload stand for pydantic fields that were not set.
+"""Reads which null members of a stored payload stand for pydantic fields that were not set.
 
-The payload has every field, for readers of its JSON and for workers of version 0.3.0. An entry of the task's `context`
-has one bit for each null member. Children inherit the context and `continue_as_new` keeps it, so the entry also has a
-digest of the arguments that it describes.
+A lenient app submitted every field, and an entry of the task's `context` with one bit for each null member. Children
+inherit the context and `continue_as_new` keeps it, so the entry also has a digest of the arguments that it describes.
 """
 
 from __future__ import annotations
 
 import base64
-import contextlib
 import copy
 import zlib
 from collections.abc import Collection, Iterator, Mapping
 from typing import Any
 
-from ._errors import ConversionError
-from ._text import digest
-from ._values import from_json, to_json
+from .._errors import ConversionError
+from .._text import digest
+from .._values import from_json, to_json
 
 Path = tuple[str | int, ...]
 
 CONTEXT_KEY = "overwatch.unset"
-
-_CONTEXT_ENTRIES = 62  # of 64; a trace context may be added
-_CONTEXT_VALUE_BYTES = 256
 
 
 def null_members(data: Any, path: Path = ()) -> Iterator[Path]:
@@ -43,7 +38,7 @@ def _parent(data: Any, path: Path) -> Any:
 
 
 class UnsetMembers:
-    """Follows the unset members of a payload through a hook or a middleware, which may edit, move or copy a model."""
+    """Follows the unset members of a payload through a middleware, which may edit, move or copy a model."""
 
     def __init__(self, payload: Mapping[str, Any], paths: Collection[Path]) -> None:
         self._paths = paths
@@ -62,30 +57,6 @@ def without(data: Any, paths: Collection[Path]) -> Any:
     for path in [x for x in null_members(data) if x in paths]:
         del _parent(data, path)[path[-1]]
     return data
-
-
-def add_entry(fields: dict[str, Any], unset: Collection[Path]) -> None:
-    """Changes the fields of a submit. If the context has no room, it leaves the members out, as version 0.4.0 did."""
-    paths, context = list(null_members(fields["payload"])), fields.get("context") or {}
-    bits = base64.b64encode(zlib.compress(bytes(x in unset for x in paths), 9)).decode()
-    entry = f"{_digest(fields['task_type'], fields['payload'], paths)}:{bits}"
-    if len(entry) <= _CONTEXT_VALUE_BYTES and len(context) < _CONTEXT_ENTRIES:
-        fields["context"] = {**context, CONTEXT_KEY: entry}
-    else:
-        fields["payload"] = without(fields["payload"], unset)
-
-
-@contextlib.contextmanager
-def keeping_entry(fields: dict[str, Any]) -> Iterator[None]:
-    """Hides the entry while hooks change the fields of a submit, and then makes it describe what they have left."""
-    entry = fields.get("context", {}).pop(CONTEXT_KEY, "")
-    members = read_entry(entry, fields["task_type"], fields["payload"])
-    arguments = list(fields["payload"]) if members else []
-    yield
-    if members and (unset := members.paths_in(fields.get("payload"), arguments)):
-        add_entry(fields, unset)
-    elif members and len(context := fields.get("context") or {}) < _CONTEXT_ENTRIES:
-        fields["context"] = {**context, CONTEXT_KEY: entry}  # for a middleware that unwraps or decrypts the payload
 
 
 def read_entry(entry: str, task_type: str, payload: Mapping[str, Any]) -> UnsetMembers | None:

@@ -1,19 +1,25 @@
-"""Values that version 0.3.0 carried, and that a program which does not opt in must still get."""
+"""The values and errors that a stored lenient task gets."""
 
 from __future__ import annotations
 
+import enum
 from collections import OrderedDict
 from dataclasses import dataclass
 from http import HTTPStatus
 from pathlib import Path
 from unittest import mock
 
+from stored_tasks import write_first_attempt
 from support import WAIT, NodeTestCase, TestCase, eventually, fail, overwatch
 
 from overwatch import _values
 from overwatch._lenient.rules import readable_parts
 from overwatch._step_errors import error_details
 from overwatch.testing import FakeContext, run_task
+
+
+class Plan(str, enum.Enum):
+    PRO = "pro"
 
 
 class Detail(str):
@@ -37,19 +43,7 @@ class Upload:
     path: Path
 
 
-class ReleasedValuesTest(TestCase):
-    def test_a_path_annotation_converts_only_for_a_strict_task(self):
-        def locate(ctx, path: Path, others: list[Path] | None = None) -> Path:
-            arrived.extend([path, *others, ctx.step("find", lambda: path, type=Path)])
-            return path
-
-        for strict, path in ((False, "a/b"), (True, Path("a/b"))):
-            app, arrived = overwatch.App(), []
-            task = app.task(strict=strict)(locate)
-            self.assertEqual((run_task(app, task.spec(path, [path])), arrived[:3]), (path, [path] * 3))
-        with self.assertRaisesRegex(overwatch.ConversionError, "would arrive as str; .*strict=True"):
-            overwatch.App().task(locate).spec(Path("a/b"))
-
+class ValuesTest(TestCase):
     def test_a_path_in_a_dataclass_converts_for_every_task(self):
         app = overwatch.App()
 
@@ -60,13 +54,13 @@ class ReleasedValuesTest(TestCase):
         self.assertEqual(run_task(app, name.spec(Upload(Path("a/b")))), "b")
 
     def test_only_a_strict_task_refuses_a_signal_that_is_the_exact_form_of_no_class(self):
-        def decide(strict):
-            ctx = FakeContext(signals={"decision": {"by": "ann"}}, strict=strict)
+        def decide():
+            ctx = FakeContext(signals={"decision": {"by": "ann"}})
             return ctx.wait_for_signal("decision", type=Approved | Rejected)
 
-        self.assertEqual(decide(False), Approved("ann"))
-        with self.assertRaisesRegex(overwatch.ReplayError, "fits Approved and Rejected"):
-            decide(True)
+        self.assertRaisesRegex(overwatch.ReplayError, "fits Approved and Rejected", decide)
+        self.make_lenient("test")
+        self.assertEqual(decide(), Approved("ann"))
 
     def test_a_codec_for_paths_encodes_and_decodes(self):
         with mock.patch.dict(_values._codecs):
@@ -83,13 +77,15 @@ class ReleasedValuesTest(TestCase):
         self.assertEqual(error_details(error)["lost"], ["detail", "pair"])
 
 
-class ReleasedReplayTest(NodeTestCase):
+class ReplayTest(NodeTestCase):
     def finish_after_replay(self, handle):
         eventually(lambda: "end" in str(handle.info()["waits_for"]))
         handle.signal("end")
         return handle.result(WAIT)
 
     def test_an_ambiguous_signal_is_replayed_as_the_handler_first_got_it(self):
+        self.make_lenient("decide")
+
         @self.app.task
         def decide(ctx, first_accepts):
             # Without the second class, the first attempt stores what version 0.3.0 stored.
@@ -119,8 +115,32 @@ class ReleasedReplayTest(NodeTestCase):
                 ctx.wait_for_signal("end")
                 return [str(error.args[0]), hasattr(error, "_request")]
 
-        lenient, strict = self.app.task("lenient")(read), self.app.task("strict", strict=True)(read)
+        self.make_lenient("lenient")
+        lenient, strict = self.app.task("lenient")(read), self.app.task("strict")(read)
         self.start_worker(self.app)
         self.assertEqual(self.finish_after_replay(lenient.submit()), ["reset", False])
         with self.assertRaisesRegex(overwatch.TaskFailedError, "without its attribute 'args'"):
             self.finish_after_replay(strict.submit())
+
+    def test_a_task_keeps_the_arguments_with_which_its_steps_were_named(self):
+        effects = []
+
+        def subscribe(ctx, plan: Plan):
+            name = f"charge-{plan!s}"
+            ctx.step(name, lambda: effects.append(name), undo=lambda: effects.append(f"undo {name}"))
+            ctx.wait_for_signal("go")
+            ctx.sleep("pause", 0.05)
+            return type(plan).__name__
+
+        def begun_with(task_type, step):
+            """Stores what version 0.2.0 or 0.3.0 stored."""
+            handle = self.app.task(task_type)(subscribe).submit(Plan.PRO)
+            write_first_attempt(self.client, task_type, [[{"kind": "run", "name": step, "undo": "undo"}]])
+            return handle
+
+        plain, converted, cancelled = map(begun_with, "abc", ["charge-pro", "charge-Plan.PRO", "charge-pro"])
+        cancelled.cancel()
+        self.start_worker(self.app)
+        plain.signal("go"), converted.signal("go")
+        self.assertEqual([plain.result(WAIT), converted.result(WAIT)], ["str", "Plan"])
+        self.assertEqual((cancelled.wait_for_rollback(WAIT), effects), ("done", ["undo charge-pro"]))
