@@ -1,4 +1,4 @@
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(overwatch VERSION 0.8.0 LANGUAGES C CXX)
 
 # Who gets this project by FetchContent wants to attach to a node, not to build one.
@@ -6,6 +6,7 @@ option(OVERWATCH_NODE "Build the node; without it only overwatch::client, which 
 
 list(APPEND CMAKE_MODULE_PATH ${CMAKE_CURRENT_SOURCE_DIR}/config/cmake)
 include(GNUInstallDirs)
+include(overwatch_compiler)
 include(overwatch_options)
 include(overwatch-caf)
 if(overwatch_caf_problem AND NOT OVERWATCH_NODE) # a node reports it with its other dependencies

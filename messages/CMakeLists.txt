@@ -6,7 +6,7 @@ overwatch_library(messages OWN_HEADERS
           fields/silence.cpp fields/tables.cpp fields/task_parts.cpp fields/task_record.cpp fields/access.cpp fields/alert.cpp
           fields/node.cpp fields/rollout.cpp fields/step.cpp fields/workflow.cpp fields/workflow_graph.cpp
   LINK overwatch::caf)
-target_compile_features(overwatch_messages PUBLIC cxx_std_17)
+target_compile_features(overwatch_messages PUBLIC cxx_std_23)
 set_target_properties(overwatch_messages PROPERTIES EXPORT_NAME messages)
 overwatch_for_shared_libraries(overwatch_messages)
 

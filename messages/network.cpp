@@ -64,7 +64,7 @@ public:
   void start() override {
     auto listener = [this](caf::event_based_actor* self) -> caf::behavior {
       self->send(self, caf::tick_atom::value);
-      return {[=](caf::tick_atom) {
+      return {[=, this](caf::tick_atom) {
         self->delayed_send(self, listen_interval, caf::tick_atom::value);
         system_.middleman().backend().post([this] { listen(); });
       }};

@@ -1,6 +1,5 @@
 #include "runtime/confined_users.hpp"
 
-#include "config/text/affixes.hpp"
 #include "config/text/digits.hpp"
 #include "runtime/tasks/security/lines.hpp"
 #include "runtime/platform/system/process_launch.hpp"
@@ -76,7 +75,7 @@ socket_owner_kind owner_of_client(std::string_view tables, const tcp_peer& peer,
   security::for_each_line(tables, [&](std::string_view line) {
     const auto row = security::words_of(line);
     if (row.size() <= inode_column || (row[local_end_column] != as_ip4 && row[local_end_column] != as_ip6) ||
-        !strings::ends_with(row[remote_end_column], server_port))
+        !row[remote_end_column].ends_with(server_port))
       return;
     const auto user = strings::parse_number<uid_t>(row[uid_column]);
     if (!user || row[inode_column] == "0")

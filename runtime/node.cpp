@@ -60,6 +60,7 @@
 #include <caf/actor_system_config.hpp>
 
 #include <algorithm>
+#include <atomic>
 #include <unistd.h>
 
 namespace overwatch {
@@ -364,8 +365,8 @@ int run_node(const load_result& loaded, bool daemon, const handler_registry& own
   configure_roles(options, config, handlers, services, parts);
   auto serving = make_http_options(config, *options.watcher->probes, options.access);
   const auto task_types = options.gateway.task_types;
-  auto shown = make_shown_configuration(config, parts, task_types); // accessed with std::atomic_* only
-  serving.configuration = [&shown] { return std::atomic_load(&shown); };
+  std::atomic shown{make_shown_configuration(config, parts, task_types)};
+  serving.configuration = [&shown] { return shown.load(); };
   serving.store_bytes = [&db] { return (*db)->used_bytes(); };
   confined_users confined;
   confined.add(config);
@@ -397,7 +398,7 @@ int run_node(const load_result& loaded, bool daemon, const handler_registry& own
   configuration configured{loaded, [&](const reread_settings& x) {
                              confined.add(x.values);
                              exchangeable.exchange(make_handlers(x.values, parts));
-                             std::atomic_store(&shown, make_shown_configuration(x.values, parts, task_types));
+                             shown = make_shown_configuration(x.values, parts, task_types);
                              options.limit_is_default = x.limit_is_default;
                              configure_roles(options, x.values, handlers, services, parts);
                              caf::anon_send(top, make_new_setup(options, x));

@@ -49,8 +49,8 @@ void membership_state::settle() {
 void membership_state::keep(const node_identity& next) {
   keeping_ = true;
   self_->request(keeper_, keep_timeout, next)
-    .then([=](const node_identity& kept) { settled(kept); },
-          [=](const caf::error& error) {
+    .then([=, this](const node_identity& kept) { settled(kept); },
+          [=, this](const caf::error& error) {
             keeping_ = false;
             wait_for("its disk: " + describe(error).message);
             self_->delayed_send(self_, keep_again, caf::tick_atom::value);

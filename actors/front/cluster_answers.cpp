@@ -111,7 +111,7 @@ caf::result<cluster_status> cluster_answers::status(const cluster_request& x) {
     promise.deliver(std::move(result));
   };
   gateway_.when_current(
-    consistency::current, [=]() mutable { gateway_.ask(gateway_.links.replica, group_request{}, with_group, promise); },
+    consistency::current, [=, this]() mutable { gateway_.ask(gateway_.links.replica, group_request{}, with_group, promise); },
     promise);
   return promise;
 }
@@ -194,7 +194,7 @@ caf::result<cluster_status> cluster_answers::drain(const drain_node_request& x) 
   auto with_group = [this, promise, node = x.node, value](const group_status& group) mutable {
     auto fault = no_such_node(group, node);
     auto edge = edge_document_name(edge_node_prefix, node);
-    auto with_edge = [=](const document_page& page) mutable {
+    auto with_edge = [=, this](const document_page& page) mutable {
       if (fault && (page.documents.empty() || page.documents.front().name != edge))
         promise.deliver(make_error(fault));
       else

@@ -202,7 +202,7 @@ caf::result<metrics_reply> node_answers::metrics() {
   };
   auto with_journal = [this, promise, add](metrics_reply& reply, const journal_stats& journal) mutable {
     add(reply.families, families_of(journal));
-    gather<pool_status>(gateway_.links.pools, pools_request{}, [=](std::vector<pool_status>& pools) mutable {
+    gather<pool_status>(gateway_.links.pools, pools_request{}, [=, this](std::vector<pool_status>& pools) mutable {
       add(reply.families, families_of(pools));
       add(reply.families, process_families());
       if (!gateway_.links.watcher) {
@@ -228,7 +228,7 @@ caf::result<metrics_reply> node_answers::metrics() {
     add(reply.families, families_of(stats));
     const auto& replicas = gateway_.links.replicas;
     gather<runnable_page>(
-      replicas, runnable_request{}, [=, partitions = replicas.size()](std::vector<runnable_page>& pages) mutable {
+      replicas, runnable_request{}, [=, this, partitions = replicas.size()](std::vector<runnable_page>& pages) mutable {
         if (pages.size() == partitions) // a partial count would tell an autoscaler that there is less to do
           add(reply.families, runnable_families(pages, stats.counts));
         if (!gateway_.links.sessions)

@@ -118,7 +118,7 @@ void captured_files::check_later_changes(const task_id& id, uint64_t request, la
   if (!later.unchecked.empty() && later.lasting.size() < max_later_changes) {
     const auto other = later.unchecked.back();
     later.unchecked.pop_back();
-    links_.look_up(other, [=, restored = static_cast<const attempt&>(*x)](const caf::expected<task_record>& task) {
+    links_.look_up(other, [=, this, restored = static_cast<const attempt&>(*x)](const caf::expected<task_record>& task) {
       if (!task && describe(task.error()).code != ec::not_found) {
         take_error(id, request, caf::sec::request_receiver_down);
         return;

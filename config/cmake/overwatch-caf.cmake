@@ -28,5 +28,7 @@ endif()
 # Global, and without Threads::Threads, which is not: whoever gets the tree by FetchContent links it from a directory above.
 add_library(overwatch::caf INTERFACE IMPORTED GLOBAL)
 target_include_directories(overwatch::caf INTERFACE ${OVERWATCH_CAF_INCLUDE})
+# CAF dereferences a null pointer to an empty tuple when it spawns an actor. Without optimization, libstdc++ aborts on that.
+target_compile_definitions(overwatch::caf INTERFACE _GLIBCXX_NO_ASSERTIONS)
 target_link_libraries(overwatch::caf INTERFACE ${OVERWATCH_caf_openssl} ${OVERWATCH_caf_io} ${OVERWATCH_caf_core}
   ${CMAKE_THREAD_LIBS_INIT})

@@ -1,8 +1,5 @@
-# Language level, warnings, sanitizers and the helper that declares a library of ours.
+# Warnings, sanitizers and the helper that declares a library of ours.
 
-set(CMAKE_CXX_STANDARD 17)
-set(CMAKE_CXX_STANDARD_REQUIRED ON)
-set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 
 # Without a preset or a build type, the result is that of the preset `release`, with symbols.
@@ -52,6 +49,7 @@ if(CCACHE AND PROJECT_IS_TOP_LEVEL)
 endif()
 
 add_compile_options(-Wall -Wextra -Wpedantic)
+add_compile_options($<$<COMPILE_LANG_AND_ID:CXX,Clang>:-Wno-c2y-extensions>) # CAF numbers its types with __COUNTER__
 if(CMAKE_SYSTEM_PROCESSOR MATCHES "aarch64")
   # All nodes of a cluster must compute the same state. On amd64, `char` is signed and a * b + c is rounded twice.
   add_compile_options(-fsigned-char -ffp-contract=off $<$<COMPILE_LANG_AND_ID:CXX,GNU>:-Wno-psabi>)

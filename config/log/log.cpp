@@ -39,7 +39,7 @@ struct running_log {
   std::shared_ptr<spdlog::details::thread_pool> pool;
 };
 
-std::shared_ptr<running_log> current; // accessed with std::atomic_* only
+std::atomic<std::shared_ptr<running_log>> current;
 std::atomic<severity> least{severity::info};
 std::atomic<uint64_t> dropped_before{0}; // by logs that have ended
 std::mutex start_stop;
@@ -79,7 +79,7 @@ void end(std::shared_ptr<running_log> log) {
 }
 
 void stop_locked() {
-  if (auto log = std::atomic_exchange(&current, std::shared_ptr<running_log>{}))
+  if (auto log = current.exchange(nullptr))
     end(std::move(log));
 }
 
@@ -122,7 +122,7 @@ void start_logging(const settings& values) {
   log->logger->set_level(spdlog::level::trace);
   log->logger->flush_on(spdlog::level::trace); // by the pool's thread: a kill loses only what is queued
   set_log_level(parse_severity(values.log.level).value_or(severity::info));
-  std::atomic_store(&current, std::move(log));
+  current = std::move(log);
   if (!failure.empty())
     log_line(severity::error, "log", "cannot open the log file; logging to standard error",
              {{"file", values.log.file}, {"reason", failure}});
@@ -137,7 +137,7 @@ void log_line(severity level, std::string_view component, std::string_view messa
   if (!log_enabled(level))
     return;
   log_record record{std::chrono::system_clock::now(), level, component, message, fields};
-  if (auto log = std::atomic_load(&current)) {
+  if (auto log = current.load()) {
     auto line = render(*log, record);
     log->logger->log(spdlog::level::info, spdlog::string_view_t{line.data(), line.size()});
   } else if (level >= severity::warning) {
@@ -175,7 +175,7 @@ std::string_view to_string(severity level) {
 }
 
 uint64_t dropped_log_lines() {
-  auto log = std::atomic_load(&current);
+  auto log = current.load();
   return dropped_before + (log ? log->pool->overrun_counter() : 0);
 }
 

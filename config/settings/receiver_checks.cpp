@@ -3,7 +3,6 @@
 #include "config/settings/body_template.hpp"
 #include "config/settings/options.hpp"
 #include "config/settings/secret_file_check.hpp"
-#include "config/text/affixes.hpp"
 #include "config/text/pem.hpp"
 #include "config/text/strings.hpp"
 #include "config/text/text_file.hpp"
@@ -69,8 +68,8 @@ bool is_telegram_chat(string_view text) {
   const auto colon = text.find(':');
   const auto chat = text.substr(0, colon);
   return (colon == string_view::npos || is_number(text.substr(colon + 1), 10)) &&
-         (strings::starts_with(chat, "@") ? chat.size() > 1
-                                          : is_number(chat.substr(strings::starts_with(chat, "-") ? 1 : 0), 19));
+         (chat.starts_with("@") ? chat.size() > 1
+                                          : is_number(chat.substr(chat.starts_with("-") ? 1 : 0), 19));
 }
 
 struct receiver_check {
@@ -115,15 +114,15 @@ struct receiver_check {
                                 : "is required: set url = \"https://...\" or url-file");
     if (receiver.url.empty())
       return;
-    if (mail ? !strings::starts_with(receiver.url, "smtp://") && !strings::starts_with(receiver.url, "smtps://")
-             : !strings::starts_with(receiver.url, "https://") && !strings::starts_with(receiver.url, "http://"))
+    if (mail ? !receiver.url.starts_with("smtp://") && !receiver.url.starts_with("smtps://")
+             : !receiver.url.starts_with("https://") && !receiver.url.starts_with("http://"))
       return refuse("url", mail ? "must begin with smtp:// or smtps://" : "must begin with https:// or http://");
     if (url_host(receiver.url).empty())
       return refuse("url", "has no host name");
     if (auto rest = receiver.url.substr(0, receiver.url.find('?')).substr(receiver.url.find("://") + 3);
         receiver.kind == "ntfy" && rest.find('/') >= rest.size() - 1)
       return refuse("url", "has no topic: url = \"https://ntfy.sh/TOPIC\"");
-    if (strings::starts_with(receiver.url, "http://") && !is_local_url(receiver.url))
+    if (receiver.url.starts_with("http://") && !is_local_url(receiver.url))
       warn("url", "does not use TLS, so notifications and their secrets can be read in transit: use https://");
   }
 
@@ -239,11 +238,11 @@ void check_receivers(const settings& values, std::vector<check_finding>& finding
   for (const auto& [name, receiver] : values.receivers)
     receiver_check{name, receiver, findings}.run(values);
   const auto& notify = values.notify;
-  if (!notify.heartbeat_url.empty() && !strings::starts_with(notify.heartbeat_url, "https://") &&
-      !strings::starts_with(notify.heartbeat_url, "http://"))
+  if (!notify.heartbeat_url.empty() && !notify.heartbeat_url.starts_with("https://") &&
+      !notify.heartbeat_url.starts_with("http://"))
     findings.push_back({"notify.heartbeat-url", "must begin with https:// or http://"});
-  if (!notify.public_url.empty() && !strings::starts_with(notify.public_url, "https://") &&
-      !strings::starts_with(notify.public_url, "http://"))
+  if (!notify.public_url.empty() && !notify.public_url.starts_with("https://") &&
+      !notify.public_url.starts_with("http://"))
     findings.push_back({"notify.public-url", "must begin with https:// or http://"});
   if (!notify.heartbeat_url.empty() && !notify.heartbeat_url_file.empty())
     findings.push_back(

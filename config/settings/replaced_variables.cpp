@@ -1,7 +1,6 @@
 #include "config/settings/replaced_variables.hpp"
 
 #include "config/settings/env_file.hpp"
-#include "config/text/affixes.hpp"
 
 namespace overwatch {
 
@@ -23,10 +22,10 @@ std::optional<int64_t> whole_number(const std::string& text) {
 
 /// In the units of the option. Nothing: it says nothing to it.
 std::optional<std::string> in_own_units(const std::string& name, const std::string& text) {
-  if (strings::ends_with(name, "_ENABLED")) // of an interval that 0 turns off; all but "false" is on
+  if (name.ends_with("_ENABLED")) // of an interval that 0 turns off; all but "false" is on
     return text == "false" ? std::optional<std::string>{"0"} : std::nullopt;
   auto number = whole_number(text);
-  if (number && strings::ends_with(name, "_MS"))
+  if (number && name.ends_with("_MS"))
     return std::to_string((*number + 999) / 1000); // rounded up, so that a short time does not become none
   return text;
 }
@@ -49,7 +48,7 @@ std::optional<replaced_variable> find_replaced_variable(const option& which, con
       continue;
     auto most = which.rules.maximum;
     auto number = whole_number(*text);
-    if (strings::starts_with(name, "OVERWATCH_") || most == 0 || !number || *number <= most)
+    if (name.starts_with("OVERWATCH_") || most == 0 || !number || *number <= most)
       return replaced_variable{name, *text, {}};
     settings largest;
     set_option(which, largest, std::to_string(most));
@@ -66,7 +65,7 @@ std::optional<std::string> find_heady_port(const variables& environment) {
     return std::nullopt;
   for (const auto& one : options())
     for (const auto& name : seed_variables(one))
-      if (strings::starts_with(name, "HC_") && find_text(environment, name) != nullptr)
+      if (name.starts_with("HC_") && find_text(environment, name) != nullptr)
         return std::string{without_env_syntax(*port)};
   return std::nullopt;
 }

@@ -1,7 +1,5 @@
 #include "config/text/encoding.hpp"
 
-#include "config/text/affixes.hpp"
-
 #include <algorithm>
 #include <cstdint>
 #include <cstdio>
@@ -107,14 +105,14 @@ size_t character_size(std::string_view text) {
 bool is_utf8(std::string_view text) { return utf8_size(text) == text.size(); }
 
 std::string_view without_mark(std::string_view text) {
-  return strings::starts_with(text, utf8_mark) ? text.substr(utf8_mark.size()) : text;
+  return text.starts_with(utf8_mark) ? text.substr(utf8_mark.size()) : text;
 }
 
 std::string why_not_utf8(std::string_view text) {
-  if (strings::starts_with(text, little_endian_mark) || strings::starts_with(text, big_endian_mark) ||
+  if (text.starts_with(little_endian_mark) || text.starts_with(big_endian_mark) ||
       looks_like_utf16(text))
     return "this is UTF-16, and UTF-8 is expected";
-  if (strings::starts_with(text, gzip_mark))
+  if (text.starts_with(gzip_mark))
     return "this is gzip data: decompress it first, or set Content-Encoding if it is a request body";
   auto good = utf8_size(text);
   if (good == text.size())
@@ -131,15 +129,15 @@ std::string why_not_utf8(std::string_view text) {
 }
 
 std::string make_utf8(std::string& text) {
-  auto little_endian = strings::starts_with(text, little_endian_mark);
-  if (little_endian || strings::starts_with(text, big_endian_mark)) {
+  auto little_endian = text.starts_with(little_endian_mark);
+  if (little_endian || text.starts_with(big_endian_mark)) {
     auto converted = from_utf16(std::string_view{text}.substr(little_endian_mark.size()), little_endian);
     if (!converted)
       return "this is UTF-16 with an invalid character: save it as UTF-8";
     text = std::move(*converted);
     return {};
   }
-  if (strings::starts_with(text, utf8_mark))
+  if (text.starts_with(utf8_mark))
     text.erase(0, utf8_mark.size());
   return why_not_utf8(text);
 }

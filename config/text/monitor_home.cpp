@@ -1,6 +1,5 @@
 #include "config/text/monitor_home.hpp"
 
-#include "config/text/affixes.hpp"
 #include "config/text/ip_address.hpp"
 #include "config/text/monitor_options.hpp"
 #include "config/text/strings.hpp"
@@ -16,7 +15,7 @@ std::string_view host_of_monitor_target(std::string_view target) {
   constexpr std::string_view scheme_end = "://";
   if (const auto at = target.find(scheme_end); at != std::string_view::npos)
     target.remove_prefix(at + scheme_end.size());
-  else if (strings::starts_with(target, ping))
+  else if (target.starts_with(ping))
     target.remove_prefix(ping.size());
   target = target.substr(0, target.find_first_of("/?#"));
   if (const auto at = target.rfind('@'); at != std::string_view::npos)
@@ -30,7 +29,7 @@ bool is_host_of_own_machine(std::string_view host) {
   if (const auto address = parse_ip(host))
     return is_loopback(*address) || *address == ip_address{} || address == parse_ip("0.0.0.0");
   const auto name = '.' + strings::lower(host);
-  return strings::ends_with(name, ".localhost") || strings::ends_with(name, ".localhost.");
+  return name.ends_with(".localhost") || name.ends_with(".localhost.");
 }
 
 } // namespace
@@ -40,7 +39,7 @@ monitor_home home_in(const std::map<std::string, std::string>& options) {
   if (found == options.end())
     return {};
   const auto& text = found->second;
-  const auto was_alone = strings::ends_with(text, alone_home_suffix);
+  const auto was_alone = text.ends_with(alone_home_suffix);
   return {text.substr(0, text.size() - (was_alone ? alone_home_suffix.size() : 0)), was_alone};
 }
 
@@ -57,7 +56,7 @@ bool is_machine_target(std::string_view kind, std::string_view target) {
   const auto host = host_of_monitor_target(target);
   if (kind == "database" && (host.empty() || host.front() == '%')) // an SQLite file, or PostgreSQL's Unix socket
     return true;
-  return strings::starts_with(target, unix_socket_scheme) || is_host_of_own_machine(host);
+  return target.starts_with(unix_socket_scheme) || is_host_of_own_machine(host);
 }
 
 } // namespace overwatch

@@ -2,7 +2,7 @@
 #   cmake -B build -DCMAKE_PREFIX_PATH=<where overwatch is installed> && cmake --build build
 # or from a git address: then the library is compiled with the program, and the node is not.
 #   cmake -B build -DOVERWATCH_GIT=<address> && cmake --build build
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(attach_client CXX)
 
 set(OVERWATCH_GIT "" CACHE STRING "Git address of Overwatch; empty: the installed package")

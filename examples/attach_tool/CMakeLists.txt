@@ -1,6 +1,6 @@
 # A standalone program that uses the installed library:
 #   cmake -B build -DCMAKE_PREFIX_PATH=<where overwatch is installed> && cmake --build build
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(attach_tool CXX)
 
 find_package(overwatch 0.5 REQUIRED)

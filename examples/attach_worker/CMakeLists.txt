@@ -1,5 +1,5 @@
 # A program of its own: cmake -B build -DCMAKE_PREFIX_PATH=<where overwatch is installed> && cmake --build build
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(attach_worker CXX)
 
 find_package(overwatch 0.1 REQUIRED)

@@ -1,6 +1,6 @@
 # A standalone program that links only the message types of the installed package:
 #   cmake -B build -DCMAKE_PREFIX_PATH=<where overwatch is installed> && cmake --build build
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(plain_actor CXX)
 
 find_package(overwatch 0.1 REQUIRED)

@@ -1,4 +1,3 @@
-#include "config/text/affixes.hpp"
 #include "http/api/shared_parameters.hpp"
 #include "http/json/base64.hpp"
 #include "http/json/json_text.hpp"
@@ -68,7 +67,7 @@ response change_response(service& s, const std::string& key, const caf::expected
 
 response get_key(service& s, const request& x) {
   error_list errors;
-  bool raw = strings::starts_with(x.accept, bytes_type);
+  bool raw = x.accept.starts_with(bytes_type);
   if (!x.parameters.read_boolean("raw", raw, errors))
     return error_response(errors);
   get_key_request get{x.values.front()};
@@ -110,7 +109,7 @@ constexpr std::array<field_rule<value_body>, 2> value_rules{{
 
 // The value that a PUT sends: its body, or a field of it when that is JSON.
 std::optional<response> read_sent_value(const request& x, std::string& out) {
-  if (!strings::starts_with(x.content_type, "application/json")) {
+  if (!x.content_type.starts_with("application/json")) {
     out = x.body;
     return std::nullopt;
   }

@@ -1,6 +1,5 @@
 #include "http/api/unknown_metrics.hpp"
 
-#include "config/text/affixes.hpp"
 #include "config/text/strings.hpp"
 #include "http/json/monitor_json.hpp"
 
@@ -16,7 +15,7 @@ unknown_metrics::unknown_metrics(const api_options& options, const monitor_defin
   constexpr std::string_view metric_option = "metric.";
   auto known = of_kind->second;
   for (const auto& [name, value] : x.options)
-    if (strings::starts_with(name, metric_option))
+    if (name.starts_with(metric_option))
       known.push_back(name.substr(metric_option.size()));
   const auto lacks = [](const auto& list, const std::string& name) {
     return std::find(list.begin(), list.end(), name) == list.end();

@@ -2,7 +2,6 @@
 
 #include "config/fs/directories.hpp"
 #include "config/fs/durable_files.hpp"
-#include "config/text/affixes.hpp"
 #include "messages/codec.hpp"
 #include "runtime/snapshots/capture.hpp"
 #include "runtime/snapshots/changed_paths.hpp"
@@ -44,7 +43,7 @@ bool is_capture(int store, const std::string& name) {
     return false;
   auto all = names_in(inside.get(), name);
   return std::all_of(all.begin(), all.end(), [](const std::string& x) {
-    auto plain = strings::ends_with(x, ".new") ? x.substr(0, x.size() - 4) : x;
+    auto plain = x.ends_with(".new") ? x.substr(0, x.size() - 4) : x;
     return plain == staged_name || plain == manifest_name || plain == pack_name || plain == keep_name ||
            x.compare(0, 8, "content-") == 0;
   });

@@ -1,7 +1,6 @@
 #include "runtime/snapshots/work_record.hpp"
 
 #include "config/fs/paths.hpp"
-#include "config/text/affixes.hpp"
 #include "messages/codec.hpp"
 
 #include <algorithm>
@@ -20,7 +19,7 @@ void erase_paths(path_set& from, const path_set& paths) {
 
 // A `SELECT` or a `git status` changes these parts of a database or a repository.
 bool is_written_by_readers(const std::string& path) {
-  return strings::ends_with(path, "-shm") || strings::ends_with(path, "/.git/index");
+  return path.ends_with("-shm") || path.ends_with("/.git/index");
 }
 
 // The codec has no sets.

@@ -8,6 +8,7 @@
 #include <rocksdb/db.h>
 #include <rocksdb/options.h>
 
+#include <atomic>
 #include <memory>
 #include <optional>
 #include <shared_mutex>
@@ -46,11 +47,11 @@ struct rocks_database {
   rocksdb::ColumnFamilyHandle* values() const { return handles[0]; }
 
   /// A reader takes a pin before it reads, and keeps it while it may follow a recipe. Thread-safe.
-  std::shared_ptr<const void> pin() const { return std::atomic_load(&current_pin_); }
+  std::shared_ptr<const void> pin() const { return current_pin_.load(); }
 
   /// Gives later readers a new pin. The result expires when those that have the old one have ended. Thread-safe.
   std::weak_ptr<const void> renew_pin() {
-    return std::atomic_exchange(&current_pin_, std::shared_ptr<const void>{std::make_shared<char>()});
+    return current_pin_.exchange(std::make_shared<char>());
   }
 
   std::unique_ptr<rocksdb::DB> db;
@@ -66,7 +67,7 @@ struct rocks_database {
   value_sharing sharing{*this};
 
 private:
-  std::shared_ptr<const void> current_pin_ = std::make_shared<char>();
+  std::atomic<std::shared_ptr<const void>> current_pin_{std::make_shared<char>()};
 };
 
 } // namespace overwatch

@@ -29,7 +29,7 @@ tidy_cpp() {
   printf '#include "%s"\n' "${@/#/$PWD/}" >"$unit"
   filter=$(printf '%s\n' "$@" | sed 's/[][\.*+?(){}|^$]/\\&/g' | paste -sd '|')
   "${tidy[@]}" --checks='-clang-analyzer-*,-bugprone-suspicious-include' --header-filter="(^|/)($filter)\$" "$unit" \
-    -- -std=c++17 "${flags[@]}"
+    -- -std=c++23 "${flags[@]}"
 }
 
 # check FILE...: one C file, or C++ files. If names clash, the files with errors form a unit of their own.
@@ -68,7 +68,7 @@ trap 'rm -rf -- "$units"' EXIT
 export GLIBC_TUNABLES=glibc.malloc.hugetlb=1:glibc.malloc.top_pad=67108864 # faster, as for the compiler
 tidy=(clang-tidy-22 --quiet --config-file="$tools/.clang-tidy")
 # One set of flags serves all: no two targets mean different things by one name.
-mapfile -t flags < <(grep -oE -- ' (-isystem |-[DI])[^ ]+' "$commands" |
+mapfile -t flags < <(grep -oE -- ' (-isystem |-[DI]|--gcc-install-dir=)[^ ]+' "$commands" |
   sed 's/^ //; s/\\\\\\"/"/g; s/^-isystem /-isystem/' | sort -u)
 
 declare -A files group

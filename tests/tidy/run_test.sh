@@ -28,7 +28,7 @@ mkdir -p "$work/source/part"
 touch "$work/source/part/listed.cpp" "$work/source/shared.c"
 echo 'add_custom_target(part SOURCES listed.cpp ../shared.c)' >"$work/source/part/CMakeLists.txt"
 cat >"$work/source/CMakeLists.txt" <<END
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(guards NONE)
 enable_testing()
 add_test(NAME a.passes COMMAND true)

@@ -11,10 +11,6 @@ namespace overwatch::tidy {
 
 namespace {
 
-bool ends_with(std::string_view text, std::string_view end) {
-  return text.size() >= end.size() && text.substr(text.size() - end.size()) == end;
-}
-
 /// Folders that are not sources; `.git` is a file in a linked work tree.
 bool is_skipped(std::string_view name) {
   constexpr std::array<std::string_view, 4> names{".git", ".build", ".cache", "node_modules"};
@@ -28,14 +24,14 @@ std::string source_file::folder() const {
   return slash == std::string::npos ? std::string{} : path.substr(0, slash);
 }
 
-bool is_cpp(const source_file& file) { return ends_with(file.path, ".cpp") || ends_with(file.path, ".hpp"); }
+bool is_cpp(const source_file& file) { return file.path.ends_with(".cpp") || file.path.ends_with(".hpp"); }
 
 bool is_shell(const source_file& file) {
-  if (ends_with(file.path, ".sh"))
+  if (file.path.ends_with(".sh"))
     return true;
   if (file.lines.empty() || file.lines.front().rfind("#!", 0) != 0)
     return false;
-  return ends_with(file.lines.front(), "sh");
+  return file.lines.front().ends_with("sh");
 }
 
 bool is_below(std::string_view path, std::string_view folder) {

@@ -3,7 +3,6 @@
 #include "actors/health/alerts/alert_book.hpp"
 #include "actors/health/alerts/alert_text.hpp"
 #include "actors/state/documents/edge_documents.hpp"
-#include "config/text/affixes.hpp"
 
 #include <algorithm>
 #include <array>
@@ -27,17 +26,17 @@ bool is_valid_reading(const metric_reading& x) {
 
 // A node may be named like a URL scheme. The id `dns:example.org` is not one of the node `dns`.
 bool belongs_to_edge(const std::string& node, const std::string& resource_type, const std::string& resource_id) {
-  if (resource_id.size() > max_edge_id_bytes || !strings::starts_with(resource_id, node) ||
+  if (resource_id.size() > max_edge_id_bytes || !resource_id.starts_with(node) ||
       std::find(monitor_kind_names.begin(), monitor_kind_names.end(), resource_type) == monitor_kind_names.end())
     return false;
   auto rest = std::string_view{resource_id}.substr(node.size());
-  if (resource_type == name_of(monitor_kind::system) && (rest.empty() || strings::starts_with(rest, " (")))
+  if (resource_type == name_of(monitor_kind::system) && (rest.empty() || rest.starts_with(" (")))
     return true;
   if (resource_type == name_of(monitor_kind::service)) {
     constexpr std::array schemes{":http://", ":https://", ":tcp://", ":tls://", ":dns:", ":ping:", ":unix:"};
-    return std::any_of(schemes.begin(), schemes.end(), [rest](const char* x) { return strings::starts_with(rest, x); });
+    return std::any_of(schemes.begin(), schemes.end(), [rest](const char* x) { return rest.starts_with(x); });
   }
-  return strings::starts_with(rest, ":") && !strings::starts_with(rest, "://");
+  return rest.starts_with(":") && !rest.starts_with("://");
 }
 
 bool is_edge_metric(const std::string& name) {

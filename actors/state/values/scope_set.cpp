@@ -1,7 +1,5 @@
 #include "actors/state/values/scope_set.hpp"
 
-#include "config/text/affixes.hpp"
-
 #include <algorithm>
 
 namespace overwatch {
@@ -15,7 +13,7 @@ std::vector<std::string> scopes_of(const snapshot_scope& x) {
   std::sort(all.begin(), all.end());
   std::vector<std::string> result;
   for (auto& scope : all) // what lies within another comes right behind it
-    if (result.empty() || !strings::starts_with(scope, result.back()))
+    if (result.empty() || !scope.starts_with(result.back()))
       result.push_back(std::move(scope));
   return result;
 }
@@ -45,7 +43,7 @@ std::string describe_scope(const std::string& scope) {
 // A held scope around `scope` also begins its predecessor, so the search goes on with their common prefix.
 const std::string* scope_set::overlap(const std::string& scope) const {
   auto next = held_.lower_bound(scope);
-  if (next != held_.end() && strings::starts_with(next->first, scope))
+  if (next != held_.end() && next->first.starts_with(scope))
     return &next->first;
   const std::string* widest = nullptr;
   while (next != held_.begin()) {

@@ -1,6 +1,5 @@
 #include "runtime/cli/client/rest_client.hpp"
 
-#include "config/text/affixes.hpp"
 #include "config/text/pem.hpp"
 #include "runtime/cli/render/json_fields.hpp"
 #include "runtime/cli/render/text.hpp"
@@ -48,7 +47,7 @@ size_t take_body(char* data, size_t size, size_t count, void* context) {
 size_t take_header(char* data, size_t size, size_t count, void* context) {
   auto& reply = *static_cast<sink*>(context)->reply;
   std::string_view line{data, size * count};
-  if (strings::starts_with(line, "HTTP/")) {
+  if (line.starts_with("HTTP/")) {
     reply.headers.clear();
     const auto space = line.find(' ');
     reply.status =

@@ -1,7 +1,6 @@
 #include "runtime/monitoring/monitors/git_repository.hpp"
 
 #include "config/fs/paths.hpp"
-#include "config/text/affixes.hpp"
 #include "runtime/platform/system/procfs.hpp"
 
 #include <sys/stat.h>
@@ -56,7 +55,7 @@ std::string git_fault(const std::string& directory) {
   if (!is_directory_path(own)) { // a worktree or a submodule: the file says where it is
     constexpr std::string_view key = "gitdir: ";
     auto line = read_line(own);
-    if (!line || !strings::starts_with(*line, key))
+    if (!line || !line->starts_with(key))
       return own + " has no valid gitdir line";
     own = from_folder(directory, line->substr(key.size()));
     if (!is_directory_path(own))
@@ -73,11 +72,11 @@ std::string git_fault(const std::string& directory) {
     return own + "/HEAD does not exist";
   if (is_object_id(*head))
     return {};
-  if (!strings::starts_with(*head, reference))
+  if (!head->starts_with(reference))
     return own + "/HEAD is corrupt";
   // A branch without a file is a packed one, or has no commit yet.
   auto branch = shared + "/" + head->substr(reference.size());
-  if (auto tip = read_line(branch); tip && !is_object_id(*tip) && !strings::starts_with(*tip, reference))
+  if (auto tip = read_line(branch); tip && !is_object_id(*tip) && !tip->starts_with(reference))
     return branch + " is corrupt";
   return {};
 }

@@ -3,7 +3,6 @@
 #include "config/fs/directories.hpp"
 #include "config/fs/durable_files.hpp"
 #include "config/fs/owned_fd.hpp"
-#include "config/text/affixes.hpp"
 #include "config/text/strings.hpp"
 
 #include <fcntl.h>
@@ -97,7 +96,7 @@ std::optional<system_stat> parse_stat(std::string_view text) {
       for (size_t i = 0; i < std::size(fields) && i + 1 < words.size(); ++i)
         *fields[i] = number_or_zero<uint64_t>(words[i + 1]);
       found = true;
-    } else if (strings::starts_with(words[0], "cpu") && words[0].size() > 3 && is_digit(words[0][3])) {
+    } else if (words[0].starts_with("cpu") && words[0].size() > 3 && is_digit(words[0][3])) {
       ++result.cores;
     } else if (words[0] == "intr") {
       result.interrupts = number_or_zero<uint64_t>(words[1]);
@@ -157,9 +156,9 @@ std::optional<pressure> parse_pressure(std::string_view text) {
     found = true;
     auto some = words[0] == "some";
     for (auto word : words) {
-      if (strings::starts_with(word, "avg10="))
+      if (word.starts_with("avg10="))
         (some ? result.some_10s : result.full_10s) = number_or_zero<double>(word.substr(6));
-      else if (strings::starts_with(word, "avg60="))
+      else if (word.starts_with("avg60="))
         (some ? result.some_60s : result.full_60s) = number_or_zero<double>(word.substr(6));
     }
   }
@@ -284,7 +283,7 @@ std::optional<uint64_t> parse_byte_limit(std::string_view text) {
 
 std::optional<uint64_t> parse_keyed(std::string_view text, std::string_view key) {
   for (auto line : lines_of(text)) {
-    if (!strings::starts_with(line, key))
+    if (!line.starts_with(key))
       continue;
     auto words = words_of(line);
     uint64_t x = 0;

@@ -11,10 +11,6 @@ namespace {
 constexpr size_t number_digits = 6;
 constexpr ptrdiff_t date_digits = 8; // 20251130
 
-bool ends_with(std::string_view text, std::string_view end) {
-  return text.size() > end.size() && text.substr(text.size() - end.size()) == end;
-}
-
 bool has_only(std::string_view text, std::string_view letters) {
   return !text.empty() && text.find_first_not_of(letters) == std::string_view::npos;
 }
@@ -32,7 +28,7 @@ std::optional<rotated_name> parse_rotated(const std::string& name) {
   auto rest = name;
   for (const char* ending : {".zst", ".gz"}) {
     std::string text{ending};
-    if (ends_with(rest, text)) {
+    if (rest.ends_with(text)) {
       result.ending = text;
       rest.resize(rest.size() - text.size());
       break;
@@ -50,7 +46,7 @@ std::optional<rotated_name> parse_rotated(const std::string& name) {
 bool is_archive(const std::string& name) {
   constexpr std::array<std::string_view, 10> packed{".gz", ".zst",  ".xz", ".bz2", ".lz4",
                                                     ".Z",  ".lzma", ".br", ".zip", ".7z"};
-  if (std::any_of(packed.begin(), packed.end(), [&](auto ending) { return ends_with(name, ending); }))
+  if (std::any_of(packed.begin(), packed.end(), [&](auto ending) { return name.ends_with(ending); }))
     return true;
   auto tail = name.substr(name.find_last_not_of("0123456789-_.") + 1);
   auto digits = std::count_if(tail.begin(), tail.end(), [](char c) { return c >= '0' && c <= '9'; });

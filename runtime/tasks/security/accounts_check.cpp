@@ -1,5 +1,4 @@
 #include "config/fs/directories.hpp"
-#include "config/text/affixes.hpp"
 #include "runtime/tasks/security/guard.hpp"
 #include "runtime/tasks/security/scan.hpp"
 
@@ -22,7 +21,7 @@ int64_t seconds_of(timestamp time) {
 }
 
 bool is_weak_hash(std::string_view hash) {
-  if (strings::starts_with(hash, "$1$") || strings::starts_with(hash, "_"))
+  if (hash.starts_with("$1$") || hash.starts_with("_"))
     return true;
   return hash.size() == 13 && hash.front() != '$'; // DES
 }

@@ -1,6 +1,5 @@
 #include "config/fs/directories.hpp"
 #include "config/fs/paths.hpp"
-#include "config/text/affixes.hpp"
 #include "runtime/tasks/security/baseline_file.hpp"
 #include "runtime/tasks/security/package_lists.hpp"
 #include "runtime/tasks/security/scan.hpp"
@@ -29,7 +28,7 @@ struct difference {
 };
 
 bool may_be_update(const difference& x) {
-  return x.rule == std::string_view{"baseline-added"} || strings::starts_with(x.detail, content_changed);
+  return x.rule == std::string_view{"baseline-added"} || x.detail.starts_with(content_changed);
 }
 
 /// Compares one tree with its baseline while both are read in the same order; writes a new one beside it when there is

@@ -1,7 +1,6 @@
 #include "runtime/tasks/security/baseline_file.hpp"
 
 #include "config/fs/directories.hpp"
-#include "config/text/affixes.hpp"
 #include "config/text/digits.hpp"
 #include "config/text/strings.hpp"
 
@@ -93,7 +92,7 @@ std::vector<std::string> trees_with_baseline(const std::string& directory, const
   for (const auto& path : list_directory(directory).paths) {
     auto file = path.string();
     auto name = path.filename().string();
-    if (!strings::starts_with(name, name_begin) || name.size() != name_begin.size() + name_digits)
+    if (!name.starts_with(name_begin) || name.size() != name_begin.size() + name_digits)
       continue;
     std::ifstream lines{file};
     std::string line;
@@ -174,7 +173,7 @@ bool baseline_reader::verify() {
   uint64_t lines = 0;
   bool good = false;
   for (std::rewind(file_); read_line(line); ++lines) {
-    if (strings::starts_with(line, last_word)) {
+    if (line.starts_with(last_word)) {
       size_ = lines == 0 ? 0 : lines - 1;
       good = line == std::string{last_word} + std::to_string(size_) + " " + whole.finish() + "\n" && !read_line(line);
       break;
@@ -191,7 +190,7 @@ bool baseline_reader::verify() {
 void baseline_reader::next() {
   std::string line;
   current_.reset();
-  if (read_line(line) && !strings::starts_with(line, last_word) && line.back() == '\n')
+  if (read_line(line) && !line.starts_with(last_word) && line.back() == '\n')
     current_ = parse_baseline_line(std::string_view{line}.substr(0, line.size() - 1));
 }
 

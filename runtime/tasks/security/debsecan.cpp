@@ -1,6 +1,5 @@
 #include "runtime/tasks/security/debsecan.hpp"
 
-#include "config/text/affixes.hpp"
 #include "config/text/strings.hpp"
 #include "runtime/tasks/security/lines.hpp"
 
@@ -26,7 +25,7 @@ std::vector<vulnerability> parse_debsecan(std::string_view text) {
   for_each_line(text, [&](std::string_view line) {
     auto words = words_of(line);
     auto named =
-      words.size() >= 2 && (strings::starts_with(words[0], "CVE-") || strings::starts_with(words[0], "TEMP-"));
+      words.size() >= 2 && (words[0].starts_with("CVE-") || words[0].starts_with("TEMP-"));
     if (!named || !is_plain_name(words[0]) || !is_plain_name(words[1]) || result.size() >= max_vulnerabilities)
       return;
     vulnerability one{std::string{words[0]}, std::string{words[1]}};
@@ -55,9 +54,9 @@ std::map<std::string, std::vector<vulnerability>> by_package(const std::vector<v
 std::string debian_suite(std::string_view os_release) {
   std::string id, suite;
   for_each_line(os_release, [&](std::string_view line) {
-    if (strings::starts_with(line, "ID="))
+    if (line.starts_with("ID="))
       id = unquoted(line.substr(3));
-    if (strings::starts_with(line, "VERSION_CODENAME="))
+    if (line.starts_with("VERSION_CODENAME="))
       suite = unquoted(line.substr(17));
   });
   return id == "debian" && is_plain_name(suite) ? suite : std::string{};

@@ -1,4 +1,3 @@
-#include "config/text/affixes.hpp"
 #include "config/text/digits.hpp"
 #include "config/text/strings.hpp"
 #include "runtime/tasks/security/package_lists.hpp"
@@ -35,7 +34,7 @@ bool is_shell_or_tool(std::string_view path) {
     "sh",     "strace", "tail",  "tar",     "tcsh", "tee",   "vi",    "vim",  "zsh"};
   auto name = path.substr(path.rfind('/') + 1);
   for (auto front : {"python", "perl", "ruby", "php", "lua"})
-    if (strings::starts_with(name, front))
+    if (name.starts_with(front))
       return true;
   return std::find(names.begin(), names.end(), name) != names.end();
 }
@@ -110,7 +109,7 @@ private:
 
   void add_secrets() {
     for (const auto& [path, one] : candidates_)
-      if (!strings::starts_with(one.rule, "set-"))
+      if (!std::string_view{one.rule}.starts_with("set-"))
         s_.found.add_at(one.level, one.rule, path, one.detail);
   }
 

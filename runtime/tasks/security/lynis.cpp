@@ -1,6 +1,5 @@
 #include "runtime/tasks/security/lynis.hpp"
 
-#include "config/text/affixes.hpp"
 #include "config/text/strings.hpp"
 #include "runtime/tasks/security/lines.hpp"
 
@@ -27,8 +26,8 @@ bool is_test_name(std::string_view text) {
 std::vector<lynis_remark> parse_lynis_report(std::string_view text) {
   std::vector<lynis_remark> result;
   for_each_line(text, [&](std::string_view line) {
-    auto warning = strings::starts_with(line, "warning[]=");
-    if ((!warning && !strings::starts_with(line, "suggestion[]=")) || result.size() >= max_remarks)
+    auto warning = line.starts_with("warning[]=");
+    if ((!warning && !line.starts_with("suggestion[]=")) || result.size() >= max_remarks)
       return;
     auto fields = split(line.substr(line.find('=') + 1), '|');
     if (is_test_name(fields[0]) && fields.size() > 1)

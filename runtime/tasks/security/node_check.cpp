@@ -1,5 +1,4 @@
 #include "config/settings/http_addresses.hpp"
-#include "config/text/affixes.hpp"
 #include "runtime/tasks/security/certificate.hpp"
 #include "runtime/tasks/security/guard.hpp"
 #include "runtime/tasks/security/scan.hpp"
@@ -18,7 +17,7 @@ constexpr int soon_days = 30;
 constexpr int very_soon_days = 7;
 
 bool is_loopback(std::string_view address) {
-  return strings::starts_with(address, "127.") || address == "::1" || address == "localhost";
+  return address.starts_with("127.") || address == "::1" || address == "localhost";
 }
 
 void judge_address(scan& s, const char* rule, const char* option, const std::string& address, uint16_t port) {

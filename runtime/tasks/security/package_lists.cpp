@@ -1,6 +1,5 @@
 #include "runtime/tasks/security/package_lists.hpp"
 
-#include "config/text/affixes.hpp"
 #include "runtime/tasks/security/lines.hpp"
 
 #include <array>
@@ -17,7 +16,7 @@ void for_each_info(const tree& root, const std::string& below, std::string_view 
                    const std::function<void()>& tick, Take take) {
   auto directory = root.open_directory(below + info);
   for (const auto& name : root.list(below + info).names) {
-    if (!strings::ends_with(name, ending))
+    if (!name.ends_with(ending))
       continue;
     tick();
     take(read_at(directory.get(), name.c_str(), list_bytes).text);
@@ -29,7 +28,7 @@ void for_each_info(const tree& root, const std::string& below, std::string_view 
 std::string merged_path(std::string_view path) {
   static constexpr std::array<std::string_view, 6> moved{"/bin/", "/sbin/", "/lib/", "/lib32/", "/lib64/", "/libx32/"};
   for (auto front : moved)
-    if (strings::starts_with(path, front))
+    if (path.starts_with(front))
       return "/usr" + std::string{path};
   return std::string{path};
 }

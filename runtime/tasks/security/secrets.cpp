@@ -1,6 +1,5 @@
 #include "runtime/tasks/security/secrets.hpp"
 
-#include "config/text/affixes.hpp"
 #include "config/text/strings.hpp"
 #include "runtime/tasks/security/lines.hpp"
 
@@ -22,19 +21,19 @@ std::string_view parent_name(std::string_view path) {
 }
 
 bool is_key_name(std::string_view name) {
-  if (strings::ends_with(name, ".pub") || strings::ends_with(name, ".crt"))
+  if (name.ends_with(".pub") || name.ends_with(".crt"))
     return false;
-  return strings::starts_with(name, "id_") ||
-         (strings::starts_with(name, "ssh_host_") && strings::ends_with(name, "_key")) ||
-         strings::ends_with(name, ".pem") || strings::ends_with(name, ".key") || strings::ends_with(name, ".ovpn") ||
+  return name.starts_with("id_") ||
+         (name.starts_with("ssh_host_") && name.ends_with("_key")) ||
+         name.ends_with(".pem") || name.ends_with(".key") || name.ends_with(".ovpn") ||
          name == "identity";
 }
 
 bool is_env_name(std::string_view name) {
   static constexpr std::array<std::string_view, 6> samples{".example", ".sample", ".template",
                                                            ".dist",    ".tmpl",   ".defaults"};
-  return (name == ".env" || strings::starts_with(name, ".env.")) &&
-         std::none_of(samples.begin(), samples.end(), [&](auto end) { return strings::ends_with(name, end); });
+  return (name == ".env" || name.starts_with(".env.")) &&
+         std::none_of(samples.begin(), samples.end(), [&](auto end) { return name.ends_with(end); });
 }
 
 bool is_credentials_path(std::string_view path, std::string_view name) {
@@ -43,7 +42,7 @@ bool is_credentials_path(std::string_view path, std::string_view name) {
   auto parent = parent_name(path);
   return is_one_of(name, names) || (parent == ".aws" && name == "credentials") ||
          (parent == ".docker" && name == "config.json") || (parent == ".kube" && name == "config") ||
-         (parent == "wireguard" && strings::ends_with(name, ".conf"));
+         (parent == "wireguard" && name.ends_with(".conf"));
 }
 
 // A value that somebody would have to keep secret: no placeholder, no reference to another variable.
@@ -55,7 +54,7 @@ bool is_secret_value(std::string_view value) {
     value = value.substr(1, value.size() - 2);
   auto word = strings::lower(value);
   return value.size() >= 4 && value.front() != '$' && value.front() != '<' && value.front() != '#' &&
-         !strings::starts_with(word, "your") && !is_one_of(std::string_view{word}, empty_words);
+         !word.starts_with("your") && !is_one_of(std::string_view{word}, empty_words);
 }
 
 bool has_secret_setting(std::string_view text) {
@@ -92,7 +91,7 @@ bool has_credentials(std::string_view path, std::string_view text) {
     return has_word(text, "\"auth\"") || has_word(text, "identitytoken");
   if (name == "config")
     return has_word(text, "token:") || has_word(text, "client-key-data") || has_word(text, "password:");
-  if (strings::ends_with(name, ".conf"))
+  if (name.ends_with(".conf"))
     return has_word(text, "privatekey");
   return !strings::trim(text).empty();
 }
@@ -141,7 +140,7 @@ bool is_encrypted_key(std::string_view text) {
   static constexpr std::string_view openssh = "-----BEGIN OPENSSH PRIVATE KEY-----";
   static constexpr std::string_view without_cipher = "b3BlbnNzaC1rZXktdjEAAAAABG5vbmU";
   if (auto begin = text.find(openssh); begin != std::string_view::npos)
-    return !strings::starts_with(strings::trim(text.substr(begin + openssh.size())), without_cipher);
+    return !strings::trim(text.substr(begin + openssh.size())).starts_with(without_cipher);
   return text.find("BEGIN ENCRYPTED PRIVATE KEY") != std::string_view::npos ||
          text.find("Proc-Type: 4,ENCRYPTED") != std::string_view::npos;
 }

@@ -1,6 +1,5 @@
 #include "runtime/tasks/security/socket_table.hpp"
 
-#include "config/text/affixes.hpp"
 #include "config/text/digits.hpp"
 #include "runtime/tasks/security/lines.hpp"
 
@@ -100,7 +99,7 @@ port_range parse_port_range(std::string_view text) {
 
 uint64_t inode_of_link(std::string_view target) {
   constexpr std::string_view front = "socket:[";
-  if (!strings::starts_with(target, front) || target.back() != ']')
+  if (!target.starts_with(front) || target.back() != ']')
     return 0;
   return strings::parse_number<uint64_t>(target.substr(front.size(), target.size() - front.size() - 1)).value_or(0);
 }

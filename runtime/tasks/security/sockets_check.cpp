@@ -1,5 +1,4 @@
 #include "config/fs/directories.hpp"
-#include "config/text/affixes.hpp"
 #include "config/text/digits.hpp"
 #include "config/text/strings.hpp"
 #include "runtime/tasks/security/scan.hpp"
@@ -126,7 +125,7 @@ void check_sockets(scan& s) {
     const auto* service = known(x);
     if (service != nullptr)
       s.found.add(service->rule, x.text(), std::string{service->name} + " (identified by port); " + holder);
-    else if (!s.root.is_machine() || !strings::ends_with(program, own)) // this node's own is for the check `node`
+    else if (!s.root.is_machine() || !program.ends_with(own)) // this node's own is for the check `node`
       s.found.add("listening", x.text(), holder);
   }
 }

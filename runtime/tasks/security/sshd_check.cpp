@@ -1,4 +1,3 @@
-#include "config/text/affixes.hpp"
 #include "config/text/digits.hpp"
 #include "config/text/glob.hpp"
 #include "config/text/strings.hpp"
@@ -64,7 +63,7 @@ const char* way_of_passwords(const sshd_settings& settings, const std::string& m
   const auto methods = strings::lower(settings.value_in(match, "authenticationmethods", "any"));
   const auto may_use = [&](std::string_view method) {
     for (const auto list : words_of(methods))
-      if (list == "any" || list == method || strings::starts_with(list, std::string{method} + ":"))
+      if (list == "any" || list == method || list.starts_with(std::string{method} + ":"))
         return true;
     return false;
   };

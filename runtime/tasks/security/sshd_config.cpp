@@ -1,6 +1,5 @@
 #include "runtime/tasks/security/sshd_config.hpp"
 
-#include "config/text/affixes.hpp"
 #include "config/text/strings.hpp"
 #include "runtime/tasks/security/lines.hpp"
 
@@ -162,9 +161,9 @@ std::vector<std::string> weak_algorithms(std::string_view list) {
                                    "ssh-dss-cert-v01@openssh.com"};
   std::vector<std::string> result;
   list = strings::trim(list);
-  if (strings::starts_with(list, "-"))
+  if (list.starts_with("-"))
     return result;
-  if (strings::starts_with(list, "+") || strings::starts_with(list, "^"))
+  if (list.starts_with("+") || list.starts_with("^"))
     list.remove_prefix(1);
   for (auto name : split(list, ','))
     if (std::find(weak.begin(), weak.end(), strings::trim(name)) != weak.end())

@@ -1,4 +1,3 @@
-#include "config/text/affixes.hpp"
 #include "runtime/tasks/security/guard.hpp"
 #include "runtime/tasks/security/scan.hpp"
 #include "runtime/tasks/security/started_programs.hpp"
@@ -87,9 +86,9 @@ void check_units(scan& s) {
     for (const auto& name : units.names) {
       auto path = directory + "/" + name;
       judge_unit(s, path, seen);
-      if (strings::ends_with(name, ".d"))
+      if (name.ends_with(".d"))
         for (const auto& part : s.root.list(path).names)
-          if (strings::ends_with(part, ".conf"))
+          if (part.ends_with(".conf"))
             judge_unit(s, path + "/" + part, seen);
     }
   }

@@ -1,6 +1,5 @@
 #include "runtime/tasks/security/sudoers.hpp"
 
-#include "config/text/affixes.hpp"
 #include "config/text/strings.hpp"
 #include "runtime/tasks/security/lines.hpp"
 
@@ -20,7 +19,7 @@ std::vector<std::string> logical_lines(std::string_view text) {
   std::string line;
   for_each_line(text, [&](std::string_view part) {
     auto first = strings::trim(part);
-    if (line.empty() && (strings::starts_with(first, "#include ") || strings::starts_with(first, "#includedir "))) {
+    if (line.empty() && (first.starts_with("#include ") || first.starts_with("#includedir "))) {
       result.emplace_back("@" + std::string{first.substr(1)});
       return;
     }
@@ -83,7 +82,7 @@ void resolve(const std::string& command, const command_aliases& aliases, size_t 
 void strip_options(std::string_view& text, bool& without_password) {
   for (;;) {
     text = strings::trim(text);
-    if (strings::starts_with(text, "(")) {
+    if (text.starts_with("(")) {
       auto end = text.find(')');
       text.remove_prefix(end == std::string_view::npos ? text.size() : end + 1);
       continue;
@@ -138,20 +137,20 @@ sudoers_text parse_sudoers(std::string_view text, command_aliases& aliases) {
   sudoers_text result;
   auto lines = logical_lines(text);
   for (const auto& line : lines)
-    if (strings::starts_with(line, "Cmnd_Alias ") || strings::starts_with(line, "Cmnd_Alias\t") ||
-        strings::starts_with(line, "Cmd_Alias "))
+    if (line.starts_with("Cmnd_Alias ") || line.starts_with("Cmnd_Alias\t") ||
+        line.starts_with("Cmd_Alias "))
       parse_aliases(std::string_view{line}.substr(line.find_first_of(" \t")), aliases);
   for (const auto& line : lines) {
     auto words = words_of(line);
-    if (strings::starts_with(words[0], "@include")) {
+    if (words[0].starts_with("@include")) {
       auto place = std::string{strings::trim(std::string_view{line}.substr(words[0].size()))};
       place.erase(std::remove(place.begin(), place.end(), '"'), place.end());
       (words[0] == "@includedir" ? result.include_directories : result.include_files).push_back(place);
-    } else if (strings::starts_with(words[0], "Defaults")) {
+    } else if (words[0].starts_with("Defaults")) {
       for (const auto& setting : list_of(std::string_view{line}.substr(words[0].size())))
         if (setting == "!authenticate")
           result.without_password.push_back(line);
-    } else if (!strings::ends_with(words[0], "_Alias")) {
+    } else if (!words[0].ends_with("_Alias")) {
       parse_grant(line, aliases, result);
     }
   }

@@ -1,7 +1,6 @@
 #include "runtime/tasks/security/walk.hpp"
 
 #include "config/fs/directory_walker.hpp"
-#include "config/text/affixes.hpp"
 #include "runtime/tasks/security/lines.hpp"
 #include "runtime/platform/system/machine.hpp"
 
@@ -108,7 +107,7 @@ bool is_excluded(std::string_view path, const std::vector<std::string>& exclude)
   return std::any_of(exclude.begin(), exclude.end(), [&](const std::string& one) {
     if (one.find_first_of("*?") != std::string::npos)
       return matches(one, path);
-    return strings::starts_with(path, one) && (path.size() == one.size() || path[one.size()] == '/' || one == "/");
+    return path.starts_with(one) && (path.size() == one.size() || path[one.size()] == '/' || one == "/");
   });
 }
 
@@ -120,7 +119,7 @@ void find_mounts(const tree& root, walk_options& options) {
       with_data.insert(mount.point);
   auto front = root.is_machine() ? std::string{} : root.root();
   for (const auto& mount : all) {
-    if (!strings::starts_with(mount.point, front + "/") || mount.point.size() == front.size() + 1)
+    if (!mount.point.starts_with(front + "/") || mount.point.size() == front.size() + 1)
       continue;
     auto point = mount.point.substr(front.size());
     options.mounts.insert(point);

@@ -1,6 +1,5 @@
 #include "runtime/vehicles/protocol/session.hpp"
 
-#include "config/text/affixes.hpp"
 #include "runtime/vehicles/protocol/message.hpp"
 #include "runtime/vehicles/protocol/session_conversation.hpp"
 
@@ -47,7 +46,7 @@ bool is_harmless_command(std::string_view x) {
   if (is_among(x, harmless_commands))
     return true;
   const auto rest = [&](std::string_view name) {
-    return strings::starts_with(x, name) ? x.substr(name.size()) : std::string_view{};
+    return x.starts_with(name) ? x.substr(name.size()) : std::string_view{};
   };
   if (const auto header = rest("SH"); !header.empty())
     return is_harmless_header(header);
@@ -85,9 +84,9 @@ bool is_harmless(const std::string& line) {
     else
       return false;
   }
-  if (strings::starts_with(plain, "AT"))
+  if (plain.starts_with("AT"))
     return is_harmless_command(std::string_view{plain}.substr(2));
-  if (strings::starts_with(plain, "ST"))
+  if (plain.starts_with("ST"))
     return is_among(plain, harmless_st_commands);
   constexpr size_t most = 15; // seven bytes, and a digit for how many answers are expected
   const auto service = read_hex(std::string_view{plain}.substr(0, 2));

@@ -1,6 +1,5 @@
 #include "runtime/cli/commands/import/import_file.hpp"
 
-#include "config/text/affixes.hpp"
 #include "config/text/encoding.hpp"
 #include "runtime/cli/client/arguments.hpp"
 #include "runtime/cli/render/text.hpp"
@@ -81,9 +80,9 @@ import_file::import_file(const std::string& name, std::istream& standard_input)
   if (std::ferror(file_.get()) != 0)
     throw usage_failure("the file '" + name_ + "' cannot be read: " + std::strerror(errno));
   for (const auto& archive : archives)
-    if (strings::starts_with(buffer_, archive.front))
+    if (buffer_.starts_with(archive.front))
       throw usage_failure("the file '" + name_ + "' " + archive.message);
-  if (strings::starts_with(buffer_, little_endian) || strings::starts_with(buffer_, big_endian))
+  if (buffer_.starts_with(little_endian) || buffer_.starts_with(big_endian))
     convert_utf16();
   if (buffer_.find('\0') < 2)
     throw usage_failure("the file '" + name_ +
@@ -145,7 +144,7 @@ bool import_file::fill() {
 
 // Piece by piece, each with the mark that `make_utf8` goes by.
 void import_file::convert_utf16() {
-  const bool is_little = strings::starts_with(buffer_, little_endian);
+  const bool is_little = buffer_.starts_with(little_endian);
   const std::string mark{is_little ? little_endian : big_endian};
   auto converted = temporary_file();
   std::string held; // half a character

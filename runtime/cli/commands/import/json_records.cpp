@@ -1,6 +1,5 @@
 #include "runtime/cli/commands/import/import_records.hpp"
 
-#include "config/text/affixes.hpp"
 #include "config/text/encoding.hpp"
 #include "config/text/json.hpp"
 #include "runtime/cli/render/local_time.hpp"
@@ -39,7 +38,7 @@ void add_zone(std::string& value) {
 bool is_dump(std::string_view front) {
   constexpr std::array<std::string_view, 5> marks{"--\n", "--\r", "-- ", "SET ", "COPY "};
   return std::any_of(marks.begin(), marks.end(),
-                     [&](std::string_view mark) { return strings::starts_with(front, mark); });
+                     [&](std::string_view mark) { return front.starts_with(mark); });
 }
 
 class json_scanner {
@@ -71,9 +70,9 @@ private:
   void skip_head() {
     const auto line = in_.line();
     auto text = copy_line();
-    if (strings::starts_with(text, curl_mark))
+    if (text.starts_with(curl_mark))
       return;
-    if (!strings::starts_with(text, head_mark))
+    if (!text.starts_with(head_mark))
       fail_at(line, text);
     while (!text.empty() && !in_at_end())
       text = copy_line();
@@ -306,8 +305,8 @@ void read_records(import_file& in, const record_taker& take) {
   std::string front;
   while (front.size() < curl_mark.size() && in.peek() != import_file::at_end)
     front += static_cast<char>(in.get());
-  const bool is_json = front.empty() || front[0] == '{' || front[0] == '[' || strings::starts_with(front, head_mark) ||
-                       strings::starts_with(front, curl_mark);
+  const bool is_json = front.empty() || front[0] == '{' || front[0] == '[' || front.starts_with(head_mark) ||
+                       front.starts_with(curl_mark);
   if (is_json)
     read_json_records(in, take);
   else if (is_dump(front))

@@ -229,8 +229,8 @@ void add_start_command(CLI::App& app, command_context& context) {
   command->add_flag("--daemon", *daemon,
                     "Run in the background; returns when the node is ready, or reports why it is not. Logs go to "
                     "log.file, by default <data-dir>/node.log");
-  command->add_flag("--enable-monitoring",
-                    "Accepted for compatibility: monitors always run, and `overwatch monitors` lists them");
+  command->add_flag("--enable-monitoring")
+    ->description("Accepted for compatibility: monitors always run, and `overwatch monitors` lists them");
   command->footer(
     "Precedence, lowest first: defaults, configuration file, env file, environment variables, flags.\n"
     "For a list, repeat the flag, or write --backup-roots /a,/b or --backup-roots '[\"/a\", \"/b\"]'.\n"
