@@ -18,7 +18,6 @@ inline constexpr size_t max_actor_subjects = 16;            ///< in each list of
 /// Sends a probe to each actor of a server, and returns them as a tree.
 struct actors_request {
   static constexpr bool only_reads = true;
-  static constexpr uint32_t since_protocol = 12;
   std::string node; ///< empty: the node that is asked
 };
 template <class Inspector>

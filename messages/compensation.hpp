@@ -11,9 +11,6 @@ namespace overwatch {
 inline constexpr further_field<submission> compensating_task{64};
 inline constexpr size_t max_compensation_bytes = size_t{16} * 1024;
 
-/// Nodes with an older protocol would accept a `compensating_task` and ignore it.
-inline constexpr uint32_t compensation_protocol = 7;
-
 // Only the state machine sets these: the step of a compensating task, and the newest compensating task of a step.
 inline constexpr further_field<task_id> compensates{65};
 inline constexpr further_field<task_id> compensated_by{66};

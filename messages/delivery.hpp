@@ -16,9 +16,6 @@
 /// What each receiver has accepted of an alert, and which receivers fail.
 namespace overwatch {
 
-inline constexpr uint32_t delivery_protocol = 10;
-inline constexpr uint32_t delivery_retry_protocol = 11;
-
 /// The alert about a failing receiver has this resource type, and the receiver's name as its resource id.
 inline constexpr std::string_view receiver_resource_type = "receiver";
 
@@ -78,7 +75,6 @@ inline constexpr size_t max_delivery_alerts = 1'000;
 /// Reads the status of all receivers, and the deliveries of up to `max_delivery_alerts` alerts.
 struct deliveries_request {
   static constexpr bool only_reads = true;
-  static constexpr uint32_t since_protocol = delivery_protocol;
   std::vector<task_id> alerts;
 };
 template <class Inspector>
@@ -98,7 +94,6 @@ typename Inspector::result_type inspect(Inspector& f, deliveries_reply& x) {
 /// Reports the outcome of repeating the alerts that a receiver has already accepted. It counts like an attempt of a
 /// notification. The reply has the status of all receivers.
 struct report_repetition_request {
-  static constexpr uint32_t since_protocol = delivery_protocol;
   std::string receiver;
   std::string error; ///< empty: the receiver accepted them
 };
@@ -110,7 +105,6 @@ typename Inspector::result_type inspect(Inspector& f, report_repetition_request&
 /// Ends the pause that follows a receiver's failed attempts. Notifications that wait for a retry are cancelled, and the
 /// current state of their alerts is sent at once. The reply has the status of all receivers.
 struct retry_deliveries_request {
-  static constexpr uint32_t since_protocol = delivery_retry_protocol;
   std::string receiver; ///< empty: all
 };
 template <class Inspector>
@@ -125,7 +119,6 @@ inline constexpr milliseconds max_resolve_time{366 * 24 * 3'600'000LL};
 /// Resolves an alert manually. It is raised again by a worse measurement, or by any bad one after `lasting`.
 /// A `change_alert_request` does the same for `default_resolve_time`. Fails with `not_found`, `conflict` or `invalid`.
 struct resolve_alert_request {
-  static constexpr uint32_t since_protocol = delivery_protocol;
   task_id id;
   std::string by;
   std::string reason;

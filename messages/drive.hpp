@@ -23,7 +23,6 @@ enum class drive_step : uint8_t {
 /// or it waits for something that starts would wait for, too (a gate, a parent, a key that is taken); the message says
 /// which. A time that has not come is no obstacle. Who says `start` again is answered with the task as it is.
 struct drive_request {
-  static constexpr uint32_t since_protocol = 5;
   task_id id;
   drive_step step = drive_step::start;
   std::string driver;            ///< who says so, for `task_state::worker`: at most 128 bytes

@@ -85,8 +85,7 @@ private:
 class step_watcher {
 public:
   step_watcher(const durable_steps::host& host, const std::string& name, bool has_undo) {
-    if (has_undo || host.task.further.get(accepts_step_keys))
-      thread_ = std::thread{[this, &host, name, has_undo] { watch(host, name, has_undo); }};
+    thread_ = std::thread{[this, &host, name, has_undo] { watch(host, name, has_undo); }};
   }
   ~step_watcher() {
     {
@@ -113,8 +112,7 @@ private:
       report.execution =
         std::chrono::duration_cast<std::chrono::microseconds>(std::chrono::steady_clock::now() - begin);
       if (!host.wait_for(milliseconds{0})) {
-        if (host.task.further.get(accepts_step_keys))
-          host.transport.write({host.task.id, host.fence, {report}}); // the next report makes up for a lost one
+        host.transport.write({host.task.id, host.fence, {report}}); // the next report makes up for a lost one
       } else if (has_undo && !host.transport.write({host.task.id, host.fence, {hold}})) {
         host.log(log_level::warning, step_called(name) + " is still running, and the node could not be notified");
       }
@@ -130,8 +128,7 @@ private:
 } // namespace
 
 durable_steps::durable_steps(host attempt)
-  : host_{std::move(attempt)}, replaying_{host_.task.further.get(rollback_of).has_value()},
-    extended_{host_.task.further.get(has_step_extensions).has_value()} {}
+  : host_{std::move(attempt)}, replaying_{host_.task.further.get(rollback_of).has_value()} {}
 
 template <class Error>
 void durable_steps::interrupt(const Error& outcome) {
@@ -243,7 +240,7 @@ void durable_steps::observe(const step_record& step) {
 
 void durable_steps::set_final(const std::vector<step_key>& steps, bool is_final) {
   std::vector<step_write> batch;
-  for (size_t i = 0; i < steps.size() && extended_ && !replaying_; ++i) {
+  for (size_t i = 0; i < steps.size() && !replaying_; ++i) {
     auto& step = batch.emplace_back(step_write{steps[i].first, steps[i].second});
     step.operation = step_operation::update;
     step.is_final = is_final;
@@ -327,13 +324,7 @@ void durable_steps::define_undo(const std::string& undo_name, undo_action undo) 
     i = i->second == undo_name ? missing_undos_.erase(i) : std::next(i);
 }
 
-void durable_steps::require_settlement(const std::string& call) const {
-  if (!host_.task.further.get(accepts_settlement))
-    throw attempt_failed{call + " needs Overwatch 0.5.0: upgrade all nodes of the cluster"};
-}
-
 void durable_steps::defer(const std::string& name, std::function<void(const std::string&)> cleanup) {
-  require_settlement("defer");
   step_write step{step_kind::run, next_name(step_kind::run, name)};
   if (replaying_) {
     const std::lock_guard lock{mutex_};
@@ -351,7 +342,6 @@ void durable_steps::defer(const std::string& name, std::function<void(const std:
 
 // The note has the number of the call that stored the value.
 void durable_steps::publish(const std::string& name, std::string value) {
-  require_settlement("publish");
   check_step_name("value", name);
   load();
   step_write step{step_kind::value, name, std::move(value)};
@@ -384,8 +374,8 @@ std::string durable_steps::run_step(const std::string& name, const step_options&
     const auto follows = [known](const auto& x) {
       return &x.second != known && x.second.kind != step_kind::signal && x.second.started_at >= known->finished_at;
     };
-    const auto was_passed = extended_ && known->status == step_status::failed && known->note.empty() &&
-                            !known->is_final && std::any_of(stored_.begin(), stored_.end(), follows);
+    const auto was_passed = known->status == step_status::failed && known->note.empty() && !known->is_final &&
+                            std::any_of(stored_.begin(), stored_.end(), follows);
     if (was_passed)
       set_final({{step_kind::run, name}}, true);
     if (replaying_ || was_passed || known->is_final.value_or(false))
@@ -402,7 +392,7 @@ std::string durable_steps::run_step(const std::string& name, const step_options&
     auto note = error ? step_failure_note::of(error) : step_failure_note{};
     if (error && note.details.retryable && ++tries < options.retry.max_attempts)
       note.tries = tries;
-    if (error && extended_) {
+    if (error) {
       step.note = note.to_json();
       step.in_doubt = !options.undo_name.empty();
     }
@@ -424,7 +414,7 @@ std::string durable_steps::run_step(const std::string& name, const step_options&
 step_write durable_steps::try_step(const std::string& name, const step_options& options, const action& function,
                                    std::exception_ptr& error) {
   step_write step{step_kind::run, name};
-  const auto registers_undo = extended_ && !options.undo_name.empty();
+  const auto registers_undo = !options.undo_name.empty();
   const auto key_scope = scope_of(name, registers_undo);
   if (key_scope != scope_)
     step.scope = key_scope;
@@ -458,18 +448,17 @@ step_write durable_steps::try_step(const std::string& name, const step_options& 
   return step;
 }
 
-// The time of the failure names the sleep, so that a replay finds it and a later failure does not. An older cluster
-// cannot store the number of tries, so there the attempt keeps its slot.
+// The time of the failure names the sleep, so that a replay finds it and a later failure does not.
 void durable_steps::back_off(const step_record& failed, const retry_policy& policy, uint32_t tries) {
   const auto delay = step_backoff(policy, tries);
-  const auto suspends = extended_ && delay > longest_backoff_in_place;
+  const auto suspends = delay > longest_backoff_in_place;
   if (suspends) {
     constexpr size_t suffix_bytes = 40;
     const auto failed_at = failed.finished_at.value_or(timestamp{}).time_since_epoch().count();
     step_write sleep{step_kind::sleep, std::string{front_bytes(failed.name, step_limits::name_bytes - suffix_bytes)} +
                                          " backoff " + std::to_string(failed_at)};
     sleep.duration = delay;
-    sleep.keep_locks = host_.task.further.get(accepts_settlement).has_value();
+    sleep.keep_locks = true;
     await_named(std::move(sleep));
   }
   if (host_.wait_for(suspends ? milliseconds{0} : delay))

@@ -177,7 +177,6 @@ private:
   std::vector<step_record> store(std::vector<step_write> steps);
   void load();
   task_id scope_of(const std::string& name, bool registers_undo) const;
-  void require_settlement(const std::string& call) const;
   void set_child_options(step_write& step, const child_options& options) const;
   std::string next_name(step_kind kind, const std::string& name);
   const step_record* find_finished(step_kind kind, const std::string& name);
@@ -201,7 +200,6 @@ private:
 
   const host host_;
   const bool replaying_;
-  const bool extended_; // the cluster has `has_step_extensions`
   std::string original_payload_;
 
   std::mutex load_mutex_; // the members below do not change once `loaded_` is set

@@ -57,7 +57,7 @@ void durable_steps::sleep(const std::string& name, milliseconds duration) {
 
 uint32_t durable_steps::next_position(const std::string& signal) {
   const std::lock_guard lock{mutex_};
-  return extended_ ? delivered_[signal] + 1 : 0;
+  return delivered_[signal] + 1;
 }
 
 std::optional<std::string> durable_steps::wait_for_signal(const std::string& signal,
@@ -99,9 +99,6 @@ first_event durable_steps::wait_for_first(const std::string& name, const std::ve
     throw attempt_failed{"step \"" + name + "\" waits for " + std::to_string(events.size()) + " events; use 1 to " +
                            std::to_string(step_limits::waits),
                          false};
-  if (!extended_)
-    throw attempt_failed{"step \"" + name +
-                         "\" waits for the first of several events: upgrade all nodes of the cluster"};
   const auto race = next_name(step_kind::mark, name);
   std::vector<step_write> writes;
   for (size_t i = 0; i < events.size(); ++i)
@@ -148,7 +145,6 @@ first_event durable_steps::wait_for_first(const std::string& name, const std::ve
 void durable_steps::set_child_options(step_write& step, const child_options& options) const {
   if (!options.undo_with_parent)
     return;
-  require_settlement("undo_with_parent");
   step.undo = name_of(step_kind::child);
 }
 
@@ -173,7 +169,6 @@ task_id durable_steps::start_child(const std::string& name, submission task, con
 }
 
 void durable_steps::cancel_child(const task_id& id) {
-  require_settlement("cancel_child");
   step_write step{step_kind::child};
   {
     const std::lock_guard lock{mutex_};
@@ -202,9 +197,10 @@ std::vector<step_record> durable_steps::run_children(const std::string& name, st
   std::vector<step_write> batch;
   std::vector<size_t> positions; // of the batch in `children`
   size_t bytes = 0;
-  uint32_t group = 0;
-  if (const std::lock_guard lock{mutex_}; extended_)
-    group = ++groups_;
+  const auto group = [this] {
+    const std::lock_guard lock{mutex_};
+    return ++groups_;
+  }();
   for (size_t i = 0; i < tasks.size(); ++i) {
     step_write step{step_kind::child, next_name(step_kind::child, name)};
     if (const auto* known = find_finished(step.kind, step.name)) {

@@ -17,8 +17,6 @@
 /// Edge nodes: machines that run tasks and monitors for a cluster, dial out to it, and hold none of its data.
 namespace overwatch {
 
-inline constexpr uint32_t edge_protocol = 8;
-inline constexpr uint32_t fleet_token_protocol = 9;
 inline constexpr size_t max_edge_nodes = 10'000;
 inline constexpr size_t max_join_tokens = 1'000; ///< that have not expired
 inline constexpr size_t max_edge_labels = 64;
@@ -63,7 +61,6 @@ typename Inspector::result_type inspect(Inspector& f, edge_record& x) {
 /// All edge nodes, by name.
 struct edges_request {
   static constexpr bool only_reads = true;
-  static constexpr uint32_t since_protocol = edge_protocol;
   std::string node; ///< only this one, or `not_found`; empty: all
 };
 template <class Inspector>
@@ -81,7 +78,6 @@ typename Inspector::result_type inspect(Inspector& f, edges_reply& x) {
 
 /// Lets nodes join that know a secret. Fails with `conflict` while no server listens for edge nodes.
 struct create_join_token_request {
-  static constexpr uint32_t since_protocol = edge_protocol;
   std::string hash;                     ///< SHA-256 of the secret, as 64 lowercase hexadecimal digits
   edge_terms terms;                     ///< of the nodes that join with it
   std::string node;                     ///< the name that the node gets; empty: it brings its own
@@ -89,7 +85,7 @@ struct create_join_token_request {
   std::chrono::seconds lifetime{3'600}; ///< 1 s to `max_token_lifetime`, or to `max_fleet_token_lifetime`
   std::string by;
   /// A fleet token ignores `uses`, outlasts the removal of its nodes, and lets a new device take the name of an offline
-  /// node that joined with it or has its labels. Servers know it since `fleet_token_protocol`.
+  /// node that joined with it or has its labels.
   bool fleet = false;
   bool awaits_server = false; ///< the sender listens for edge nodes, so wait until the cluster has recorded that
 };
@@ -134,7 +130,6 @@ typename Inspector::result_type inspect(Inspector& f, join_token_record& x) {
 /// The join tokens that have not expired.
 struct join_tokens_request {
   static constexpr bool only_reads = true;
-  static constexpr uint32_t since_protocol = fleet_token_protocol;
   bool only_fleet = false;
 };
 template <class Inspector>
@@ -144,7 +139,6 @@ typename Inspector::result_type inspect(Inspector& f, join_tokens_request& x) {
 
 /// Nodes that have joined with the token stay. Answered with the revoked token, or `not_found`.
 struct revoke_join_token_request {
-  static constexpr uint32_t since_protocol = fleet_token_protocol;
   std::string id;
   std::string by;
 };
@@ -163,7 +157,6 @@ typename Inspector::result_type inspect(Inspector& f, join_tokens_reply& x) {
 
 /// Changes the terms that are set.
 struct change_edge_request {
-  static constexpr uint32_t since_protocol = edge_protocol;
   std::string node;
   std::optional<std::map<std::string, std::string>> labels; ///< replaces all
   std::optional<std::chrono::seconds> offline;
@@ -177,7 +170,6 @@ typename Inspector::result_type inspect(Inspector& f, change_edge_request& x) {
 
 /// Revokes the credential of a node and disconnects it. Its running attempts are lost. Answers with what it was.
 struct remove_edge_request {
-  static constexpr uint32_t since_protocol = edge_protocol;
   std::string node;
   std::string by;
 };

@@ -29,8 +29,6 @@ inline constexpr size_t failure_group_id_bytes = 20;
 /// while too many such requests run.
 struct failures_request {
   static constexpr bool only_reads = true;
-  static constexpr uint32_t since_protocol = 7;
-
   task_filter filter;          ///< its statuses are ignored
   std::string text;            ///< part of the error message, the name or the output, ignoring ASCII case; empty: any
   std::string group;           ///< only the group with this id; empty: all

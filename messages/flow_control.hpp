@@ -12,8 +12,6 @@
 /// Limits that tasks share, how an operator changes them, and conflicts over a unique key.
 namespace overwatch {
 
-inline constexpr uint32_t flow_control_protocol = 10;
-
 // -- fields of a task --------------------------------------------------------
 
 /// A task has at most this many concurrency keys, and as many rate keys.
@@ -107,7 +105,7 @@ struct limit_record {
   std::optional<timestamp> held_until{};
   uint64_t waiting = 0; ///< queued tasks, whatever they wait for
   uint64_t running = 0;
-  std::vector<stated_limit> stated{}; ///< the lowest `max_stated_limits`, ascending; a leader before 0.5.0 reports none
+  std::vector<stated_limit> stated{}; ///< the lowest `max_stated_limits`, ascending
   /// Of a lock, by priority: the task that starts next, or nil. Only a request with the `limit` 1 gets them.
   std::vector<task_id> in_front{};
 };
@@ -123,7 +121,6 @@ inline constexpr uint32_t max_listed_limits = 1'000;
 /// The keys whose name, `KIND:KEY`, starts with `prefix` and sorts after `after`, in order.
 struct limits_request {
   static constexpr bool only_reads = true;
-  static constexpr uint32_t since_protocol = flow_control_protocol;
   std::string prefix;
   std::string after{};
   uint32_t limit = 100; ///< 1 to `max_listed_limits`
@@ -148,7 +145,6 @@ typename Inspector::result_type inspect(Inspector& f, limit_page& x) {
 /// What is not set stays as it is. The reply has the key's record. Fails with `invalid` for a value that is out of
 /// range.
 struct change_limit_request {
-  static constexpr uint32_t since_protocol = flow_control_protocol;
   limit_kind kind = limit_kind::concurrency;
   std::string key;
   bool reset = false;                 ///< first removes the override, the pause and the hold

@@ -29,7 +29,6 @@ typename Inspector::result_type inspect(Inspector& f, gate_reading& x) {
 
 struct gate_readings_request {
   static constexpr bool only_reads = true;
-  static constexpr uint32_t since_protocol = 13;
 };
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, gate_readings_request& /*x*/) {

@@ -34,7 +34,6 @@ inline std::string_view name_of(ping_kind x) { return ping_kind_names[static_cas
 
 /// A program reports to its heartbeat. Fails with `not_found` if no heartbeat monitor has the resource.
 struct ping_request {
-  static constexpr uint32_t since_protocol = 10;
   std::string resource_id;
   ping_kind kind = ping_kind::success;
   std::string run; ///< the program's id for this run, up to `max_run_id_bytes`; may be empty
@@ -75,7 +74,6 @@ typename Inspector::result_type inspect(Inspector& f, unfinished_run& x) {
 /// Fails with `not_found` if no heartbeat monitor has the resource.
 struct pings_request {
   static constexpr bool only_reads = true;
-  static constexpr uint32_t since_protocol = 10;
   std::string resource_id;
 };
 template <class Inspector>

@@ -10,28 +10,24 @@
 /// undo. A retry resumes it under the same id, and a cancel ends it.
 namespace overwatch {
 
-inline constexpr uint32_t held_protocol = 10;
-
 /// What happens when the last attempt ends with a retryable failure, a timeout, or as poison.
 enum class exhaustion_policy : uint8_t { fail, hold };
 inline constexpr std::array<std::string_view, 2> exhaustion_policy_names{"fail", "hold"};
 inline std::string_view name_of(exhaustion_policy x) { return exhaustion_policy_names.at(static_cast<size_t>(x)); }
 
 /// Clients set it; without it, the policy is `fail`, but an entity that would lose its state is held after any failure.
-/// A cluster with an older node refuses `hold`.
 inline constexpr further_field<exhaustion_policy> on_exhausted{80};
 
 /// Set while the task is held. Only the state machine sets it.
 inline constexpr further_field<bool> held_task{81};
 
-/// Only in the spec that an attempt gets: the cluster accepts the step writes for which `is_step_report` is true.
+/// Only in the spec that an attempt gets: tells programs of 0.8.0 that a step can be held or skipped.
 inline constexpr further_field<bool> accepts_step_reports{82};
 
 inline bool holds_when_exhausted(const task_spec& x) { return x.further.get(on_exhausted) == exhaustion_policy::hold; }
 inline bool is_held(const task_spec& x) { return x.further.get(held_task).has_value(); }
 
-/// Restricts a filter to held tasks. Like any extension field, the condition travels in `context`. An older node finds
-/// no task with it, and has no held ones.
+/// Restricts a filter to held tasks. Like any extension field, the condition travels in `context`.
 void select_held(task_filter& x);
 bool selects_held(const task_filter& x);
 

@@ -29,7 +29,6 @@ typename Inspector::result_type inspect(Inspector& f, imported_task& x) {
 /// Each task is accepted or refused by itself; answered when all that were accepted are durable. Nothing is told of
 /// what had ended: no event, and no rule that waits for one.
 struct import_request {
-  static constexpr uint32_t since_protocol = 5;
   std::vector<imported_task> tasks; ///< 1 to `max_imported_tasks`, all with ids
 };
 template <class Inspector>

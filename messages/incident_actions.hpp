@@ -9,8 +9,6 @@
 /// Two actions for an incident: running a delayed task now, and pausing a tenant.
 namespace overwatch {
 
-inline constexpr uint32_t incident_protocol = 11;
-
 /// True if the task waits for its start time or for the end of a backoff. A durable sleep is neither.
 inline bool is_delayed(const task_state& x) {
   return (x.status == task_status::pending || x.status == task_status::retrying) && x.due &&
@@ -20,7 +18,6 @@ inline bool is_delayed(const task_state& x) {
 /// Ends the wait of a task for its `scheduled_at`, or for the backoff before its next attempt. Dependencies, gates,
 /// limits and pauses still apply. The reply is the task. Fails with `conflict` unless the task `is_delayed`.
 struct run_now_request {
-  static constexpr uint32_t since_protocol = incident_protocol;
   task_id id;
 };
 
@@ -35,7 +32,6 @@ inline constexpr size_t max_paused_tenants = 1'000;
 /// accepted. The key need not be in use. It is idempotent, and has taken effect in all partitions when the reply
 /// arrives. Fails with `too_large` if `max_paused_tenants` others are paused.
 struct pause_tenant_request {
-  static constexpr uint32_t since_protocol = incident_protocol;
   std::string fairness_key; ///< 1 to 256 bytes
   bool paused = true;       ///< false: resumes it
 };
@@ -47,7 +43,6 @@ typename Inspector::result_type inspect(Inspector& f, pause_tenant_request& x) {
 
 struct paused_tenants_request {
   static constexpr bool only_reads = true;
-  static constexpr uint32_t since_protocol = incident_protocol;
   std::string prefix{}; ///< of the keys to list
 };
 

@@ -7,9 +7,6 @@
 
 namespace overwatch {
 
-/// A cluster with a node before this protocol refuses a task with `keep_order`.
-inline constexpr uint32_t lock_order_protocol = 13;
-
 /// Tasks of one priority that share a lock start in arrival order. But a task that needs several locks steps aside
 /// while another task has held one of them for this long, because that holder may be waiting for a task behind it.
 inline constexpr std::chrono::seconds long_lock_hold{30};

@@ -12,7 +12,6 @@ namespace overwatch {
 /// Finds the reachable servers whose configuration has a named command.
 struct command_servers_request {
   static constexpr bool only_reads = true;
-  static constexpr uint32_t since_protocol = 12;
   std::string command;
 };
 template <class Inspector>

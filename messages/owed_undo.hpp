@@ -12,8 +12,6 @@
 /// Only the state machine sets these fields.
 namespace overwatch {
 
-inline constexpr uint32_t owed_undo_protocol = 13;
-
 /// A restore or a compensation that has failed or is overdue.
 struct owed_undo {
   enum class phase : uint8_t {
@@ -114,7 +112,6 @@ inline unsettled_work all_unsettled_of(const task_spec& x) {
 /// is cancelled, and its files are free for other tasks. The reply is the task. Fails with `conflict` if it owes
 /// neither.
 struct give_up_undo_request {
-  static constexpr uint32_t since_protocol = owed_undo_protocol;
   task_id id;
   std::string by{};     ///< at most 256 bytes
   std::string reason{}; ///< at most 4,096 bytes

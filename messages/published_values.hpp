@@ -17,7 +17,6 @@ namespace overwatch {
 /// no such task or, with the field `/name`, the value was dropped to make room for newer ones.
 struct values_request {
   static constexpr bool only_reads = true;
-  static constexpr uint32_t since_protocol = 11;
   task_id id;
   std::string name{};   ///< selects one value; empty: all
   uint32_t after = 0;   ///< selects only versions above this one

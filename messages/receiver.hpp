@@ -20,8 +20,6 @@
 /// `a,b`. A header is `header.NAME`. No reply contains a secret: it reads as `***`, and sending that back keeps it.
 namespace overwatch {
 
-inline constexpr uint32_t receiver_protocol = 11;
-
 inline constexpr size_t max_managed_receivers = 50;
 inline constexpr size_t max_receiver_name_bytes = 64;
 inline constexpr size_t max_receiver_options = 64;
@@ -59,7 +57,6 @@ typename Inspector::result_type inspect(Inspector& f, receiver_record& x) {
 /// Reads the receivers by which the leader routes, and the paused ones.
 struct receivers_request {
   static constexpr bool only_reads = true;
-  static constexpr uint32_t since_protocol = receiver_protocol;
   std::string name{}; ///< empty: all
 };
 template <class Inspector>
@@ -78,7 +75,6 @@ typename Inspector::result_type inspect(Inspector& f, receivers_reply& x) {
 /// Creates or changes a managed receiver. Fails with `invalid` and the field, with `not_found` if a partial change
 /// finds no receiver, and with `conflict` if the configuration owns the name or `expected` is not met.
 struct put_receiver_request {
-  static constexpr uint32_t since_protocol = receiver_protocol;
   std::string name;
   std::string kind{};                           ///< may be empty in a partial change
   std::map<std::string, std::string> options{}; ///< an empty value stands for the default
@@ -105,7 +101,6 @@ typename Inspector::result_type inspect(Inspector& f, put_receiver_reply& x) {
 
 /// Removes a managed receiver and cancels its notifications. Fails with `not_found` or `conflict`.
 struct remove_receiver_request {
-  static constexpr uint32_t since_protocol = receiver_protocol;
   std::string name;
   std::optional<task_id> expected{}; ///< applies only to this revision
 };
@@ -117,7 +112,6 @@ typename Inspector::result_type inspect(Inspector& f, remove_receiver_request& x
 /// Sends a test notification from every server, also to a paused receiver. If no server could send it, the request
 /// fails with the reason: `invalid`, `not_found`, or `overloaded` after too many tests.
 struct test_receiver_request {
-  static constexpr uint32_t since_protocol = receiver_protocol;
   std::string name;
   task_id revision{};                           ///< each server waits briefly until it has applied it; nil: any
   std::string kind{};                           ///< of a draft, which is tested instead of the receiver; empty: none
@@ -130,7 +124,7 @@ typename Inspector::result_type inspect(Inspector& f, test_receiver_request& x) 
 
 struct receiver_test {
   std::string node;
-  bool tested = false;  ///< false: the server is unreachable or runs an earlier release
+  bool tested = false;  ///< false: the server is unreachable
   bool taken = false;   ///< the receiver accepted the notification
   std::string answer{}; ///< the receiver's response, or the reason of the failure
 };
@@ -150,7 +144,6 @@ typename Inspector::result_type inspect(Inspector& f, test_receiver_reply& x) {
 /// Reads what the configuration of each reachable server sets for receivers, so that differences can be found.
 struct receiver_files_request {
   static constexpr bool only_reads = true;
-  static constexpr uint32_t since_protocol = receiver_protocol;
 };
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, receiver_files_request&) {

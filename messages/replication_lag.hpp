@@ -11,13 +11,10 @@
 /// Which members lag behind their leader.
 namespace overwatch {
 
-inline constexpr uint32_t lag_protocol = 12;
-
 /// Asks the leaders of all partitions. A partition is missing from the reply if its leader is unknown, does not respond
-/// within 3 s, or runs a release before 0.6.0.
+/// within 3 s.
 struct lag_request {
   static constexpr bool only_reads = true;
-  static constexpr uint32_t since_protocol = lag_protocol;
 };
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, lag_request&) {

@@ -70,11 +70,8 @@ inline constexpr std::string_view retry_limits_field = "/limits";
 ///
 /// A held task is resumed instead, and the receipt has its own id.
 ///
-/// Fails with `conflict` for any other unfinished task; for a workflow's task, see `retry_workflow_request`. While some
-/// node runs an older release, the options are ignored and the retry is an unlinked copy outside any workflow.
+/// Fails with `conflict` for any other unfinished task; for a workflow's task, see `retry_workflow_request`.
 struct retry_task_request {
-  static constexpr uint32_t since_protocol = 7;
-
   task_id id;
   retry_options options{};
   task_id known_retry{}; ///< for `retry_mode::bulk`: the task's `retried_by` when the caller read it; nil: none
@@ -87,8 +84,6 @@ typename Inspector::result_type inspect(Inspector& f, retry_task_request& x) {
 
 /// A retry that starts later.
 struct delayed_retry_request {
-  static constexpr uint32_t since_protocol = held_protocol;
-
   task_id id;
   retry_options options{};
   task_id known_retry{};
@@ -102,10 +97,8 @@ typename Inspector::result_type inspect(Inspector& f, delayed_retry_request& x) 
 
 /// Reruns the failed, cancelled and rolled-back tasks of a workflow, and all tasks after them. The workflow keeps its
 /// id. Fails with `conflict` if there are none, if a rollback is under way or has failed, or if a task that is needed
-/// has been deleted; with `unavailable` while some node runs an older release.
+/// has been deleted.
 struct retry_workflow_request {
-  static constexpr uint32_t since_protocol = 7;
-
   task_id id;
   retry_options options{};
 };

@@ -15,8 +15,6 @@
 /// Rollouts: one task on each of many nodes, within limits on parallelism and failures.
 namespace overwatch {
 
-inline constexpr uint32_t rollout_protocol = 9;
-
 enum class rollout_status : uint8_t { running, completed, failed, cancelled };
 inline constexpr std::array<std::string_view, 4> rollout_status_names{"running", "completed", "failed", "cancelled"};
 inline std::string_view name_of(rollout_status x) { return rollout_status_names[static_cast<size_t>(x)]; }
@@ -89,7 +87,6 @@ typename Inspector::result_type inspect(Inspector& f, rollout_record& x) {
 
 /// Selects the nodes and stores the rollout. Fails with `invalid` if no node matches, or if a named one does not.
 struct create_rollout_request {
-  static constexpr uint32_t since_protocol = rollout_protocol;
   task_id id; ///< nil: one is made. If the rollout exists, it is returned unchanged, so the request can be repeated.
   rollout_definition definition;
   std::string by;
@@ -102,7 +99,6 @@ typename Inspector::result_type inspect(Inspector& f, create_rollout_request& x)
 /// One rollout with its nodes, or `not_found`.
 struct rollout_request {
   static constexpr bool only_reads = true;
-  static constexpr uint32_t since_protocol = rollout_protocol;
   task_id id;
 };
 template <class Inspector>
@@ -113,7 +109,6 @@ typename Inspector::result_type inspect(Inspector& f, rollout_request& x) {
 /// All retained rollouts, newest first.
 struct rollouts_request {
   static constexpr bool only_reads = true;
-  static constexpr uint32_t since_protocol = rollout_protocol;
   bool only_running = false;
 };
 template <class Inspector>
@@ -135,7 +130,6 @@ enum class rollout_action : uint8_t { cancel, resume };
 
 /// Fails with `conflict` if the rollout's status does not allow the action.
 struct control_rollout_request {
-  static constexpr uint32_t since_protocol = rollout_protocol;
   task_id id;
   rollout_action action = rollout_action::cancel;
   std::string by;

@@ -21,7 +21,6 @@ typename Inspector::result_type inspect(Inspector& f, rule_backlog& x) {
 
 struct rule_backlogs_request {
   static constexpr bool only_reads = true;
-  static constexpr uint32_t since_protocol = 12;
 };
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, rule_backlogs_request& /*x*/) {

@@ -147,7 +147,6 @@ typename Inspector::result_type inspect(Inspector& f, control_schedule_request& 
 
 /// `run_now` for one node of a schedule that runs on each node. Submits nothing if that node is not among its targets.
 struct run_schedule_on_node_request {
-  static constexpr uint32_t since_protocol = 13;
   std::string name;
   std::string node;
 };
@@ -175,7 +174,6 @@ typename Inspector::result_type inspect(Inspector& f, next_slots_reply& x) {
   return f(x.slots);
 }
 
-inline constexpr uint32_t node_history_protocol = 9;
 inline constexpr size_t max_node_history = 10;
 
 /// What became of a schedule's newest slots on one node.
@@ -191,7 +189,6 @@ typename Inspector::result_type inspect(Inspector& f, node_history& x) {
 /// The history per node of a schedule that runs on each node or on an edge node. Fails with `not_found`.
 struct schedule_nodes_request {
   static constexpr bool only_reads = true;
-  static constexpr uint32_t since_protocol = node_history_protocol;
   std::string name;
   std::string node; ///< only this one; empty: all
 };

@@ -10,8 +10,6 @@
 /// When a task ends, every undo, cleanup and signal that it still owes is settled, or is listed on the task.
 namespace overwatch {
 
-inline constexpr uint32_t settlement_protocol = 11;
-
 enum class owed_kind : uint8_t {
   undo,   ///< of a step
   defer,  ///< a cleanup
@@ -52,7 +50,7 @@ inline constexpr further_field<unsettled_work> unsettled{130};
 inline unsettled_work unsettled_of(const task_spec& x) { return x.further.get(unsettled).value_or(unsettled_work{}); }
 inline bool is_settling(const task_spec& x) { return unsettled_of(x).settling; }
 
-/// Only in the spec that an attempt gets: the cluster accepts the step writes for which `needs_settlement` is true.
+/// Only in the spec that an attempt gets: tells programs of 0.8.0 that the cluster settles cleanups.
 inline constexpr further_field<bool> accepts_settlement{131};
 
 /// Set by the state machine on a task with a signal or a cleanup, so that other tasks complete without a read of steps.
@@ -85,8 +83,5 @@ inline constexpr further_field<bool> keep_locks{135};
 inline constexpr further_field<bool> has_kept_locks{136};
 
 inline bool keeps_locks(const task_spec& x) { return x.further.get(keep_locks).value_or(false); }
-
-/// Whether the task has an option that a cluster with a node before `settlement_protocol` refuses.
-inline bool uses_settlement(const task_spec& x) { return keeps_locks(x) || x.further.get(submit_signal); }
 
 } // namespace overwatch

@@ -79,15 +79,6 @@ bool is_extended(const step_write& x) {
          x.in_doubt || x.position != 0 || x.group != 0 || x.deferred || x.keep_locks || has_key_details(x);
 }
 
-bool is_step_report(const step_write& x) { return x.kind == step_kind::hold || x.operation > step_operation::abandon; }
-
-bool needs_settlement(const step_write& x) {
-  return x.kind == step_kind::value || x.operation == step_operation::cancel || x.deferred || x.keep_locks ||
-         (x.kind == step_kind::rollback && x.operation == step_operation::begin);
-}
-
-bool needs_step_keys(const step_write& x) { return has_key_details(x) || x.operation == step_operation::running; }
-
 std::pair<step_kind, std::string> packed_kind_and_signal(const step_write& x) {
   if (!is_extended(x))
     return {x.kind, x.signal};

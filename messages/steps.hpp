@@ -107,7 +107,7 @@ inline constexpr further_field<std::vector<std::string>> skipped_undos{56};
 /// The names of the first stored steps that a handler ended without reaching.
 inline constexpr further_field<std::vector<std::string>> unreached_steps{57};
 
-/// Only in the spec that an attempt gets: the cluster accepts the step writes for which `needs_step_keys` is true.
+/// Only in the spec that an attempt gets: tells programs of 0.8.0 that the cluster keeps the keys of steps.
 inline constexpr further_field<bool> accepts_step_keys{150};
 
 struct running_step {
@@ -230,17 +230,8 @@ struct step_write {
   bool refused = false;    ///< extension, with `error`: this try certainly had no effect
 };
 
-/// Whether the write has an extension or a kind that needs `has_step_extensions`.
+/// Whether the write has an extension or a kind that its released layout lacks.
 bool is_extended(const step_write& x);
-
-/// Whether the write is a `hold`, `skip` or `unreached`, which need `accepts_step_reports`.
-bool is_step_report(const step_write& x);
-
-/// Whether the write needs `accepts_settlement`; see `messages/settlement.hpp`.
-bool needs_settlement(const step_write& x);
-
-/// Whether the write needs `accepts_step_keys`.
-bool needs_step_keys(const step_write& x);
 
 /// Returns `kind` and `signal` as they are sent and stored. `unpack_extensions` reverses that.
 std::pair<step_kind, std::string> packed_kind_and_signal(const step_write& x);
@@ -266,7 +257,6 @@ typename Inspector::result_type inspect(Inspector& f, step_write& x) {
 ///
 /// `conflict`: the attempt has ended. `invalid` and `too_large` name the step; steps before it may be stored.
 struct write_steps_request {
-  static constexpr uint32_t since_protocol = 7;
   task_id id;
   fencing_token fence;
   std::vector<step_write> steps{}; ///< 1 to 1,000
@@ -280,7 +270,6 @@ typename Inspector::result_type inspect(Inspector& f, write_steps_request& x) {
 
 /// The next page of a task's steps, by number.
 struct steps_request {
-  static constexpr uint32_t since_protocol = 7;
   static constexpr bool only_reads = true;
   task_id id;
   uint32_t after = 0;
@@ -318,7 +307,6 @@ typename Inspector::result_type inspect(Inspector& f, step_page& x) {
 /// the `message_id` of an earlier one, or without an id but with the data of an earlier one, is not stored again.
 /// A task that failed or was cancelled passes the signal to its newest retry. `conflict`: the task ended without it.
 struct signal_request {
-  static constexpr uint32_t since_protocol = 7;
   task_id id;
   std::string name{};       ///< 1 to 256 bytes
   std::string data{};       ///< JSON as text, at most 1 MiB; may be empty

@@ -17,7 +17,6 @@ inline constexpr std::string_view continued_line = R"({"continued":true})";
 /// of range.
 struct output_request {
   static constexpr bool only_reads = true;
-  static constexpr uint32_t since_protocol = 6;
   static constexpr uint32_t max_limit = 10'000;
 
   task_id id;

@@ -8,11 +8,7 @@
 /// needed; a plain CAF program sends them itself.
 namespace overwatch {
 
-inline constexpr uint32_t search_protocol = 11;
-
-struct search_tasks_request : list_request {
-  static constexpr uint32_t since_protocol = search_protocol;
-};
+struct search_tasks_request : list_request {};
 
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, search_tasks_request& x) {
@@ -20,9 +16,7 @@ typename Inspector::result_type inspect(Inspector& f, search_tasks_request& x) {
                      x.filter.search, x.payload_starts);
 }
 
-struct search_failures_request : failures_request {
-  static constexpr uint32_t since_protocol = search_protocol;
-};
+struct search_failures_request : failures_request {};
 
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, search_failures_request& x) {

@@ -16,7 +16,6 @@ inline constexpr size_t max_task_statuses = 1'000; ///< ids in one request
 /// than `max_task_statuses` ids.
 struct task_statuses_request {
   static constexpr bool only_reads = true;
-  static constexpr uint32_t since_protocol = 10;
   std::vector<task_id> ids;
 };
 template <class Inspector>

@@ -18,7 +18,6 @@ inline constexpr uint32_t recent_outcomes = 20;
 /// Returns the types with a recent failure, a held task, a skipped undo or an unsettled task. It reads no tasks.
 struct type_health_request {
   static constexpr bool only_reads = true;
-  static constexpr uint32_t since_protocol = held_protocol;
   consistency level = consistency::current;
   /// Asks for `type_health_reply::owed` too: of this workflow, or of all tasks if the id is nil. Since 0.8.0.
   std::optional<task_id> owed_by{};

@@ -100,7 +100,6 @@ typename Inspector::result_type inspect(Inspector& f, worker_capacity& x) {
 
 /// A registration with the worker's own lease, labels or resources.
 struct attach_request {
-  static constexpr uint32_t since_protocol = 6;
   register_for_subsystems_request registration;
   milliseconds lease{0}; ///< 1 s to 1 h; 0: the node's `workers.lease`
   worker_capacity capacity{};
@@ -314,7 +313,6 @@ typename Inspector::result_type inspect(Inspector& f, worker_outcome& x) {
 /// After an error no outcome or claim was processed. `not_found` and `conflict` occur only with claims: register again.
 /// `unavailable`: this node cannot renew the leases; try another one.
 struct sync_request {
-  static constexpr uint32_t since_protocol = 6;
   std::string worker;
   std::vector<worker_outcome> outcomes{};   ///< at most 10,000
   std::vector<attempt_beat> running{};      ///< at most 10,000; only these are renewed

@@ -28,7 +28,7 @@ namespace {
 constexpr size_t max_join_file_bytes = 64 << 10;
 // It is a queue, and mostly empty. Its format is the only one that releases up to 0.5.0 open, and they read all of it
 // correctly. Raise that only if they would not: a remote machine that falls back to its previous image has no backup.
-constexpr rocks_store_options edge_store{1, 2, true, first_format};
+constexpr rocks_store_options edge_store{1, 2, true, edge_store_format};
 
 std::string edge_directory(const settings& config) { return config.node.data_dir + "/node.edge"; }
 

@@ -5,7 +5,6 @@
 #include "config/settings/cluster_nodes.hpp"
 #include "config/log/log.hpp"
 #include "config/text/text_file.hpp"
-#include "messages/old_leader.hpp"
 
 #include <caf/actor_system.hpp>
 #include <caf/event_based_actor.hpp>
@@ -48,20 +47,10 @@ void log_failed_boot_run(const std::string& name, const caf::error& error) {
 caf::behavior reboot_runner(caf::event_based_actor* self, const gateway_actor& front, const std::string& node,
                             const std::string& path, const std::string& boot_id) {
   name_own_thread(self, "boot-schedules");
-  const auto run = [=](const std::string& name) {
-    self->request(front, reboot_request_timeout, control_schedule_request{name, schedule_action::run_now})
-      .then([](const schedule_record&) {}, [name](const caf::error& error) { log_failed_boot_run(name, error); });
-  };
-  // A leader of an earlier release can only run it on each node.
-  const auto run_here = [=](const std::string& name) {
-    self->request(front, reboot_request_timeout, run_schedule_on_node_request{name, node})
+  const auto run = [=](const auto& request) {
+    self->request(front, reboot_request_timeout, request)
       .then([](const schedule_record&) {},
-            [=](const caf::error& error) {
-              if (is_from_old_leader(describe(error)))
-                run(name);
-              else
-                log_failed_boot_run(name, error);
-            });
+            [name = request.name](const caf::error& error) { log_failed_boot_run(name, error); });
   };
   self->monitor(front);
   self->set_down_handler([self](const caf::down_msg&) { self->quit(); });
@@ -76,9 +65,9 @@ caf::behavior reboot_runner(caf::event_based_actor* self, const gateway_actor& f
               if (!runs_after_boot(schedule.definition, node, now()))
                 continue;
               if (runs_on_each_node(schedule.definition))
-                run_here(schedule.name);
+                run(run_schedule_on_node_request{schedule.name, node});
               else
-                run(schedule.name);
+                run(control_schedule_request{schedule.name, schedule_action::run_now});
             }
             self->unbecome(); // ends once the responses have arrived
           },

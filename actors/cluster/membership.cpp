@@ -62,8 +62,8 @@ void membership_state::dial(const std::string& node, uint64_t number) {
   if (!x || x->known_by == source::none || removed_.count(node) > 0)
     return;
   self_->request(connector_, options_.dial_timeout, dial_request{x->address})
-    .then([=](const dial_reply& reply) { greet(node, number, reply.membership); },
-          [=](const caf::error& error) { dial_failed(node, number, describe(error)); });
+    .then([=, this](const dial_reply& reply) { greet(node, number, reply.membership); },
+          [=, this](const caf::error& error) { dial_failed(node, number, describe(error)); });
 }
 
 void membership_state::greet(const std::string& node, uint64_t number, const caf::strong_actor_ptr& there) {
@@ -74,10 +74,8 @@ void membership_state::greet(const std::string& node, uint64_t number, const caf
   x->greeting = true;
   x->told = revision_;
   self_->request(caf::actor_cast<membership_actor>(there), options_.hello_timeout, own_hello(*x, session))
-    .then([=](hello& theirs) { answered(node, number, session, theirs); },
-          [=](const caf::error& error) {
-            dial_failed(node, number, upgrade_refusal(describe(error), node, view_of(node)));
-          });
+    .then([=, this](hello& theirs) { answered(node, number, session, theirs); },
+          [=, this](const caf::error& error) { dial_failed(node, number, describe(error)); });
 }
 
 void membership_state::answered(const std::string& node, uint64_t number, uint64_t session, hello& theirs) {
@@ -204,11 +202,11 @@ void membership_state::tell_news(const std::string& node) {
     ->request(caf::actor_cast<membership_actor>(x.theirs.membership), options_.hello_timeout, caf::update_atom::value,
               own_hello(x, session))
     .then(
-      [=](hello& theirs) {
+      [=, this](hello& theirs) {
         if (auto& peer = peers_.at(node); peer.session == session)
           take_news(peer, std::move(theirs));
       },
-      [=](const caf::error& error) {
+      [=, this](const caf::error& error) {
         auto& peer = peers_.at(node);
         auto why = describe(error);
         if (peer.session != session)

@@ -109,9 +109,9 @@ private:
   std::set<std::string> told_to_go_;                                    ///< names
   std::map<partition_id, std::vector<std::string>> members_;            ///< of the groups here, by name
   std::map<partition_id, std::map<std::string, std::string>> problems_; ///< see `node_roster`
-  std::set<std::string> removed_;  ///< names that are refused: who was told to go and is in no group any more
-  uint32_t format_ = first_format; ///< of the cluster
-  std::set<std::string> refusals_; ///< that were logged; at most `max_refusals`
+  std::set<std::string> removed_;          ///< names that are refused: who was told to go and is in no group any more
+  uint32_t format_ = oldest_served_format; ///< of the cluster
+  std::set<std::string> refusals_;         ///< that were logged; at most `max_refusals`
 };
 
 membership_actor::behavior_type membership(membership_state::pointer self, membership_options options,

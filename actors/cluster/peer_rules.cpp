@@ -24,7 +24,8 @@ std::string versions_differ(const hello& theirs, const hello_view& view) {
          std::to_string(theirs.oldest) + " to " + std::to_string(theirs.protocol) + " of the cluster protocol, " +
          in_quotes(view.node) + " versions " + std::to_string(oldest_protocol) + " to " +
          std::to_string(protocol_version) + ": " + in_quotes(too_old) +
-         " is too old; upgrade it. Only adjacent releases are compatible, so upgrade one release at a time";
+         " is too old for a rolling upgrade. Stop all servers of the cluster and start them with the newer release, or "
+         "upgrade them one release at a time";
 }
 
 std::string too_old_for_the_log(const hello& theirs, const hello_view& view) {
@@ -104,21 +105,6 @@ failure why_refused(const hello& theirs, const hello_view& view) {
                                                : in_quotes(theirs.node) + " is not in cluster.nodes of " +
                                                    in_quotes(view.node) + " and has not been added: " + add;
   return {reason.empty() ? ec::none : ec::conflict, {}, std::move(reason)};
-}
-
-failure upgrade_refusal(failure refusal, const std::string& peer, const hello_view& view) {
-  if (refusal.code != ec::conflict || !refusal.field.empty())
-    return refusal;
-  const auto own = in_quotes(view.node);
-  const auto starts_with = [&](const std::string& released) { return refusal.message.rfind(released, 0) == 0; };
-  if (starts_with(own + " belongs to a different cluster than " + in_quotes(peer)))
-    return {ec::conflict, refused_cluster, different_clusters({peer, {}}, {view.node, view.contents})};
-  if (starts_with(in_quotes(std::min(view.node, peer)) + " and " + in_quotes(std::max(view.node, peer)) +
-                  " belong to different clusters"))
-    refusal.field = refused_cluster;
-  else if (starts_with(own + " was removed from the cluster"))
-    refusal.field = refused_name;
-  return refusal;
 }
 
 milliseconds dial_patience(const std::string& own, const std::string& peer) {

@@ -11,10 +11,10 @@ struct hello_view {
   std::string node; ///< the own name (likewise below)
   std::string instance;
   node_identity identity;
-  std::string contents;           ///< see `hello::contents`
-  bool known = false;             ///< its name is in cluster.nodes, or was added by a command
-  bool removed = false;           ///< its name was removed from the cluster
-  uint32_t format = first_format; ///< that is in force in the cluster
+  std::string contents;                   ///< see `hello::contents`
+  bool known = false;                     ///< its name is in cluster.nodes, or was added by a command
+  bool removed = false;                   ///< its name was removed from the cluster
+  uint32_t format = oldest_served_format; ///< that is in force in the cluster
   struct peer {
     std::string node;
     std::string instance;
@@ -30,11 +30,6 @@ inline constexpr const char* refused_name = "/node";       ///< the node was rem
 
 /// Why that node is refused, in a sentence for both sides; no failure: it is welcome.
 failure why_refused(const hello& theirs, const hello_view& view);
-
-/// The refusal of a peer, as this release would give it. Up to 0.6.0, a peer sent only a sentence, so the field is
-/// derived from it. Up to 0.5.0, a peer of another cluster advised emptying whichever node had dialled it, so that
-/// advice is replaced.
-failure upgrade_refusal(failure refusal, const std::string& peer, const hello_view& view);
 
 /// How long a node leaves the dialling to its peer: two that dial each other at once would get in each other's way.
 /// The name that sorts first dials; the other one only when it heard nothing for so long.

@@ -18,7 +18,7 @@ struct server_registrar_options {
 
 /// Starts the actor that stores this server's record. It first waits until the server is a voter in every partition,
 /// and has applied what each leader had committed. A record of the running process therefore proves that the server
-/// has caught up. The actor retries each second, and is idle once the record is committed. Needs `fleet_format`.
+/// has caught up. The actor retries each second, and is idle once the record is committed.
 caf::actor spawn_server_registrar(caf::actor_system& system, server_registrar_options options);
 
 } // namespace overwatch

@@ -101,7 +101,6 @@ void edge_agent_state::run_schedules(const std::function<void(timestamp, edge_ef
   apply(std::move(out));
 }
 
-// A server of 0.2.0 sends no epoch, and takes any later inventory to mean that the node is stopping.
 void edge_agent_state::set_capacity(const node_capacity& x) {
   auto& own = options_.inventory;
   if (drain_.promise || (own.slots == x.max_concurrent_tasks && own.cpus == x.cpus && own.memory_mb == x.memory_mb))
@@ -109,10 +108,7 @@ void edge_agent_state::set_capacity(const node_capacity& x) {
   own.slots = x.max_concurrent_tasks;
   own.cpus = x.cpus;
   own.memory_mb = x.memory_mb;
-  if (link_.admitted && standing_.epoch == 0)
-    disconnect("the capacity of this node has changed");
-  else
-    send_inventory();
+  send_inventory();
 }
 
 } // namespace overwatch

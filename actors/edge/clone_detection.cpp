@@ -9,14 +9,10 @@ namespace {
 constexpr uint32_t rivalries_of_a_clone = 6;
 constexpr uint32_t rivalries_of_a_return = 2; // a delayed handshake of a process that has ended causes two returns
 constexpr std::chrono::hours rivalries_kept_for{1};
-constexpr std::chrono::seconds quick_displacement{10}; // a node needs longer to notice a dead connection
 constexpr std::chrono::minutes clone_recorded_each{1};
 
-// A node of 0.2.0 does not name its process, so only a series of quick displacements shows a rival.
 uint32_t rivalries_after(const edge_node_document& node, const edge_hello& hello, timestamp now) {
   const auto age = now - node.record.since;
-  if (hello.incarnation == 0)
-    return node.record.online && age < quick_displacement ? node.rivalries + 1 : 0;
   if (!hello.returns) // else the delayed handshakes of several restarts would add up
     return 0;
   const auto is_return = node.incarnation != 0 && hello.incarnation != node.incarnation;
@@ -34,7 +30,7 @@ bool note_refused_rival(edge_record& x, timestamp now) {
 
 rival_verdict check_rivals(edge_node_document& node, const edge_hello& hello, timestamp now) {
   auto& record = node.record;
-  const auto is_other = hello.incarnation == 0 || hello.incarnation != node.incarnation;
+  const auto is_other = hello.incarnation != node.incarnation;
   if (is_other && record.online && is_cloned(record, now))
     return note_refused_rival(record, now) ? rival_verdict::record : rival_verdict::refuse;
   node.rivalries = rivalries_after(node, hello, now);
@@ -43,7 +39,7 @@ rival_verdict check_rivals(edge_node_document& node, const edge_hello& hello, ti
     record.cloned_at = now;
   }
   // A node stores a welcome before the attempts that follow it, unless its disk is full.
-  if (hello.incarnation == 0 ? is_cloned(record, now) : hello.epoch != node.epoch || (is_other && record.disk_full))
+  if (hello.epoch != node.epoch || (is_other && record.disk_full))
     node.remembers_since = now;
   node.incarnation = hello.incarnation;
   return rival_verdict::admit;

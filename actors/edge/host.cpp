@@ -146,7 +146,6 @@ void edge_host_state::take_schedule(const std::string& schedule, const std::stri
     tick_soon();
 }
 
-// A node of 0.2.0 knows no stop controls, but it knows paused schedules.
 edge_briefing edge_host_state::briefing_of(const edge_node_document& node) const {
   const auto& x = node.record;
   auto charter = std::make_shared<edge_charter>();
@@ -156,10 +155,8 @@ edge_briefing edge_host_state::briefing_of(const edge_node_document& node) const
   for (const auto& [server, address] : registry_.servers)
     charter->addresses.push_back(address);
   for (const auto& [schedule, record] : schedules_)
-    if (fires_on_edge(record.definition, x.node, x.terms.labels)) {
-      auto& definition = charter->schedules.emplace_back(record).definition;
-      definition.paused |= node.incarnation == 0 && charter->holds_back(*definition.task.spec);
-    }
+    if (fires_on_edge(record.definition, x.node, x.terms.labels))
+      charter->schedules.push_back(record);
   return {x.terms, std::move(charter)};
 }
 

@@ -167,7 +167,7 @@ void edge_session_state::take_slots(std::vector<edge_slots> x) {
     pass_slots();
 }
 
-// A leader of an older release refuses them, so they are repeated slowly.
+// After a failure, they are repeated slowly.
 void edge_session_state::pass_slots() {
   passes_slots_ = !slots_.empty();
   if (!passes_slots_)

@@ -17,10 +17,9 @@ public:
   using any_offer = std::variant<pool_offer, subsystem_offer, worker_offer, bounded_offer>;
 
   /// Another scheduler leads, and has to renew all leases at once.
-  void take_new_leader(const leader_in_sight& x, time_point now) {
-    knows_concurrency_ = x.knows_concurrency;
+  void take_new_leader(time_point now) {
     renew_at_ = now;
-    departure_ = x.knows_departures ? departure::not_asked : departure::unconfirmed;
+    departure_ = departure::not_asked;
   }
 
   /// False for a message that is a duplicate, or was overtaken by a later one.
@@ -31,7 +30,7 @@ public:
                   time_point repeat_at) {
     repeat_at_ = repeat_at;
     x.heard = heard_;
-    if (capacity.concurrency > 0 && knows_concurrency_) // under an older leader, the sessions alone enforce it
+    if (capacity.concurrency > 0)
       return bounded_offer{{{std::move(x), subsystems}, capacity}, capacity.concurrency};
     if (!capacity.empty())
       return worker_offer{{std::move(x), subsystems}, capacity};
@@ -42,7 +41,7 @@ public:
   void stop_offering() { repeat_at_.reset(); }
   std::optional<time_point> repeat_at() const { return repeat_at_; }
 
-  /// True once for each leader that can answer a `departure_request`. The pool must then send one.
+  /// True once for each leader. The pool must then send a `departure_request`.
   bool ask_for_departure() {
     const auto asks = departure_ == departure::not_asked;
     departure_ = asks ? departure::unconfirmed : departure_;
@@ -64,7 +63,6 @@ private:
   enum class departure : uint8_t { not_asked, unconfirmed, confirmed };
 
   departure departure_ = departure::not_asked;
-  bool knows_concurrency_ = true;
   message_mark heard_;
   milliseconds lease_{4'000};
   std::optional<time_point> repeat_at_;

@@ -115,7 +115,6 @@ private:
   void send_output(partition_id partition);
   void output_stored(partition_id partition);
   void send_with_output(const leader& to, output_batch x);
-  void store_locally(const std::vector<output_command>& chunks);
   void send_outcomes();
   void take(assignment&& what);
   uint64_t idle_worker();

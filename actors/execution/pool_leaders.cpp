@@ -20,7 +20,7 @@ void pool_state::join(const leader_in_sight& what) {
       self_->monitor(scheduler);
     x.handle = std::move(scheduler);
     if (x.handle) // without a leader, the leases last until they expire
-      x.view.take_new_leader(what, self_->clock().now());
+      x.view.take_new_leader(self_->clock().now());
     x.output_request = 0; // the new one gets the batch again
   }
   x.view.stop_offering();

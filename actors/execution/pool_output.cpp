@@ -66,12 +66,10 @@ void pool_state::send_output(partition_id partition) {
   };
   self_->request(to.handle, options_.resend_after, output_batch{chunks})
     .then(
-      [this, partition, is_current](const output_reply& reply) {
+      [this, partition, is_current](const output_reply&) {
         if (!is_current())
           return;
         auto& queue = leaders_[partition].output;
-        if (!reply.replicated)
-          store_locally(queue.batch(options_.output_limit, self_->clock().now()));
         output_stored(partition);
         if (queue.has_backlog())
           send_output(partition);
@@ -100,19 +98,8 @@ void pool_state::send_with_output(const leader& to, output_batch x) {
     self_->send(to.handle, std::move(x.ended));
     return;
   }
-  auto chunks = x.chunks;
   self_->request(to.handle, options_.resend_after, std::move(x))
-    .then(
-      [this, chunks = std::move(chunks)](const output_reply& reply) {
-        if (!reply.replicated)
-          store_locally(chunks);
-      },
-      [](const caf::error&) {});
-}
-
-void pool_state::store_locally(const std::vector<output_command>& chunks) {
-  if (!chunks.empty())
-    self_->send(journal_, journal_write{local_output(chunks)});
+    .then([](const output_reply&) {}, [](const caf::error&) {});
 }
 
 } // namespace overwatch

@@ -355,7 +355,7 @@ void worker_sessions_state::join(const leader_in_sight& x) {
     leaderless_since_.try_emplace(x.partition, self_->clock().now());
   pursue_reports();
   for (auto& [id, session] : sessions_) {
-    if (session.is_bounded()) // an older leader must not see the offers that were meant for a newer one
+    if (session.is_bounded()) // its `offer_limit` depends on the number of partitions
       update_pools(session);
     for (auto& [type, served] : session.services)
       if (served.pool)

@@ -26,11 +26,11 @@ worker_sessions_state::free_capacity worker_sessions_state::free_capacity_of(con
   return result;
 }
 
-// The maximum number of free slots that each pool of the worker offers. A scheduler that knows the concurrency and sees
+// The maximum number of free slots that each pool of the worker offers. A scheduler that sees
 // all attempts enforces it. The offers then stand even while the worker is full, so that the scheduler can give a freed
 // slot to any task type without a message from each pool.
 uint32_t worker_sessions_state::offer_limit(const session& x) const {
-  auto is_enforced = !keeper_ && leaders_.size() == 1 && leaders_.begin()->second.knows_concurrency;
+  auto is_enforced = !keeper_ && leaders_.size() == 1;
   if (!x.is_bounded() || is_enforced)
     return worker_limits::slots;
   auto available = free_capacity_of(x, true);

@@ -11,7 +11,6 @@ overwatch_library(actors_front
     node_answers.cpp
     partition_answers.cpp
     router.cpp
-    newer_features.cpp
     router_forwarding.cpp
     router_imports.cpp
     router_operations.cpp

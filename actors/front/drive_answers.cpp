@@ -100,16 +100,7 @@ void drive_answers::store_lines(const request_ptr& x, const task_record& task, s
     output.chunk.add(line);
   }
   output.chunk.compress();
-  auto stored = [this, output, then = std::move(then)](const output_reply& reply) {
-    if (reply.replicated) {
-      then();
-      return;
-    }
-    // The journal takes messages in their order, so the lines are among what it writes next.
-    gateway_.self->send(gateway_.links.journal, journal_write{local_output({output})});
-    gateway_.self->request(gateway_.links.journal, gateway_.options.request_timeout, caf::flush_atom::value)
-      .then([then] { then(); }, [then](const caf::error&) { then(); });
-  };
+  auto stored = [then = std::move(then)](const output_reply&) { then(); };
   gateway_.ask(gateway_.links.scheduler, output_batch{{output}}, stored, promise);
 }
 

@@ -165,7 +165,7 @@ void edge_answers::issue_token(const create_join_token_request& x, caf::typed_re
     add_token(x, *token, promise);
   };
   auto with_group = [this, promise, token, with_certificate](const group_status& group) {
-    auto with_servers = [=](const document_page& page) {
+    auto with_servers = [=, this](const document_page& page) {
       for (const auto& one : page.documents)
         if (has_member(group, one.name.substr(edge_server_prefix.size())))
           token->addresses.push_back(*one.value);
@@ -173,14 +173,7 @@ void edge_answers::issue_token(const create_join_token_request& x, caf::typed_re
     };
     gateway_.ask(gateway_.links.replica, edge_documents(edge_server_prefix), with_servers, promise);
   };
-  auto with_format = [this, promise, with_group, fleet = x.fleet](const scheduler_status& status) mutable {
-    const auto format = format_of(status.settings);
-    if (format < (fleet ? rollout_format : edge_format) && !status.behind.empty())
-      promise.deliver(make_error(ec::conflict, upgrade_first(status.behind)));
-    else
-      gateway_.ask(gateway_.links.replica, group_request{}, with_group, promise);
-  };
-  gateway_.look_up(gateway_.links.scheduler, scheduler_status_request{}, with_format, promise);
+  gateway_.look_up(gateway_.links.replica, group_request{}, with_group, promise);
 }
 
 void edge_answers::add_token(const create_join_token_request& x, join_token reply,

@@ -175,7 +175,11 @@ caf::result<snapshot_record> partition_answers::snapshot(const get_snapshot_requ
 
 // -- other partitions ------------------------------------------------------------
 
+// No scheduler leads in a format that is not served, so the replica takes the entry that ends it. The scheduler refuses
+// this request then, and answers its repetition.
 caf::result<mirror_reply> partition_answers::mirror(mirror_request& x) {
+  if (gateway_.links.replica && brings_served_format(x.news))
+    gateway_.self->send(gateway_.links.replica, proposal{format_proposal, {gateway_.options.clock(), {x.news}}});
   auto promise = gateway_.self->make_response_promise<mirror_reply>();
   gateway_.propose(
     {std::move(x.news)},

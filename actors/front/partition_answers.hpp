@@ -13,7 +13,7 @@ public:
   caf::result<task_record> change(command x, const task_id& id);
   caf::result<task_record> remove(const remove_request& x);
   caf::result<task_record> wait(const wait_request& x);
-  /// The lines that only this node has, from before `output_format`.
+  /// The lines that only this node has, from a release that did not replicate output.
   caf::result<log_page> log(const log_request& x);
   /// The replicated lines.
   caf::result<output_page> output(const output_request& x);

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "actors/interfaces/wire.hpp"
 #include "actors/front/handler_table.hpp"
 #include "messages/actors.hpp"
 #include "messages/request_traits.hpp"
@@ -46,9 +47,9 @@ auto handle_all(Function f) {
 
 // -- what requests say of themselves ---------------------------------------------
 
-/// Since which version of the protocol nodes know it; 0: since ever.
+/// Since which version of the protocol nodes know it.
 template <class Request, class = void>
-struct first_protocol : std::integral_constant<uint32_t, 0> {};
+struct first_protocol : std::integral_constant<uint32_t, oldest_protocol> {};
 template <class Request>
 struct first_protocol<Request, std::void_t<decltype(Request::since_protocol)>>
   : std::integral_constant<uint32_t, Request::since_protocol> {};

@@ -1,7 +1,6 @@
 #include "actors/front/retry_answers.hpp"
 
 #include "actors/front/gateway_requests.hpp"
-#include "actors/state/values/format.hpp"
 #include "messages/task_spread.hpp"
 
 #include <utility>
@@ -43,25 +42,7 @@ void retry_answers::retry(const delayed_retry_request& x, task_record& task, rec
   auto change = std::make_shared<retry_command>(retry_command{x.id, id, x.options, x.known_retry, {}, x.delay});
   if (task.state.fence.attempt == 0 || task.spec.on_dependency_failure == dependency_policy::run)
     change->parents = task.spec.depends_on; // otherwise all of them have completed
-  if (has_format_ && asking_ == 0) {
-    follow_parents(change, 0, promise);
-    return;
-  }
-  auto choose = [this, change, promise,
-                 held = std::make_shared<task_record>(std::move(task))](const scheduler_status& scheduler) {
-    --asking_;
-    has_format_ = format_of(scheduler.settings) >= retry_format;
-    if (has_format_ || change->delay.count() > 0) // the scheduler refuses a delay that the cluster does not know
-      follow_parents(change, 0, promise);
-    else
-      submit_copy(*held, promise);
-  };
-  ++asking_;
-  gateway_.self->request(gateway_.links.scheduler, gateway_.options.request_timeout, scheduler_status_request{})
-    .then(choose, [this, promise](caf::error& why) mutable {
-      --asking_;
-      promise.deliver(std::move(why));
-    });
+  follow_parents(change, 0, promise);
 }
 
 // Replaces `parents` from `position` on: each by its retry if it is in another partition and did not complete,
@@ -90,18 +71,13 @@ void retry_answers::follow_parents(const std::shared_ptr<retry_command>& x, size
   propose(std::move(*x), promise);
 }
 
-// An unlinked copy, as releases before `retry_format` make it.
+// The task belongs into the control partition, and a link cannot leave its own. So its retry is an unlinked copy.
 void retry_answers::submit_copy(task_record& task, receipt_promise promise) {
   auto spec = std::make_shared<task_spec>(spec_for_retry(task.spec, gateway_.options.clock()));
   auto payload = std::make_shared<const std::string>(std::move(task.payload));
-  if (gateway_.options.partition != control_partition && shares_with_others(*spec)) {
-    gateway_.ask(
-      gateway_.links.front, submit_request{{{std::move(spec), std::move(payload)}}},
-      [promise](submit_reply& reply) mutable { promise.deliver(std::move(reply.receipts.front())); }, promise);
-    return;
-  }
-  spec->id = gateway_.ids.next(spec->created_at, gateway_.options.partition);
-  propose(submit_command{{std::move(spec), std::move(payload)}, false}, promise);
+  gateway_.ask(
+    gateway_.links.front, submit_request{{{std::move(spec), std::move(payload)}}},
+    [promise](submit_reply& reply) mutable { promise.deliver(std::move(reply.receipts.front())); }, promise);
 }
 
 void retry_answers::propose(command x, receipt_promise promise) {

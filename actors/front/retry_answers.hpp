@@ -25,8 +25,6 @@ private:
   void propose(command x, receipt_promise promise);
 
   gateway_context& gateway_;
-  bool has_format_ = false; // `retry_format` is known to be active
-  size_t asking_ = 0;       // retries that wait for the format; later ones must not overtake them
 };
 
 } // namespace overwatch

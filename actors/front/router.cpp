@@ -37,8 +37,6 @@ caf::result<actors_reply> router_state::actors(const actors_request& x) {
     return make_error(ec::not_found, "no server is named \"" + x.node + "\"; `overwatch cluster status` lists them");
   else if (!to)
     return make_error(ec::unavailable, "node " + x.node + " is unreachable; try again when it is up");
-  else if (peers_.at(x.node).protocol < actors_request::since_protocol)
-    return make_error(ec::unavailable, "node " + x.node + " runs a release that cannot list its actors: upgrade it");
   auto promise = self_->make_response_promise<actors_reply>();
   on_reply(
     self_->request(to, options_.request_timeout, x),
@@ -100,17 +98,17 @@ router_state::interface::behavior_type router(router_state::pointer self, router
         auto merge = [](receiver_files_reply& all, receiver_files_reply&& one) {
           all.servers.insert(all.servers.end(), one.servers.begin(), one.servers.end());
         };
-        return state.from_all<receiver_files_reply>(x, merge, receiver_protocol);
+        return state.from_all<receiver_files_reply>(x, merge);
       },
       [&state](lag_request& x) {
         auto merge = [](lag_reply& all, lag_reply&& one) {
           all.members.insert(all.members.end(), one.members.begin(), one.members.end());
         };
-        return state.from_all<lag_reply>(x, merge, lag_protocol);
+        return state.from_all<lag_reply>(x, merge);
       },
       [&state](command_servers_request& x) {
         auto merge = [](command_servers_reply& all, command_servers_reply&& one) { all.servers.merge(one.servers); };
-        return state.from_all<command_servers_reply>(x, merge, command_servers_request::since_protocol);
+        return state.from_all<command_servers_reply>(x, merge);
       },
       [&state](actors_request& x) { return state.actors(x); },
       [&state](cluster_request& x) {

@@ -1,6 +1,5 @@
 #pragma once
 
-#include "actors/front/newer_features.hpp"
 #include "actors/front/router_options.hpp"
 #include "actors/interfaces/actors.hpp"
 #include "actors/interfaces/cluster.hpp"
@@ -80,9 +79,9 @@ public:
   template <class Reply>
   using merger = std::function<void(Reply& all, Reply&& one)>;
 
-  /// Asks the gateways of all nodes that are up; one answer is enough. `protocol`: since which nodes know the request.
+  /// Asks the gateways of all nodes that are up and know the request; one answer is enough.
   template <class Reply, class Request>
-  caf::result<Reply> from_all(Request& x, merger<Reply> merge, uint32_t protocol = oldest_protocol);
+  caf::result<Reply> from_all(Request& x, merger<Reply> merge);
 
   /// What the leader has of a task, together with what only the node that ran it has. The reply says so if that node
   /// cannot be reached.
@@ -136,7 +135,6 @@ private:
   /// No other node is known, and none has to be asked.
   bool leads_alone(partition_id partition) const;
   std::vector<std::string> nodes_older_than(uint32_t protocol) const;
-  failure check_peers_know(const newer_feature& x) const;
   partition_gateway_actor gateway_of(const std::string& node, partition_id partition) const;
   operation_ptr operation_of(partition_id partition, effect what, milliseconds extra = milliseconds{0}) const;
   void pass_to_own(partition_id partition, caf::message request);
@@ -156,12 +154,13 @@ private:
               std::function<void(partition_id, Reply&)> done, failer fail);
   template <class Reply, class Request>
   void gather(partition_id partition, std::shared_ptr<Request> request, merger<Reply> merge, taker<Reply> done,
-              failer fail, uint32_t protocol = oldest_protocol);
+              failer fail);
   void find_task(const task_id& id, std::function<void(partition_id, task_record&)> done, failer fail);
   void read_output(const output_request& x, const taker<output_page>& done, const failer& fail);
   void read_local_output(partition_id partition, std::vector<attempt_record> attempts, const output_request& x,
                          output_page page, const taker<output_page>& done, const failer& fail);
   std::string describe_snapshot_wait() const; // empty unless a Raft snapshot is arriving
+  std::string describe_format_wait() const;   // empty once all partitions have a served format
   caf::error no_leader(partition_id partition) const;
   bool is_leaderless(partition_id partition) const;
   std::optional<partition_id> any_without_leader() const;
@@ -188,8 +187,7 @@ private:
   std::vector<partition_gateway_actor> own_; // by partition
   caf::actor sessions_;                      // of this node's workers, or null
   disk_state disk_ = disk_state::ok;
-  uint32_t partitions_ = 0;        // of the cluster; 0: that is not known yet
-  uint32_t format_ = first_format; // in force in the control partition
+  uint32_t partitions_ = 0; // of the cluster; 0: that is not known yet
   task_id_generator ids_{1};
   partition_id spread_ = 0; // where the last request went whose tasks may go anywhere
   std::map<partition_id, leader_report> leaders_;

@@ -1,7 +1,6 @@
 #include "actors/front/router.hpp"
 
 #include "config/text/strings.hpp"
-#include "messages/old_leader.hpp"
 #include "messages/snapshot_progress.hpp"
 
 #include <caf/event_based_actor.hpp>
@@ -30,8 +29,6 @@ void router_state::connect(partition_id partition, partition_gateway_actor own) 
 void router_state::set_leader(const leader_report& x) {
   leaders_[x.partition] = x;
   partitions_ = x.partitions;
-  if (x.partition == control_partition)
-    format_ = x.format;
   if (!x.node.empty())
     leaderless_since_.erase(x.partition);
   else
@@ -95,9 +92,21 @@ std::string router_state::describe_snapshot_wait() const {
   return {};
 }
 
+// Only a leader of 0.8.0 makes this last: it waits until it has seen that every member knows the format.
+std::string router_state::describe_format_wait() const {
+  for (const auto& [partition, x] : leaders_)
+    if (x.has_old_format && !x.node.empty())
+      return "partition " + std::to_string(partition) + " has not reached storage format " +
+             std::to_string(oldest_served_format) +
+             " on this node yet; try again in a moment. If this lasts, upgrade all servers of the cluster";
+  return {};
+}
+
 caf::error router_state::no_leader(partition_id partition) const {
   if (auto wait = describe_snapshot_wait(); !wait.empty())
     return make_error(ec::unavailable, wait + ". `overwatch cluster status` there shows whether the transfer stalls");
+  if (auto wait = describe_format_wait(); !wait.empty() && !any_without_leader())
+    return make_error(ec::unavailable, std::move(wait));
   std::string up = options_.node;
   std::string down;
   for (const auto& [node, peer] : peers_)
@@ -125,11 +134,6 @@ std::vector<std::string> router_state::nodes_older_than(uint32_t protocol) const
   return result;
 }
 
-failure router_state::check_peers_know(const newer_feature& x) const {
-  const auto older = x.format <= format_ ? std::vector<std::string>{} : nodes_older_than(x.protocol);
-  return older.empty() ? failure{} : failure{ec::unavailable, x.field, upgrade_first(older)};
-}
-
 // -- operations ----------------------------------------------------------------
 
 void router_state::go(const operation_ptr& x) {
@@ -150,7 +154,7 @@ void router_state::go(const operation_ptr& x) {
     auto others = nodes_older_than(x->protocol);
     others.erase(std::find(others.begin(), others.end(), node));
     const auto rest = others.empty() ? std::string{} : ", and also " + strings::join(others, ", ");
-    fail(x, make_error(ec::unavailable, "node " + node + leader_too_old + rest, std::string{old_leader_field}));
+    fail(x, make_error(ec::unavailable, "node " + node + leader_too_old + rest));
     return;
   }
   x->node = node;
@@ -167,14 +171,10 @@ void router_state::wait_for_leader(const operation_ptr& x) {
 }
 
 void router_state::not_done(const operation_ptr& x, caf::error why) {
-  auto refusal = describe(why);
+  const auto refusal = describe(why);
   const auto code = refusal.code;
   if (code == ec::unavailable && refusal.message.find(newer_overwatch) != std::string::npos) { // waiting does not help
-    // Only the scheduler names the nodes itself.
-    const auto older = nodes_older_than(protocol_version);
-    if (!older.empty() && refusal.message.rfind(upgrade_first({""}), 0) != 0)
-      refusal.message += " (the older nodes are " + strings::join(older, ", ") + ")";
-    fail(x, make_error(refusal));
+    fail(x, std::move(why));
     return;
   }
   auto again =

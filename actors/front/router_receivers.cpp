@@ -37,11 +37,10 @@ caf::result<test_receiver_reply> router_state::test_receiver(const test_receiver
     std::make_shared<receiver_test_round>(receiver_test_round{self_->make_response_promise<test_receiver_reply>()});
   std::map<std::string, partition_gateway_actor> asked{{options_.node, own}};
   for (const auto& [node, peer] : peers_)
-    if (auto handle = gateway_of(node, control_partition); handle && peer.protocol >= receiver_protocol)
+    if (auto handle = gateway_of(node, control_partition))
       asked.emplace(node, std::move(handle));
     else
-      round->all.servers.push_back(
-        {node, false, false, handle ? "the server runs an earlier release" : "the server is unreachable"});
+      round->all.servers.push_back({node, false, false, "the server is unreachable"});
   round->missing = asked.size();
   for (const auto& [node, to] : asked)
     send_request(

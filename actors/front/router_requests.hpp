@@ -18,22 +18,20 @@ namespace overwatch {
 struct any_request {
   caf::message content;
   uint32_t protocol = 0; ///< since which nodes know the request
-  newer_feature feature{};
 };
 
+/// A request whose content an older leader would accept and ignore gets an overload.
 template <class Request>
 uint32_t needed_protocol(const Request&) {
   return first_protocol<Request>::value;
 }
 inline uint32_t needed_protocol(const any_request& x) { return x.protocol; }
-inline newer_feature feature_of(const any_request& x) { return x.feature; }
 
 /// Moves from `x`.
 template <class Request>
 any_request erase_type(Request& x) {
   const auto protocol = needed_protocol(x);
-  const auto feature = feature_of(x);
-  return {caf::make_message(std::move(x)), protocol, feature};
+  return {caf::make_message(std::move(x)), protocol};
 }
 
 template <class Request, class Done, class Fail>
@@ -60,10 +58,6 @@ void router_state::ask_leader(operation_ptr x, std::shared_ptr<Request> request,
   }
   if (operations_.size() >= options_.max_requests) {
     fail(make_error(ec::overloaded, "too many requests are waiting for other nodes; try again in a second"));
-    return;
-  }
-  if (auto fault = check_peers_know(feature_of(*request))) {
-    fail(make_error(fault));
     return;
   }
   x->fail = std::move(fail);
@@ -115,7 +109,7 @@ template <class Reply, class Request>
 void router_state::search(const task_id& id, std::shared_ptr<Request> request, effect what, milliseconds extra,
                           std::function<void(partition_id, Reply&)> done, failer fail) {
   auto named = named_partition(id, partitions_);
-  auto in_control = [=](failer otherwise) {
+  auto in_control = [=, this](failer otherwise) {
     ask_leader<Reply>(
       operation_of(control_partition, what, extra), request, [=](Reply& reply) { done(control_partition, reply); },
       std::move(otherwise));
@@ -153,7 +147,7 @@ caf::result<Reply> router_state::to_worker(Request& x) {
 
 template <class Reply, class Request>
 void router_state::gather(partition_id partition, std::shared_ptr<Request> request, merger<Reply> merge,
-                          taker<Reply> done, failer fail, uint32_t protocol) {
+                          taker<Reply> done, failer fail) {
   struct gathered {
     Reply all;
     size_t missing = 0;
@@ -168,7 +162,7 @@ void router_state::gather(partition_id partition, std::shared_ptr<Request> reque
   };
   add(options_.node);
   for (const auto& [node, peer] : peers_)
-    if (peer.protocol >= protocol)
+    if (peer.protocol >= needed_protocol(*request))
       add(node);
   answers->missing = asked.size();
   auto count_down = [answers, done, fail] {
@@ -199,12 +193,12 @@ void router_state::gather(partition_id partition, std::shared_ptr<Request> reque
 }
 
 template <class Reply, class Request>
-caf::result<Reply> router_state::from_all(Request& x, merger<Reply> merge, uint32_t protocol) {
+caf::result<Reply> router_state::from_all(Request& x, merger<Reply> merge) {
   auto promise = self_->make_response_promise<Reply>();
   gather<Reply>(
     control_partition, std::make_shared<Request>(std::move(x)), std::move(merge),
     [promise](Reply& reply) mutable { promise.deliver(std::move(reply)); },
-    [promise](caf::error why) mutable { promise.deliver(std::move(why)); }, protocol);
+    [promise](caf::error why) mutable { promise.deliver(std::move(why)); });
   return promise;
 }
 
@@ -271,7 +265,7 @@ void router_state::find_parents(const Request& x, Reply& reply, const taker<Repl
       all->receipts[position].error = describe(why);
     done(*all);
   };
-  auto with_parents = [=](const statuses_reply& found) {
+  auto with_parents = [=, this](const statuses_reply& found) {
     if (found.missing.size() == parents.size()) {
       done(*all);
       return;

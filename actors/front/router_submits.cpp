@@ -12,25 +12,6 @@ partition_id first_of(const std::vector<partition_id>& places) {
 
 bool has_parents(const submission& x) { return x.spec && !x.spec->depends_on.empty(); }
 
-// One request can carry the tasks of many clients, so the other tasks are submitted without those that are refused.
-template <class Check>
-caf::result<submit_reply> submit_without_refused(router_state::pointer self, submit_request& x, Check check,
-                                                 milliseconds limit) {
-  std::map<partition_id, request_part<submit_request>> others;
-  submit_reply all;
-  all.receipts.resize(x.tasks.size());
-  for (size_t i = 0; i < x.tasks.size(); ++i)
-    if (auto fault = check(x.tasks[i]))
-      all.receipts[i].error = std::move(fault);
-    else
-      others[control_partition].add(std::move(x.tasks[i]), i);
-  auto promise = self->make_response_promise<submit_reply>();
-  gather_receipts(others, std::move(all), promise, [&](partition_id, const auto& part, auto done, auto fail) {
-    on_reply(self->request(caf::actor_cast<gateway_actor>(self), limit, *part), std::move(done), std::move(fail));
-  });
-  return promise;
-}
-
 bool are_one(const std::vector<partition_id>& places) {
   return std::all_of(places.begin(), places.end(), [&](auto place) { return place == places.front(); });
 }
@@ -77,9 +58,6 @@ void router_state::submit_to(partition_id partition, std::shared_ptr<submit_requ
 }
 
 caf::result<submit_reply> router_state::submit(submit_request& x) {
-  const auto check = [this](const submission& task) { return check_peers_know(feature_of(task)); };
-  if (std::any_of(x.tasks.begin(), x.tasks.end(), [&](const auto& task) { return static_cast<bool>(check(task)); }))
-    return submit_without_refused(self_, x, check, 2 * options_.request_timeout);
   std::vector<partition_id> places;
   places.reserve(x.tasks.size());
   auto spread = partitions_ > 1 ? next_spread() : control_partition;
@@ -114,7 +92,7 @@ caf::result<submit_reply> router_state::submit(submit_request& x) {
 std::vector<task_id> router_state::may_be_in_control(const submit_request& x,
                                                      const std::vector<partition_id>& places) const {
   std::vector<task_id> ids;
-  for (size_t i = 0; format_ >= any_ids_format && i < places.size(); ++i)
+  for (size_t i = 0; i < places.size(); ++i)
     if (places[i] != control_partition && !x.tasks[i].spec->id.is_nil())
       ids.push_back(x.tasks[i].spec->id);
   return ids;
@@ -203,6 +181,10 @@ caf::result<node_status> router_state::status(status_request& x) {
           status.ready = false;
           status.problem =
             "partition " + std::to_string(*partition) + " has no leader: a majority of its nodes must be up";
+        }
+        if (auto wait = describe_format_wait(); status.ready && !wait.empty()) {
+          status.ready = false;
+          status.problem = std::move(wait);
         }
         if (auto wait = describe_snapshot_wait();
             !wait.empty() && any_without_leader() && !status.stopping && status.disk == disk_state::ok)

@@ -93,12 +93,7 @@ void task_intake::admit(submit_request& x, submit_promise promise) {
     store(x, promise);
     return;
   }
-  auto held = std::make_shared<submit_request>(std::move(x));
-  auto submit = [this, held, promise] { take_any_ids(held, promise); };
-  if (any_ids_)
-    submit();
-  else
-    allow_any_ids(submit, promise);
+  take_any_ids(std::make_shared<submit_request>(std::move(x)), promise);
 }
 
 // Of the tasks that are `known` to be elsewhere only the receipts are passed on.
@@ -225,19 +220,6 @@ void task_intake::take_any_ids(std::shared_ptr<submit_request> x, submit_promise
         count_down();
       },
       promise);
-}
-
-void task_intake::allow_any_ids(std::function<void()> then, submit_promise promise) {
-  gateway_.look_up(
-    gateway_.links.scheduler, scheduler_status_request{},
-    [this, then, promise](const scheduler_status& scheduler) mutable {
-      any_ids_ = format_of(scheduler.settings) >= any_ids_format;
-      if (any_ids_)
-        then();
-      else
-        promise.deliver(make_error(ec::unavailable, upgrade_first(scheduler.behind) + ", or omit the id", "/id"));
-    },
-    promise);
 }
 
 } // namespace overwatch

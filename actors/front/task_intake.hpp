@@ -49,11 +49,9 @@ private:
   std::shared_ptr<flight> begin(submit_promise promise, size_t tasks, size_t bytes);
   void admit(submit_request& x, submit_promise promise);
   void take_any_ids(std::shared_ptr<submit_request> x, submit_promise promise);
-  void allow_any_ids(std::function<void()> then, submit_promise promise);
   void store(submit_request& x, submit_promise promise, const tasks_by_id& known = {});
 
   gateway_context& gateway_;
-  bool any_ids_ = false; // tasks may be here whose ids name another partition
   size_t tasks_in_flight_ = 0;
   size_t bytes_in_flight_ = 0;
   std::deque<std::shared_ptr<flight>> flights_; // by their deadlines

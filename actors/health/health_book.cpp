@@ -518,9 +518,8 @@ void health_book::add_documents(entry& x, std::set<task_id> first) {
     x.commands.emplace_back(
       put_command{document_kind::alert, to_string(changed.id), std::move(changed.value), std::nullopt});
   }
-  if (stores_pushed_)
-    for (auto& put : pushed_.take_changed(most_documents, with_alerts))
-      x.commands.emplace_back(std::move(put));
+  for (auto& put : pushed_.take_changed(most_documents, with_alerts))
+    x.commands.emplace_back(std::move(put));
 }
 
 void health_book::show_open_alerts() const {

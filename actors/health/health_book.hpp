@@ -59,9 +59,6 @@ public:
   /// A stored pushed resource; load these before the alerts. False: it cannot be read.
   bool load_pushed(std::string_view value, timestamp now) { return pushed_.load(value, now); }
 
-  /// From `pushed_format` on, entries have the documents of pushed resources.
-  void store_pushed() { stores_pushed_ = true; }
-
   /// Tasks of alerts whose end nobody has heard of.
   std::vector<task_id> unfinished_tasks() const;
 
@@ -142,11 +139,11 @@ public:
   /// Does it have to be looked at soon?
   bool is_busy() const {
     return !alerts_.active().empty() || alerts_.has_changed() || !again_.empty() || schedules_.has_changed() ||
-           !changed_edges_.empty() || !removed_edges_.empty() || (stores_pushed_ && pushed_.has_changes());
+           !changed_edges_.empty() || !removed_edges_.empty() || pushed_.has_changes();
   }
 
   /// True while changes that a push waits for are in no entry.
-  bool has_unwritten() const { return alerts_.has_changed() || (stores_pushed_ && pushed_.has_essential_changes()); }
+  bool has_unwritten() const { return alerts_.has_changed() || pushed_.has_essential_changes(); }
 
   /// When the next heartbeat, uptime sample or notification is due.
   timestamp next_deadline() const {
@@ -217,8 +214,7 @@ private:
   repairs repairs_;
   std::vector<submission> again_; // that were refused
   pushed_update update_;          // for `take_pushed_update`
-  bool stores_pushed_ = false;
-  timestamp passed_at_; // over all active alerts
+  timestamp passed_at_;           // over all active alerts
   timestamp uptime_at_;
   std::set<std::string> away_nodes_; // the board has none of their values
 

@@ -8,7 +8,6 @@
 #include "actors/state/documents/declared_types.hpp"
 #include "actors/state/documents/edge_documents.hpp"
 #include "actors/state/documents/node_history_document.hpp"
-#include "actors/health/checks/newer_checks.hpp"
 #include "actors/state/values/format.hpp"
 #include "actors/state/documents/node_document.hpp"
 #include "actors/state/documents/rollout_alert.hpp"
@@ -31,7 +30,6 @@ constexpr milliseconds write_again{1'000};
 constexpr milliseconds read_again{250};
 constexpr milliseconds labels_interval{10'000};
 constexpr size_t ping_tokens_at_once = 100;
-constexpr std::array runs_format_options{"lookup", "record", "resolver", "require-mount"}; // older nodes refuse them
 
 struct known_nodes {
   std::vector<std::string> names;
@@ -278,11 +276,6 @@ void health_manager_state::ask_for_late_runs(timestamp now) {
 void health_manager_state::learn(const std::map<std::string, std::string>& settings) {
   auto types = declared_types(settings);
   declared_types_.insert(types.begin(), types.end());
-  format_ = std::max(format_, format_of(settings));
-  if (format_ >= pushed_format)
-    book_->store_pushed();
-  if (format_ >= order_changes_format)
-    book_->plan().send_changes();
 }
 
 failure health_manager_state::check_task(const submission& x) const {
@@ -370,35 +363,23 @@ caf::result<monitors_reply> health_manager_state::monitors(const monitors_reques
   return reply;
 }
 
-// Nodes of the previous release would show a ping token to viewers, so there is none before `pushed_format`.
 caf::expected<monitor_document> health_manager_state::document_of(put_monitor_request x) {
   auto token = ping_token_of(book_->monitors().find(x.name));
   if (auto fault = strip_ping_token(x, token))
     return make_error(fault);
   choose_home(x);
   auto document = book_->monitors().check(x, options_.clock());
-  if (document && format_ < edge_format && has_node_labels(x.definition)) // an older leader would ignore them
-    return make_error(ec::unavailable,
-                      "node labels need a newer Overwatch on all nodes of the cluster: upgrade them, or name a node",
-                      "/node_labels");
-  for (const auto* option : runs_format_options)
-    if (document && format_ < runs_format && x.definition.options.count(option) > 0)
-      return make_error(ec::unavailable,
-                        std::string{"the option "} + option + " needs a newer Overwatch on all nodes of the cluster",
-                        std::string{"/options/"} + option);
-  if (auto fault = document ? check_monitor_format(book_->monitors(), x, format_) : failure{})
-    return make_error(fault);
   if (document)
     book_->monitors().note_proposal(x.name, *document);
-  if (!document || format_ < pushed_format || !has_ping_url(x.definition))
+  if (!document || !has_ping_url(x.definition))
     return document;
   return with_ping_token(std::move(*document), token.empty() ? options_.make_ping_token() : token);
 }
 
-// For heartbeats that were added before `pushed_format`.
+// For heartbeats that were added by a release without ping tokens.
 void health_manager_state::add_missing_ping_tokens() {
   const auto& monitors = book_->monitors();
-  if (format_ < pushed_format || tokens_revision_ == monitors.revision() || monitor_changes_->under_way() > 0)
+  if (tokens_revision_ == monitors.revision() || monitor_changes_->under_way() > 0)
     return;
   const auto lacks_token = [&monitors](const std::string& name) {
     const auto* definition = monitors.find(name);
@@ -607,7 +588,7 @@ void health_manager_state::finish_round() {
     look_soon();
   } else if (!promise) {
     look();
-  } else if (format_ >= pushed_format ? result.must_commit : book_->has_unwritten()) {
+  } else if (result.must_commit) {
     pushes_.push_back({{std::move(result.resources)}, std::move(*promise)});
     look();
   } else {
@@ -755,10 +736,6 @@ caf::result<alert_record> health_manager_state::resolve(const resolve_alert_requ
     return make_error(fault);
   if (x.lasting < min_resolve_time || x.lasting > max_resolve_time)
     return make_error(ec::invalid, std::to_string(x.lasting.count()) + " ms is not from 1 s to 366 days", "/for");
-  if (format_ < delivery_format) // an older leader would ignore the time limit
-    return make_error(ec::unavailable,
-                      "a time limit needs a newer Overwatch on all nodes of the cluster: upgrade them, or omit it",
-                      "/for");
   return change({x.id, alert_action::resolve, x.by, x.reason}, x.lasting);
 }
 
@@ -852,8 +829,7 @@ void health_manager_state::look() {
         log_line(severity::warning, "health_manager", "cannot roll back a repair",
                  {{"task", to_string(id)}, {"reason", why.message}});
     };
-    const rollback_command undo{id, rollback_status::running, "the repair did not resolve the alert",
-                                format_ >= undo_paths_format};
+    const rollback_command undo{id, rollback_status::running, "the repair did not resolve the alert", true};
     self_->request(scheduler_, options_.request_timeout, propose_request{{undo}})
       .then([warn](const propose_reply& x) { warn(x.results.front().error); },
             [warn](const caf::error& why) { warn(describe(why)); });

@@ -134,7 +134,6 @@ private:
   std::set<std::string> members_; ///< of the control partition
   unreadable_documents unreadable_;
   rule_alerts rule_alerts_;
-  uint32_t format_ = first_format;
   std::optional<uint64_t> tokens_revision_; ///< of the monitors, when all heartbeats had a ping token
   std::set<task_id> withdrawing_;           ///< repairs
   std::vector<task_id> unanswered_;         ///< tasks of an earlier leader whose state has to be requested again

@@ -23,7 +23,7 @@ void health_manager_state::choose_home(put_monitor_request& x) {
   auto& definition = x.definition;
   auto home = home_in(definition.options);
   const auto* before = book_->monitors().find(x.name);
-  if (format_ < owed_undo_format || !needs_home_server(definition)) {
+  if (!needs_home_server(definition)) {
     home = {};
   } else if (before != nullptr && needs_home_server(*before)) {
     const auto stored = home_in(before->options);

@@ -145,8 +145,6 @@ struct attempts_done {
 struct leader_in_sight {
   partition_id partition = 0;
   caf::strong_actor_ptr scheduler; ///< null: none
-  bool knows_concurrency = true;   ///< false: it is below `concurrency_protocol`, and cannot read a `bounded_offer`
-  bool knows_departures = true;    ///< false: it is below `departure_protocol`, and cannot read a `departure_request`
 };
 
 /// The workers of one task type on one node.

@@ -124,7 +124,7 @@ struct node_roster {
   std::vector<std::string> removed;              ///< names that are refused, once no partition counts on them any more
   partition_id partition = control_partition;    ///< only the control partition's says more than its members:
   std::vector<std::string> members{};            ///< by name, committed or not: whose votes it may still need
-  uint32_t format = first_format;                ///< that is in force: who does not know it is refused
+  uint32_t format = oldest_served_format;        ///< that is in force: who does not know it is refused
   std::map<std::string, std::string> problems{}; ///< by node: why it does not catch up in this partition
   std::map<std::string, std::string> snapshot_failures{}; ///< by node: the cause, if that problem is a failed snapshot
 };

@@ -169,7 +169,7 @@ typename Inspector::result_type inspect(Inspector& f, output_batch& x) {
 }
 
 struct output_reply {
-  bool replicated = true; ///< false: the cluster is still below `output_format`; the sender stores the lines itself
+  bool replicated = true; ///< always true; a pool of 0.8.0 reads it
 };
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, output_reply& x) {
@@ -224,7 +224,7 @@ typename Inspector::result_type inspect(Inspector& f, start_request& x) {
 /// Sent to the leader of every partition; each acts on the attempts that it runs.
 struct worker_report {
   /// It reaches only the attempts of its own access key. If none of those listed runs, the reply has the type of any
-  /// other attempt of this worker. Nodes up to 0.5.0 may leave it empty.
+  /// other attempt of this worker.
   std::string worker{};
   access_limits limits{};
   progress_batch running{}; ///< their leases are renewed
@@ -473,8 +473,7 @@ typename Inspector::result_type inspect(Inspector& f, release_snapshot& x) {
   return f(x.id, x.keep_until);
 }
 
-/// Restores the paths that the task's work has changed; see `file_snapshots::undo`. Between nodes only from
-/// `undo_paths_format` on.
+/// Restores the paths that the task's work has changed; see `file_snapshots::undo`.
 struct undo_request {
   task_id id;
   undo_cause cause = undo_cause::failure;
@@ -494,7 +493,7 @@ typename Inspector::result_type inspect(Inspector& f, undo_reply& x) {
   return in_envelope(f, {}, x.verdict, x.restored);
 }
 
-/// Between nodes only to a server, and from `owed_undo_format` on.
+/// Between nodes only to a server.
 struct snapshots_since_request {};
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, snapshots_since_request& /*x*/) {
@@ -510,7 +509,6 @@ typename Inspector::result_type inspect(Inspector& f, snapshots_since& x) {
   return in_envelope(f, {}, x.time);
 }
 
-/// Between nodes only from `owed_undo_format` on.
 struct later_changes_request {
   task_id id;
 };

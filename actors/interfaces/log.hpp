@@ -216,6 +216,10 @@ struct proposal {
   command_batch batch;
 };
 
+/// The number of a proposal that raises the format to a served one. No scheduler uses it. A replica ignores such a
+/// proposal unless it leads in an earlier format.
+inline constexpr uint64_t format_proposal = UINT64_MAX;
+
 /// To the scheduler: this replica leads now (or not any more).
 struct role_report {
   bool leads = false;
@@ -235,8 +239,8 @@ struct role_report {
 
 /// To the scheduler: what the nodes of the cluster know, when that changes.
 struct format_report {
-  uint32_t common = first_format;    ///< the newest format that all members know
-  std::vector<std::string> behind{}; ///< nodes that do not know the newest
+  uint32_t common = oldest_served_format; ///< the newest format that all members know
+  std::vector<std::string> behind{};      ///< nodes that do not know the newest
 };
 
 struct flush_request {};
@@ -288,7 +292,7 @@ struct leader_report {
   bool here = false; ///< this node leads, and has applied all that was acknowledged before
   uint64_t term = 0;
   std::set<std::string> draining; ///< nodes that are being drained, as this partition knows it
-  uint32_t format = first_format; ///< that is in force in this partition
+  bool has_old_format = false;    ///< the replica here has not reached `oldest_served_format`
   uint32_t partitions = 1;        ///< of the cluster
   std::string receiving_from{};   ///< the node whose Raft snapshot is arriving here; empty: none
   double received_bytes = 0;      ///< of that snapshot, up to 10 s ago

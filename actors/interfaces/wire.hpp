@@ -37,17 +37,9 @@ namespace overwatch {
 /// The newest version of the protocol between servers, and the oldest that this program accepts from a peer. Attached
 /// programs and edge nodes send no `hello`, so neither number limits them. When `oldest_protocol` is raised, delete the
 /// code for the peers below it. Code for an older store format stays, because stores of every release still open.
-/// 10: the requests of version 0.4.0, each of which names this number as its `since_protocol`.
-/// 11: the requests of version 0.5.0, likewise.
-/// 12: the requests of version 0.6.0, likewise; `hello::contents`; `bounded_offer`.
-/// 13: the requests of version 0.7.0, likewise; `hello::is_stopping`.
-/// 14: `departure_request`; `undo_request`.
+/// 14 is the protocol of 0.8.0. A later request names its protocol as `since_protocol`.
 inline constexpr uint32_t protocol_version = 14;
-inline constexpr uint32_t contents_protocol = 12;
-inline constexpr uint32_t concurrency_protocol = 12;
-inline constexpr uint32_t stopping_protocol = 13;
-inline constexpr uint32_t departure_protocol = 14;
-inline constexpr uint32_t oldest_protocol = 10;
+inline constexpr uint32_t oldest_protocol = 14;
 
 /// The newest version of what is in the log and the store that this program understands.
 inline constexpr uint32_t format_version = newest_format;
@@ -109,13 +101,8 @@ typename Inspector::result_type inspect(Inspector& f, hello& x) {
   if constexpr (Inspector::writes_state) { // of one that does not fit nobody knows what comes behind the first block
     if (auto error = f(x.protocol, x.oldest, x.format, x.version, x.node, x.address); error || !fits(x))
       return error;
-    if (auto error = f(x.cluster, x.partitions, x.member, x.instance, x.clock, x.session, x.membership, x.link,
-                       x.handles, x.roster);
-        error || x.protocol < contents_protocol)
-      return error;
-    if (auto error = f(x.contents); error || x.protocol < stopping_protocol)
-      return error;
-    return f(x.is_stopping);
+    return f(x.cluster, x.partitions, x.member, x.instance, x.clock, x.session, x.membership, x.link, x.handles,
+             x.roster, x.contents, x.is_stopping);
   } else {
     return f(x.protocol, x.oldest, x.format, x.version, x.node, x.address, x.cluster, x.partitions, x.member,
              x.instance, x.clock, x.session, x.membership, x.link, x.handles, x.roster, x.contents, x.is_stopping);

@@ -70,6 +70,42 @@ bool opens_own_leadership(replica_pointer self, const command_batch& batch) {
   return opening && log.leads() && opening->epoch == log.term();
 }
 
+command_batch opening_entry(replica_pointer self) {
+  const auto& state = self->state;
+  command_batch opening{state.options.clock(), {lead_command{state.log->log().term(), state.options.node}}};
+  if (state.founds && state.machine->epoch() == 0)
+    opening.commands.emplace_back(
+      setting_command{std::string{access_setting}, std::string{name_of(state.options.access)}});
+  return opening;
+}
+
+// All earlier entries are applied, so the format cannot change any more without this leader. In one that is not served,
+// the leadership stays closed. The control partition raises its format itself, and the others wait for its mirror: a
+// mirror entry would overwrite a format that they had set.
+void take_opening(replica_pointer self) {
+  auto& state = self->state;
+  state.group.awaits_format = !is_served(state.machine->format());
+  if (!state.group.awaits_format) {
+    state.group.opened = true;
+    report_role(self);
+    replica_group::tell_leader(self);
+    if (state.options.standalone)
+      replica_group::tell_formats(self);
+    replica_group::look_soon(self);
+  } else if (state.options.partition == control_partition) {
+    const setting_command raise{std::string{format_setting}, std::to_string(oldest_served_format)};
+    state.refused.push_back({format_proposal, {state.options.clock(), {raise}}});
+  }
+}
+
+// A second opening entry follows everything that was proposed meanwhile. It also corrects the log's clock, which the
+// first format could not set back.
+void reopen_when_served(replica_pointer self) {
+  auto& state = self->state;
+  if (is_served(state.machine->format()) && std::exchange(state.group.awaits_format, false))
+    state.refused.push_back({format_proposal, opening_entry(self)});
+}
+
 void apply_entry(replica_pointer self, committed_entry& x) {
   auto& state = self->state;
   if (x.kind != entry_kind::command) {
@@ -101,14 +137,10 @@ void apply_entry(replica_pointer self, committed_entry& x) {
   self->send(state.links.events, shared);
   // Last: of all that a thread sends it runs the newest first, and clients wait for what the scheduler says.
   if (opens_own_leadership(self, x.batch)) {
-    state.group.opened = true;
-    report_role(self);
-    replica_group::tell_leader(self);
-    if (state.options.standalone)
-      replica_group::tell_formats(self);
-    replica_group::look_soon(self);
+    take_opening(self);
   } else {
     self->send(state.scheduler, shared);
+    reopen_when_served(self);
   }
   if (has_news)
     replica_group::tell_leader(self);
@@ -130,18 +162,8 @@ void tick_when_due(replica_pointer self) {
   self->delayed_send(self, std::max(log_time{0}, next - steady_now(self)), caf::update_atom::value);
 }
 
-void open_leadership(replica_pointer self) {
-  command_batch opening;
-  opening.time = self->state.options.clock();
-  opening.commands.emplace_back(lead_command{self->state.log->log().term(), self->state.options.node});
-  if (self->state.founds && self->state.machine->epoch() == 0)
-    opening.commands.emplace_back(
-      setting_command{std::string{access_setting}, std::string{name_of(self->state.options.access)}});
-  self->state.log->propose(0, opening);
-}
-
 void leadership_lost(replica_pointer self) {
-  self->state.group.opened = false;
+  self->state.group.opened = self->state.group.awaits_format = false;
   self->state.group.formats.reset();
   self->state.group.progress.clear();
   self->state.refused.clear();
@@ -173,7 +195,10 @@ log_driver_hooks make_hooks(replica_pointer self) {
   hooks.send = [self](log_message&& x) { replica_group::send(self, std::move(x)); };
   hooks.send_snapshot = [self](member_id to) { replica_group::ship(self, to); };
   hooks.install = [self] { replica_group::install_when_quiet(self); };
-  hooks.leadership_gained = [self] { open_leadership(self); };
+  hooks.leadership_gained = [self] {
+    auto opening = opening_entry(self);
+    self->state.log->propose(0, opening);
+  };
   hooks.leadership_lost = [self] { leadership_lost(self); };
   hooks.group_changed = [self] { replica_group::tell_leader(self); };
   return hooks;
@@ -318,6 +343,8 @@ replica_interface::behavior_type replica(replica_pointer self, replica_options o
   recover(self, make_log);
   return {
     [=](proposal& x) {
+      if (x.number == format_proposal && !self->state.group.awaits_format)
+        return;
       if (self->state.log->log().sleeps())
         self->state.log->wake(steady_now(self));
       propose(self, x);

@@ -102,7 +102,8 @@ struct replica_state {
     log_time next_low_disk_cut{0};
     bool looking = false;
     bool looked = false;                  ///< since the last news of peers
-    bool opened = false;                  ///< it leads, and its first entry is applied
+    bool opened = false;                  ///< it leads, and has applied its opening entry in a served format
+    bool awaits_format = false;           ///< it leads, but has applied that entry in an earlier format
     std::optional<format_report> formats; ///< that the scheduler was told, in this leadership
     std::optional<timestamp> leaderless_since;
     member_disks disks;

@@ -88,8 +88,7 @@ void watch_progress(replica_pointer self) {
   }
   if (const auto notice = group.stuck.publish(std::move(stuck), now))
     for (const auto& [node, peer] : group.peers)
-      if (peer.protocol >= stuck_members::since_protocol)
-        send(self, {peer.member, *notice});
+      send(self, {peer.member, *notice});
 }
 
 lag_reply lag(replica_pointer self) {

@@ -74,7 +74,7 @@ group_view view_of(replica_pointer self) {
   x.commit_index = log.commit_index();
   x.now = steady_now(self);
   // One that is too old may still be up while the log says so.
-  auto needed = state.group.formats ? state.group.formats->common : first_format;
+  auto needed = state.group.formats ? state.group.formats->common : oldest_served_format;
   for (const auto& [node, peer] : state.group.peers)
     x.nodes.push_back({node, peer.address, peer.member, peer.up && peer.format >= needed});
   for (const auto& [node, document] : node_documents(self))
@@ -214,8 +214,8 @@ void keep_looking(replica_pointer self) {
     look_soon(self);
 }
 
-// A member that was not heard since this process started may be of any version. What was said to be common stays so for
-// this leadership: nobody is added who does not know it.
+// A member that was not heard since this process started may be of any release that can connect. What was said to be
+// common stays so for this leadership: nobody is added who does not know it.
 void tell_formats(replica_pointer self) {
   auto& state = self->state;
   if (!state.group.opened)
@@ -229,7 +229,7 @@ void tell_formats(replica_pointer self) {
   };
   for (const auto& member : state.log->log().configuration().members)
     if (member.id != state.options.self && !find_peer(self, member.id))
-      add(node_of(member), first_format);
+      add(node_of(member), oldest_served_format);
   for (const auto& [node, peer] : state.group.peers)
     if (peer.up || find_member(state.log->log().configuration(), peer.member))
       add(node, peer.format);
@@ -269,7 +269,7 @@ void tell_leader(replica_pointer self) {
   report.here = log.leads() && state.group.opened;
   report.term = log.term();
   report.node = leader_of(self);
-  report.format = state.machine->format();
+  report.has_old_format = !is_served(state.machine->format());
   if (const auto& arriving = state.group.arriving) {
     report.receiving_from = state.group.received.sender;
     report.received_bytes = arriving->bytes;

@@ -21,7 +21,6 @@ class stuck_members {
 public:
   using causes = std::map<member_id, stuck_cause>;
 
-  static constexpr uint32_t since_protocol = 11;
   static constexpr log_time notice_interval{1'000};
   static constexpr log_time notice_lifetime{10'000}; ///< longer than an election, so that the next leader inherits it
 

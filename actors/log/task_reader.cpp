@@ -96,7 +96,7 @@ caf::result<failure_page> list_failures(reader_pointer self, const failures_requ
 
 // -- logs ----------------------------------------------------------------------
 
-// The lines that only this node has, from before `output_format`.
+// The lines that only this node has, from a release that did not replicate output.
 log_page read_log(const store_reader& db, const log_request& x) {
   log_page page;
   auto first = keys::log_lines_of(x.id);

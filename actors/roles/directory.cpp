@@ -48,8 +48,6 @@ struct directory_state {
       const auto& peer = found->second;
       if (peer.up && number < peer.handles.schedulers.size())
         x.scheduler = peer.handles.schedulers[number];
-      x.knows_concurrency = peer.protocol >= concurrency_protocol;
-      x.knows_departures = peer.protocol >= departure_protocol;
     }
     if (std::exchange(one.scheduler, x.scheduler) != x.scheduler)
       broadcast(x);

@@ -52,8 +52,9 @@ class replica_host_role final : public supervisor {
       start_partitions();
     if (setup_->singletons && partitions_.front().leader.here && !own_.generator)
       start_singletons();
-    if (!registrar_ && own_.membership && setup_->router && !setup_->address.empty() &&
-        partitions_.front().leader.format >= fleet_format)
+    const auto& control = partitions_.front().leader;
+    if (!registrar_ && own_.membership && setup_->router && !setup_->address.empty() && !control.node.empty() &&
+        !control.has_old_format)
       start_registrar();
   }
 

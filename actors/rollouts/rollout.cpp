@@ -92,8 +92,7 @@ caf::expected<rollout> make_rollout(create_rollout_request x, const fleet_view& 
     if (definition.wait_restart && !node.is_edge && node.incarnation == 0)
       return make_error(ec::invalid,
                         "server " + name +
-                          " has not recorded its start, so a rollout cannot wait for its restart: it must be up, and "
-                          "every server must run 0.4.0 or later",
+                          " has not recorded its start, so a rollout cannot wait for its restart: it must be up",
                         "/wait_restart");
     header.nodes.push_back(name);
   }

@@ -79,25 +79,20 @@ attempts::taken_slots::iterator attempts::free_slot(taken_slots::iterator x) {
   return handed_over_.erase(x);
 }
 
-// Tells the handler which step writes the cluster accepts, and how often the task has failed. A `noop` task needs
-// neither, and is spared the copy.
-std::shared_ptr<const task_spec> attempts::spec_for_attempt(const task_change& start, uint32_t format) {
-  if (format < replay_format || start.spec->task_type == "noop")
+// Tells the handler how often the task has failed. Nodes and attached programs of 0.8.0 also need the marks of the step
+// writes that the cluster accepts. A `noop` task needs neither, and is spared the copy.
+std::shared_ptr<const task_spec> attempts::spec_for_attempt(const task_change& start) {
+  if (start.spec->task_type == "noop")
     return start.spec;
   auto copy = std::make_shared<task_spec>(*start.spec);
   if (start.state.fence.attempt > 1)
     copy->further.set(earlier_failures, start.state.failures);
-  copy->further.set(has_step_extensions, true);
-  if (format >= held_format)
-    copy->further.set(accepts_step_reports, true);
-  if (format >= settlement_format)
-    copy->further.set(accepts_settlement, true);
-  if (format >= step_keys_format)
-    copy->further.set(accepts_step_keys, true);
+  for (const auto mark : {has_step_extensions, accepts_step_reports, accepts_settlement, accepts_step_keys})
+    copy->further.set(mark, true);
   return copy;
 }
 
-attempts::outcomes attempts::begin(const task_change& change, uint32_t format) {
+attempts::outcomes attempts::begin(const task_change& change) {
   const auto& id = change.spec->id;
   if (is_driven(change.state)) { // a start there that is on its way is refused
     hand_over(id);
@@ -114,7 +109,7 @@ attempts::outcomes attempts::begin(const task_change& change, uint32_t format) {
     return {sent_back(running, std::string{unstarted_message})};
   running.mark = talk_.assign(
     *slot.pool,
-    {{spec_for_attempt(change, format), change.payload}, change.state.fence, *change.state.started_at, change.parents});
+    {{spec_for_attempt(change), change.payload}, change.state.fence, *change.state.started_at, change.parents});
   return {};
 }
 
@@ -148,11 +143,11 @@ void attempts::follow_early(const task_change& change) {
     running_[id] = {nullptr, {}, change.spec, change.state};
 }
 
-attempts::outcomes attempts::follow(const task_change& change, uint32_t format) {
+attempts::outcomes attempts::follow(const task_change& change) {
   if (!loaded_)
     follow_early(change);
   if (change.kind == change_kind::started)
-    return begin(change, format);
+    return begin(change);
   const auto& id = change.spec->id;
   auto i = running_.find(id);
   if (i == running_.end()) {
@@ -345,9 +340,9 @@ bool attempts::adopt(fleet::pool& pool, const held_attempt& held) {
   return true;
 }
 
-void attempts::grant(const lease_request& x, const fleet::pool& pool, bool begins, bool with_failover) {
+void attempts::grant(const lease_request& x, const fleet::pool& pool, bool begins) {
   lease_grant answer{x.partition, x.sent_at, talk_.settings().lease, {}};
-  if (auto terms = failover_terms_of(pool.name); terms && with_failover)
+  if (auto terms = failover_terms_of(pool.name))
     answer.lease += extension_of(*terms);
   for (const auto& held : x.attempts) {
     const auto* running = find(held.id, held.fence);

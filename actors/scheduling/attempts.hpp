@@ -84,7 +84,7 @@ public:
   bool loaded() const { return loaded_; }
 
   /// The log did this to a task. An attempt whose pool has gone before it got it returns to the queue.
-  outcomes follow(const task_change& change, uint32_t format = first_format);
+  outcomes follow(const task_change& change);
 
   /// A gate that closes stops the attempts that asked for that.
   std::vector<cancel_command> follow(const document_change& change);
@@ -109,9 +109,8 @@ public:
   /// What the pool names is adopted or stopped. What it does not name is gone once it has answered what it holds.
   outcomes agree(fleet::pool& pool, const pool_offer& x);
 
-  /// Says which attempts may go on; those that are about to begin need open gates. `with_failover`: every
-  /// future leader waits for the leases of attached workers.
-  void grant(const lease_request& x, const fleet::pool& pool, bool begins, bool with_failover = false);
+  /// Says which attempts may go on; those that are about to begin need open gates.
+  void grant(const lease_request& x, const fleet::pool& pool, bool begins);
 
   /// True when the outcome counts: the attempt runs. `from`: null when no pool says it. A pool that says how an attempt
   /// ended which a client took over has its slot free again.
@@ -191,8 +190,8 @@ private:
 
   static attempt_key key_of(const task_id& id, const fencing_token& x) { return {id, x.epoch, x.attempt}; }
 
-  static std::shared_ptr<const task_spec> spec_for_attempt(const task_change& start, uint32_t format);
-  outcomes begin(const task_change& change, uint32_t format);
+  static std::shared_ptr<const task_spec> spec_for_attempt(const task_change& start);
+  outcomes begin(const task_change& change);
   void hand_over(const task_id& id);
   taken_slots::iterator free_slot(taken_slots::iterator x);
   void free_handed_over(const fleet::pool& pool, const std::function<bool(const attempt_key&)>& has_ended);

@@ -4,17 +4,6 @@
 
 namespace overwatch {
 
-namespace {
-
-bool shares_serial_limit(const ready_key& x, const ready_key& y) {
-  return std::any_of(x.limits.begin(), x.limits.end(), [&](const ready_limit& own) {
-    const auto* other = y.find_limit(own.name);
-    return own.is_serial && other != nullptr && other->is_serial;
-  });
-}
-
-} // namespace
-
 bool contenders::by_turn::operator()(const queue& x, const queue& y) const {
   const auto& own = *x.lanes->next();
   const auto& other = *y.lanes->next();
@@ -52,17 +41,6 @@ bool contenders::waits_for_its_type(const queue& x) const {
          std::any_of(awaiting_pages_.begin(), awaiting_pages_.end(), may_bring_rival);
 }
 
-// An older task that could start has one of the same serial limits.
-bool contenders::waits_for_lock(const level& all, const ready_key& own) const {
-  if (!orders_locks_ ||
-      std::none_of(own.limits.begin(), own.limits.end(), [](const ready_limit& y) { return y.is_serial; }))
-    return false;
-  return std::any_of(all.begin(), all.end(), [&](const queue& y) {
-    const auto& other = *y.lanes->next();
-    return other.is_older_than(own) && shares_serial_limit(own, other) && may_start(y);
-  });
-}
-
 // The tenant may have an older task for this slot, behind other tenants in another queue. `x` must not overtake it.
 turn_time contenders::turn_of_older_task(const level& all, const queue& x, const fleet::pool& on) const {
   const auto& own = *x.lanes->next();
@@ -76,16 +54,15 @@ turn_time contenders::turn_of_older_task(const level& all, const queue& x, const
         id.rank != x.lanes->id().rank)
       continue;
     if (const auto [older, turn] = y.lanes->next_of(own.tenant);
-        older != nullptr && older->is_older_than(own) && fleet::may_run_on(*older, on) && fleet::has_room(on, *older) &&
-        !waits_for_lock(all, *older))
+        older != nullptr && older->is_older_than(own) && fleet::may_run_on(*older, on) && fleet::has_room(on, *older))
       result = std::max(result, turn);
   }
   return result;
 }
 
 // The first queue that `is_wanted`. A lane learns of its tenant's starts in other queues only when it comes up here.
-// One that waits for a lock goes behind the other lanes of its queue. One with a reservation stays in front of them,
-// because they could not use the resources, so its whole queue waits for its turn.
+// One with a reservation stays in front of the other lanes of its queue, because they could not use the resources, so
+// its whole queue waits for its turn.
 template <class Predicate>
 contenders::level::iterator contenders::find(level& all, Predicate is_wanted) {
   for (auto i = all.begin(); i != all.end(); ++examined_) {
@@ -98,12 +75,9 @@ contenders::level::iterator contenders::find(level& all, Predicate is_wanted) {
       i = all.erase(i);
       continue;
     }
-    const auto is_locked = waits_for_lock(all, *i->lanes->next());
-    const auto stays_in_front = !is_locked && pool->machine().work.reserved_for == i->lanes->next()->id;
+    const auto stays_in_front = pool->machine().work.reserved_for == i->lanes->next()->id;
     auto turn = turns_.turn_for_slot(i->next());
-    if (is_locked && i->lanes->tenants() > 1)
-      turn = std::max(turn, turns_.last());
-    if (!(i->turn < turn) && !is_locked)
+    if (!(i->turn < turn))
       turn = turn_of_older_task(all, *i, *pool);
     if (i->turn < turn) {
       auto node = all.extract(i++);
@@ -112,8 +86,6 @@ contenders::level::iterator contenders::find(level& all, Predicate is_wanted) {
       node.value().turn = stays_in_front ? turn : node.value().lanes->turn();
       const auto moved = all.insert(std::move(node)).position;
       i = i == all.end() || all.key_comp()(*moved, *i) ? moved : i;
-    } else if (is_locked) {
-      ++i;
     } else {
       return i;
     }
@@ -138,8 +110,7 @@ contenders::level::iterator contenders::find_first_of_tenant(level& all, level::
     if (const auto other = i->next();
         other.task.tenant == own.task.tenant && other.queue.is_contested == own.queue.is_contested &&
         i->risen <= needed_priority && place_of(other) < place_of(chosen->next()) &&
-        nodes_.competes(other.task_type, other.task, pool, own.task.demand.takes_resources()) && may_start(*i) &&
-        !waits_for_lock(all, other.task))
+        nodes_.competes(other.task_type, other.task, pool, own.task.demand.takes_resources()) && may_start(*i))
       chosen = i;
   const auto keeps_pool = chosen == before || pool_for(*chosen) == &pool;
   return keeps_pool ? chosen : find_first_of_tenant(all, chosen, needed_priority, place_of);

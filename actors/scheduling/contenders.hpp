@@ -14,7 +14,6 @@ namespace overwatch {
 /// 1. The highest priority goes first, unless aged work may pass it (`aged_share`).
 /// 2. Then the tenant that has waited longest goes (`start_turns`), with its oldest task. On a worker with a
 ///    `concurrency`, the tenant's types take turns.
-/// 3. Before `lock_order_format`, the older of two tasks with the same lock goes. Since then, only that one is offered.
 ///
 /// Capacity only shrinks meanwhile, so a queue whose next task does not fit is dropped for good.
 class contenders {
@@ -39,8 +38,8 @@ public:
   /// The pool that could take the task now, at least by prefetching it; null if there is none.
   using find_pool = std::function<fleet::pool*(const std::string& task_type, const ready_key&)>;
 
-  contenders(fleet& nodes, start_turns& turns, limit_races& races, find_pool pool_for, bool orders_locks)
-    : nodes_{nodes}, turns_{turns}, races_{races}, pool_for_{std::move(pool_for)}, orders_locks_{orders_locks} {}
+  contenders(fleet& nodes, start_turns& turns, limit_races& races, find_pool pool_for)
+    : nodes_{nodes}, turns_{turns}, races_{races}, pool_for_{std::move(pool_for)} {}
 
   /// A queue without a task in memory counts only if it awaits a page. While it is added, only this class may change
   /// it.
@@ -64,7 +63,6 @@ private:
   level::iterator find_first_of_tenant(level& all, level::iterator chosen, double needed_priority, Place place_of);
   std::optional<passed_priorities> pass_under_limits(const queue& aged, timestamp now);
   bool waits_for_its_type(const queue& x) const;
-  bool waits_for_lock(const level& all, const ready_key& own) const;
   turn_time turn_of_older_task(const level& all, const queue& x, const fleet::pool& on) const;
   bool may_start(const queue& x) const { return pool_for(x) != nullptr && !waits_for_its_type(x); }
   fleet::pool* pool_for(const queue& x) const { return pool_for_(*x.task_type, *x.lanes->next()); }
@@ -73,7 +71,6 @@ private:
   start_turns& turns_;
   limit_races& races_;
   find_pool pool_for_;
-  bool orders_locks_;
   mutable uint64_t examined_ = 0;
   std::array<level, priority_names.size()> levels_;
   std::vector<queue> awaiting_pages_;

@@ -34,8 +34,7 @@ rollbacks::rollbacks(proposals& to, captured_files& files, std::chrono::seconds 
     holds_{limit,
            {[this](const std::string& node) { return files_.presence_of(node) == node_presence::there; }, links_.hold,
             [this](const std::string& node, const task_id& task) {
-              if (has_format(undo_paths_format))
-                proposals_.add(defer_undo_command{task, node, false});
+              proposals_.add(defer_undo_command{task, node, false});
             }}} {}
 
 void rollbacks::ask(const rollback_request& x, answer done) {
@@ -117,10 +116,10 @@ void rollbacks::undo(const task_spec& spec, const task_state& state) {
                   undo_cause_of(spec, state),
                   has_completed && !spec.workflow.is_nil() && !spec.further.get(records_paths)},
                  [this, id](result how, std::string message, const std::optional<undo_verdict>& verdict) {
-                   if (verdict && has_format(undo_paths_format))
+                   if (verdict)
                      proposals_.add(undo_verdict_command{id, *verdict});
                    const auto is_done = how == result::restored || how == result::not_captured;
-                   if (how == result::overdue && has_format(owed_undo_format))
+                   if (how == result::overdue)
                      proposals_.add(overdue_undo_command{id, std::move(message)});
                    else
                      proposals_.add(rollback_command{id, is_done ? rollback_status::done : rollback_status::failed,
@@ -129,7 +128,7 @@ void rollbacks::undo(const task_spec& spec, const task_state& state) {
 }
 
 void rollbacks::begin_restore(const task_id& id) {
-  proposals_.add(begin_rollback(id, "the workflow did not complete", has_format(owed_undo_format)),
+  proposals_.add(begin_rollback(id, "the workflow did not complete", true),
                  [this, id, freed = freed_scopes_](const caf::expected<propose_reply>& reply) {
                    if (!reply || !reply->results.front().error)
                      return;

@@ -34,7 +34,6 @@ public:
 
   struct links {
     finder look_up;
-    std::function<uint32_t()> format;                                ///< of the partition
     std::function<bool(const std::string& task_type)> runs_on_nodes; ///< as opposed to attached workers
     std::function<time_point()> steady_clock;
     std::function<timestamp()> clock;
@@ -95,7 +94,6 @@ private:
     time_point look_at = time_point::max(); // whether the running one is overdue
   };
 
-  bool has_format(uint32_t x) const { return links_.format() >= x; }
   void follow_superseded(const task_spec& spec);
   void release_superseded();
 

@@ -33,7 +33,7 @@ std::string rollbacks::node_of(const step& x) const {
 
 // A compensating task that may leave its removed server waits for no node.
 node_presence rollbacks::presence_for(const step& x) const {
-  if (x.node.empty() || !has_format(undo_paths_format))
+  if (x.node.empty())
     return node_presence::there;
   const auto presence = files_.presence_of(node_of(x));
   return presence == node_presence::removed_server && x.may_leave_node ? node_presence::there : presence;
@@ -49,9 +49,7 @@ void rollbacks::compensate(const workflow_record& workflow) {
   for (const auto& member : workflow.tasks) {
     const auto has_begun = member.rollback == rollback_status::running; // by the previous leader, or by an operator
     if (sequence_of_.count(member.id) > 0 || member.rollback == rollback_status::done ||
-        (member.status != task_status::completed && !has_begun))
-      continue;
-    if (member.rollback == rollback_status::failed && has_format(undo_paths_format))
+        member.rollback == rollback_status::failed || (member.status != task_status::completed && !has_begun))
       continue;
     members.push_back(member.id);
     if (has_begun) {
@@ -72,13 +70,12 @@ void rollbacks::add_member(const task_id& workflow, const task_id& id, const tas
   auto& x = sequences_.at(key);
   --x.missing;
   const auto running = x.running.find(id);
-  const auto is_open =
-    task != nullptr && task->state.status == task_status::completed &&
-    (running != x.running.end() || task->state.rollback == rollback_status::none || !has_format(undo_paths_format));
+  const auto is_open = task != nullptr && task->state.status == task_status::completed &&
+                       (running != x.running.end() || task->state.rollback == rollback_status::none);
   if (const auto found = is_open ? step_of(*task) : std::nullopt) {
     const position at{task->state.finished_at.value_or(timestamp{}), id};
     sequence_of_[id] = key;
-    if (!found->node.empty() && has_format(owed_undo_format))
+    if (!found->node.empty())
       holds_.expect(workflow, id, node_of(*found));
     if (running == x.running.end()) {
       x.remaining[at] = *found;
@@ -142,9 +139,8 @@ void rollbacks::begin(const sequence_key& key, position at) {
 
 // `follow` learns of its end, unless it has ended already.
 void rollbacks::run_compensating_task(const step& x) {
-  const auto leaves_node = x.may_leave_node && has_format(undo_paths_format) &&
-                           files_.presence_of(node_of(x)) == node_presence::removed_server;
-  const auto runs_on_node = has_format(owed_undo_format) && links_.runs_on_nodes(x.compensating_type);
+  const auto leaves_node = x.may_leave_node && files_.presence_of(node_of(x)) == node_presence::removed_server;
+  const auto runs_on_node = links_.runs_on_nodes(x.compensating_type);
   if (leaves_node) {
     auto& own = sequences_.at(sequence_of_.at(x.id));
     own.is_moving = true;
@@ -203,13 +199,11 @@ void rollbacks::look_after_running(const sequence_key& key, time_point now) {
     holds_.undo_runs(current.id, now);
   const auto is_compensation = !current.compensating_type.empty();
   const auto presence = presence_for(current);
-  if (current.may_leave_node && has_format(undo_paths_format) &&
-      files_.presence_of(node_of(current)) == node_presence::removed_server) {
+  if (current.may_leave_node && files_.presence_of(node_of(current)) == node_presence::removed_server) {
     run_compensating_task(current);
   } else if (presence == node_presence::there && x.look_at <= now) {
     x.look_at = now + limit_;
-    if (has_format(owed_undo_format))
-      check_overdue(current.id);
+    check_overdue(current.id);
   } else if (presence != node_presence::there && presence != node_presence::away &&
              (is_compensation || blocked_.count(current.id) > 0)) {
     if (key.second.empty()) {

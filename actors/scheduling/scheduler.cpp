@@ -15,7 +15,6 @@
 #include "actors/state/values/wait_reason.hpp"
 #include "config/log/log.hpp"
 #include "messages/machine_tasks.hpp"
-#include "messages/task_rank.hpp"
 
 #include <caf/event_based_actor.hpp>
 #include <caf/typed_response_promise.hpp>
@@ -109,9 +108,9 @@ void scheduler_state::take_role(const role_report& x, replica_actor replica) {
   if (x.leads)
     lead_.emplace(++last_leadership_, x, std::move(replica), options_, fleet_, make_links());
   settings_.clear();
-  format_ = first_format;
   for (const auto& [key, value] : x.settings)
     use_setting(key, value);
+  format_ = format_of(settings_);
   enter_early();
   if (!lead_)
     return;
@@ -148,7 +147,6 @@ leadership::links scheduler_state::make_links() {
   };
   to.undos.steady_clock = [this] { return self_->clock().now(); };
   to.undos.clock = options_.clock;
-  to.undos.format = [this] { return format_; };
   to.undos.runs_on_nodes = [this](const std::string& task_type) { // the pools may not have reported to a new leader yet
     const auto& pools = fleet_.pools_of(task_type);
     const auto is_own = [](const fleet::pool* x) { return x->kind == pool_kind::local || x->is_edge(); };
@@ -161,37 +159,31 @@ leadership::links scheduler_state::make_links() {
     const auto* found = fleet_.find_node(node);
     return found && found->snapshotter;
   };
-  to.files.restore = [=](const std::string& node, const task_id& id, const auto& then) {
+  to.files.restore = [=, this](const std::string& node, const task_id& id, const auto& then) {
     ask<restore_reply>(
       snapshotter_of(node), restore_timeout, restore_request{id}, [then](restore_reply& x) { then(std::move(x)); },
       [then](const caf::error& x) { then(x); });
   };
-  to.files.since = [=](const std::string& node, const auto& then) {
-    if (format_ < owed_undo_format || fleet_.find_node(node)->is_edge)
+  to.files.since = [=, this](const std::string& node, const auto& then) {
+    if (fleet_.find_node(node)->is_edge)
       then(timestamp{});
     else
       ask<snapshots_since>(
         snapshotter_of(node), page_timeout, snapshots_since_request{}, [then](snapshots_since& x) { then(x.time); },
         [then](const caf::error& x) { then(x); });
   };
-  to.files.later_changes = [=](const std::string& node, const task_id& id, const auto& then) {
-    if (format_ < owed_undo_format)
-      then(later_changes_reply{});
-    else
-      ask<later_changes_reply>(
-        snapshotter_of(node), restore_timeout, later_changes_request{id},
-        [then](later_changes_reply& x) { then(std::move(x)); }, [then](const caf::error& x) { then(x); });
+  to.files.later_changes = [=, this](const std::string& node, const task_id& id, const auto& then) {
+    ask<later_changes_reply>(
+      snapshotter_of(node), restore_timeout, later_changes_request{id},
+      [then](later_changes_reply& x) { then(std::move(x)); }, [then](const caf::error& x) { then(x); });
   };
   to.files.current_name = [this](const std::string& node, const std::optional<timestamp>& started_at) {
     return current_node_name(settings_, node, started_at);
   };
-  to.files.undo = [=](const std::string& node, const undo_request& x, const auto& then) {
-    if (format_ < undo_paths_format)
-      then(undo_reply{});
-    else
-      ask<undo_reply>(
-        snapshotter_of(node), restore_timeout, x, [then](undo_reply& y) { then(std::move(y)); },
-        [then](const caf::error& y) { then(y); });
+  to.files.undo = [=, this](const std::string& node, const undo_request& x, const auto& then) {
+    ask<undo_reply>(
+      snapshotter_of(node), restore_timeout, x, [then](undo_reply& y) { then(std::move(y)); },
+      [then](const caf::error& y) { then(y); });
   };
   to.files.presence_of = [this](const std::string& node) { return presence_of(node); };
   to.files.hold = [this](const std::string& node, const task_id& task, bool is_held) {
@@ -200,8 +192,8 @@ leadership::links scheduler_state::make_links() {
   to.undos.hold = [this](const std::string& node, const task_id& workflow, bool is_held) {
     hold_node(node, hold_cause::undos, workflow, is_held);
   };
-  to.files.release = [=](const std::string& node, const release_snapshot& x) { self_->send(snapshotter_of(node), x); };
-  to.files.list = [=](const std::string& node, const auto& then) {
+  to.files.release = [=, this](const std::string& node, const release_snapshot& x) { self_->send(snapshotter_of(node), x); };
+  to.files.list = [=, this](const std::string& node, const auto& then) {
     // When there is no answer, the next leader looks again.
     ask<stored_snapshots>(snapshotter_of(node), page_timeout, stored_snapshots_request{}, then);
   };
@@ -261,8 +253,8 @@ caf::result<propose_reply> scheduler_state::propose(propose_request& x) {
   return promise;
 }
 
-// A new cluster has the newest format only some moments after its begin: what needs it waits, and is refused when a
-// node does not know it.
+// A cluster gets a new format some moments after all its members know it. What needs it waits for that, and is refused
+// while a member does not know it.
 void scheduler_state::enter(propose_request&& x, propose_promise promise) {
   if (!lead_ || refuses_writes_) {
     promise.deliver(
@@ -270,18 +262,10 @@ void scheduler_state::enter(propose_request&& x, propose_promise promise) {
                                           : "this node is not ready yet; try again in a moment"));
     return;
   }
-  auto needed = first_format;
+  auto needed = format_;
   for (const auto& one : x.commands)
-    needed = std::max(needed, needed_format(one));
+    needed = std::max(needed, options_.needed_format(one));
   const auto& [common, behind] = lead_->formats;
-  // A ranked task waits for the format that honours its rank, but is never refused for it.
-  auto is_ranked = [](const command& one) {
-    const auto* submit = std::get_if<submit_command>(&one);
-    return submit != nullptr && submit->task.spec->further.get(task_rank).has_value();
-  };
-  if (format_ < ordering_format && (behind.empty() || ordering_format <= common) && early_.size() < max_early &&
-      std::any_of(x.commands.begin(), x.commands.end(), is_ranked))
-    needed = ordering_format;
   auto comes_soon = behind.empty() || needed <= common;
   if (needed > format_) {
     if (comes_soon && early_.size() < max_early)
@@ -405,8 +389,6 @@ void scheduler_state::use_setting(const std::string& key, const std::string& val
         resize(*pool);
   } else if (key == format_setting) {
     format_ = format_of(settings_);
-    if (lead_ && format_ >= queue_format)
-      lead_->waiting.hand_over_limits();
   } else if (auto task_type = paused_type(key)) {
     fleet_.set_paused(*task_type, !value.empty());
   } else if (auto tenant = tenant_of_setting(key)) {
@@ -470,11 +452,10 @@ void scheduler_state::send_gathered() {
   look_at_clock();
   if (!lead_)
     return;
-  lead_->starts.use_format(format_);
   auto add_starts = [this](command_batch& entry) {
     const auto now = self_->clock().now();
     lead_->blockers.add_to(entry, now);
-    if (format_ >= shared_offers_format && !leaving_) // workers leave a node that stops, and return when it does
+    if (!leaving_) // workers leave a node that stops, and return when it does
       lead_->blockers.record_deadlines(entry, now, options_.clock());
     if (!lead_->times.moving())
       lead_->starts.add_to(entry, 2 * options_.entries.max_commands, options_.clock(), still());
@@ -503,15 +484,12 @@ void scheduler_state::applied(const applied_entry& entry) {
   log_changes(entry);
   for (const auto& change : entry.changes)
     react(change, entry.index);
-  if (format_ >= queue_format)
-    for (const auto& change : entry.changes)
-      park_class_at_gate(change, lead_->waiting.ready(), lead_->entries);
+  for (const auto& change : entry.changes)
+    park_class_at_gate(change, lead_->waiting.ready(), lead_->entries);
   lead_->talk.send_entry();
   auto had_format = format_;
   for (const auto& [key, value] : entry.settings)
     use_setting(key, value);
-  if (had_format < clock_format && format_ >= clock_format && entry.time > options_.clock() + clock_tolerance)
-    correct_clock({entry.time, options_.clock()}); // until now its time could not go back
   if (format_ != had_format)
     enter_early();
   if (entry.clock)
@@ -557,7 +535,7 @@ void scheduler_state::react(const task_change& change, uint64_t index) {
   lead_->undone.follow(change);
   if (!lead_->knows_server_name && (!change.spec->snapshot.files.empty() || has_compensating_task(*change.spec)))
     follow_server_name();
-  end_attempts(lead_->running.follow(change, format_));
+  end_attempts(lead_->running.follow(change));
   if (change.kind == change_kind::ended && change.before == task_status::running && fleet_.captures(*change.spec))
     lead_->files.release(*change.spec, change.state);
   auto may_have_files = change.state.snapshot_until || change.state.rollback == rollback_status::failed;
@@ -763,7 +741,7 @@ void scheduler_state::parents_due(uint64_t alarm) {
 // Before a time goes into the log, or is compared with one.
 void scheduler_state::look_at_clock() {
   auto step = watch_clock_.look(options_.clock(), self_->clock().now());
-  if (step && lead_ && format_ >= clock_format)
+  if (step && lead_)
     correct_clock(*step);
 }
 
@@ -965,7 +943,7 @@ void scheduler_state::lease(lease_request& x, const caf::strong_actor_ptr& from,
   ask<uint64_t>(lead_->replica, confirm_timeout, confirm_request{},
                 [this, x = std::move(x), begins, who = address_of(caf::actor_cast<caf::actor_addr>(from))](uint64_t&) {
                   if (const auto* pool = fleet_.find(who))
-                    lead_->running.grant(x, *pool, begins, format_ >= failover_format);
+                    lead_->running.grant(x, *pool, begins);
                 });
 }
 
@@ -984,36 +962,20 @@ void scheduler_state::finish(outcome_batch& x, const caf::strong_actor_ptr& from
   schedule_send();
 }
 
+// The chunks are proposed before the outcomes, so the log of a task is complete when it has ended.
 caf::result<output_reply> scheduler_state::take_output(output_batch& x, const caf::strong_actor_ptr& from) {
+  if (!lead_)
+    return make_error(ec::not_leader, "this node does not lead the partition");
   auto promise = self_->make_response_promise<output_reply>();
   x.unpack_delays();
-  store_output(x, from, promise);
-  return promise;
-}
-
-// The chunks are proposed before the outcomes, so the log of a task is complete when it has ended.
-void scheduler_state::store_output(output_batch& x, const caf::strong_actor_ptr& from,
-                                   caf::typed_response_promise<output_reply> reply) {
-  if (!lead_) {
-    reply.deliver(make_error(ec::not_leader, "this node does not lead the partition"));
-    return;
-  }
-  const auto& [common, behind] = lead_->formats;
-  if (format_ < output_format && (behind.empty() || output_format <= common) && early_.size() < max_early) {
-    early_.emplace_back([this, x = std::move(x), from, reply]() mutable { store_output(x, from, reply); });
-    return;
-  }
-  if (format_ < output_format) {
-    reply.deliver(output_reply{false});
-  } else {
-    propose_output(std::move(x.chunks), [reply](const caf::expected<propose_reply>& done) mutable {
-      if (done)
-        reply.deliver(output_reply{});
-      else
-        reply.deliver(done.error());
-    });
-  }
+  propose_output(std::move(x.chunks), [promise](const caf::expected<propose_reply>& done) mutable {
+    if (done)
+      promise.deliver(output_reply{});
+    else
+      promise.deliver(done.error());
+  });
   finish(x.ended, from);
+  return promise;
 }
 
 void scheduler_state::propose_output(std::vector<output_command> chunks, proposals::answer done) {
@@ -1086,8 +1048,8 @@ void scheduler_state::apply_report(worker_report& x, caf::typed_response_promise
     reply->task_type = running.task_type_of(x.worker);
   std::vector<output_command> chunks;
   for (auto& one : x.output.chunks)
-    if (const auto* of = running.find(one.id); of && of->state.fence.attempt == one.attempt && !of->finishing &&
-                                               permits_task(x.limits, *of->spec) && format_ >= output_format)
+    if (const auto* of = running.find(one.id);
+        of && of->state.fence.attempt == one.attempt && !of->finishing && permits_task(x.limits, *of->spec))
       chunks.push_back(std::move(one));
   propose_output(std::move(chunks), [](const caf::expected<propose_reply>&) {});
   auto count_down = [reply, promise, missing = std::make_shared<size_t>(x.output.ended.outcomes.size() + 1)]() mutable {
@@ -1158,9 +1120,9 @@ void scheduler_state::end_attempt(attempt_outcome x) {
     using result = captured_files::result;
     if (!lead_->running.find(x.id, x.fence)) // somebody ended it meanwhile
       return;
-    if (verdict && format_ >= undo_paths_format)
+    if (verdict)
       lead_->entries.add(undo_verdict_command{x.id, *verdict});
-    if (how == result::overdue && format_ >= owed_undo_format)
+    if (how == result::overdue)
       lead_->entries.add(overdue_undo_command{x.id, {}});
     const auto status = how == result::restored       ? rollback_status::done
                         : how == result::not_captured ? rollback_status::none

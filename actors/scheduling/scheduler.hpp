@@ -82,8 +82,6 @@ private:
   // The log.
   void enter(propose_request&& x, propose_promise promise);
   void enter_early();
-  void store_output(output_batch& x, const caf::strong_actor_ptr& from,
-                    caf::typed_response_promise<output_reply> reply);
   void schedule_send();
   void react(const task_change& change, uint64_t index);
   void settle_commands(const applied_entry& entry);
@@ -153,7 +151,7 @@ private:
   fleet fleet_;
   std::optional<leadership> lead_; // none: another node leads
   std::map<std::string, std::string> settings_;
-  uint32_t format_ = first_format;
+  uint32_t format_ = oldest_served_format;
   bool leaving_ = false;        // the node stops, so nothing starts
   bool refuses_writes_ = false; // while it transfers its leadership, and just before it closes
   disk_state disk_ = disk_state::ok;

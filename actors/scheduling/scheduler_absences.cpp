@@ -24,8 +24,7 @@ node_presence scheduler_state::presence_of(const std::string& name) {
   const auto stored = settings_.find(away_setting(name));
   if (timestamp since; stored != settings_.end() && decoder{stored->second}(since)) {
     away_for = std::max<std::chrono::microseconds>(away_for, options_.clock() - since);
-  } else if (format_ >= undo_paths_format && options_.partition == control_partition &&
-             lead_->stored_absences.insert(name).second) {
+  } else if (options_.partition == control_partition && lead_->stored_absences.insert(name).second) {
     std::string value;
     encoder{value}(timestamp{options_.clock() - away_for});
     lead_->entries.add(setting_command{away_setting(name), std::move(value)});
@@ -44,8 +43,7 @@ void scheduler_state::hold_node(const std::string& node, hold_cause cause, const
   auto& holds = fleet_.at(node).work.holds;
   const auto was_held = holds.awaits_undos();
   holds.set(cause, owner, is_held);
-  if (options_.partition == control_partition && lead_->partitions > 1 && format_ >= owed_undo_format &&
-      was_held != holds.awaits_undos())
+  if (options_.partition == control_partition && lead_->partitions > 1 && was_held != holds.awaits_undos())
     lead_->entries.add(setting_command{restoring_setting(node), was_held ? "" : "1"});
 }
 

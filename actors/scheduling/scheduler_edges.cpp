@@ -85,8 +85,6 @@ void scheduler_state::set_removed(const std::string& node, bool removed) {
 
 void scheduler_state::park_stranded() {
   constexpr size_t at_once = 1'024;
-  if (format_ < edge_format)
-    return;
   auto is_absent = [this](const std::string& name) {
     const auto* node = fleet_.find_node(name);
     return !node || node->pools == 0;

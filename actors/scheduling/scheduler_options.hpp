@@ -28,6 +28,7 @@ struct scheduler_options {
   partition_gateway_actor router;  ///< of this node; none while there is one partition
   uint64_t seed = 1;               ///< of the jitter
   std::function<timestamp()> clock = now;
+  uint32_t (*needed_format)(const command&) = overwatch::needed_format; ///< a test can simulate the next format
 };
 
 /// The node is about to stop. From the first of these on, the scheduler starts nothing, but serves as before. The reply

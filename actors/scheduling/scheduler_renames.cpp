@@ -10,8 +10,7 @@
 namespace overwatch {
 
 void scheduler_state::follow_server_name() {
-  if (options_.partition != control_partition || format_ < owed_undo_format || options_.node.empty() ||
-      std::exchange(lead_->knows_server_name, true))
+  if (options_.partition != control_partition || options_.node.empty() || std::exchange(lead_->knows_server_name, true))
     return;
   const auto record = [this](const group_status& group) {
     const std::string key{only_server_setting};

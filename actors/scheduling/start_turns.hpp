@@ -48,9 +48,6 @@ public:
   void count_for_limit(const start_candidate& x, uint64_t limit);
   void settle(const task_id& id, bool started);
 
-  /// The time of the last start that was counted.
-  turn_time last() const { return last_; }
-
   /// It remembers at least this many entries, and at most twice as many.
   static constexpr size_t least_remembered = 100'000;
 

@@ -169,8 +169,7 @@ void task_starts::await_slot(const std::string& task_type) {
 void task_starts::start_queued(const std::vector<std::string>& types, command_batch& entry, size_t limit,
                                timestamp now) {
   contenders all{nodes_, turns_, races_,
-                 [&](const auto& task_type, const auto& x) { return pool_for(task_type, x, now); },
-                 format_ < lock_order_format};
+                 [&](const auto& task_type, const auto& x) { return pool_for(task_type, x, now); }};
   const auto queues = find_queues(types, all, now);
   if (queues.empty())
     return;
@@ -267,7 +266,7 @@ void task_starts::start_submitted(command_batch& entry, size_t submits, timestam
 // Nothing for a task without limits, or if a direct start is not worth trying. `apply` checks the limits. Under a
 // serial one, an older task may be on its way into the queue and must not be overtaken.
 std::optional<size_t> task_starts::slot_of_open_limits(const task_spec& spec, timestamp now) const {
-  if (format_ < direct_start_format || !has_ordered_name(spec))
+  if (!has_ordered_name(spec))
     return std::nullopt;
   size_t hash = 0;
   for (const auto& limit : shared_limits_of(spec)) {

@@ -46,9 +46,6 @@ public:
   /// The state machine has applied or refused the task's start.
   void settle(const task_id& id, bool started);
 
-  /// The cluster's format, which decides whether a limited task may start in the entry of its submit.
-  void use_format(uint32_t format) { format_ = format; }
-
   /// How many tasks could start on the pool, were there more slots.
   priority_counts waiting_for(const fleet::pool& x, timestamp now) const;
 
@@ -87,7 +84,6 @@ private:
   // By a hash of a task's limits: until when such tasks go through the ready queue, because a direct start was refused.
   std::array<timestamp, 256> crowded_until_{};
   std::map<task_id, std::pair<size_t, timestamp>> direct_starts_; // of limited tasks, in flight: that hash, and when
-  uint32_t format_ = 0;
   start_turns turns_{nodes_};
   limit_races races_{turns_, running_};
   // By a hash of a contested queue and a limit: when their backlog began, and when its last aged task started.

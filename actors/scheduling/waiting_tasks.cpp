@@ -17,6 +17,7 @@ void waiting_tasks::expect(const role_report& x) {
     parked_.expect(reason);
   for (const auto& reason : x.freed)
     release(reason);
+  parked_.release_limits(); // tasks that an earlier format has parked; they join the queues of the state machine
 }
 
 void waiting_tasks::follow(const task_change& change, uint64_t index) {
@@ -100,18 +101,13 @@ void waiting_tasks::move(const task_change& change, uint64_t index) {
 
 bool waiting_tasks::is_woken_here(const std::string& reason) const {
   const auto x = wait_reason::from_text(reason);
-  return x.parks() && (wakes_limits_ || !x.is_limit());
-}
-
-void waiting_tasks::hand_over_limits() {
-  if (std::exchange(wakes_limits_, false))
-    parked_.release_limits();
+  return x.parks() && !x.is_limit();
 }
 
 void waiting_tasks::follow(const applied_entry& entry) {
   constexpr size_t max_explained_rates = 10'000;
   for (const auto& wait : entry.rate_waits) {
-    if (!wakes_limits_ && rates_.size() >= max_explained_rates && rates_.count(wait.reason) == 0)
+    if (rates_.size() >= max_explained_rates && rates_.count(wait.reason) == 0)
       continue;
     if (auto known = rates_.find(wait.reason); known != rates_.end())
       if (auto at = rates_by_time_.find(known->second.next);

@@ -41,10 +41,6 @@ public:
   /// What tasks waited for is free, or will be at a time.
   void follow(const applied_entry& entry);
 
-  /// Since `queue_format`, the state machine wakes the tasks of names and keys. Those that were parked before are let
-  /// go, in their order, so that they join its queues.
-  void hand_over_limits();
-
   /// The reason holds no more.
   void release(const std::string& reason);
 
@@ -99,7 +95,6 @@ private:
   std::unordered_map<task_id, std::string> let_go_; // by what they waited for
   std::map<std::string, rate_wait> rates_;          // without tokens
   std::map<timestamp, std::set<std::string>> rates_by_time_;
-  bool wakes_limits_ = true; // otherwise `rates_` only serves `next_token`
 };
 
 } // namespace overwatch

@@ -31,7 +31,7 @@ typename Inspector::result_type inspect(Inspector& f, series_update& x) {
   return f(x.name, x.version, x.head, x.blocks);
 }
 
-/// Stores and prunes metric history. Needs `series_format`.
+/// Stores and prunes metric history.
 struct series_command {
   std::vector<series_update> updates;
   std::vector<int64_t> expired_ms; ///< by level: deletes the blocks that end at or before this time; 0: none

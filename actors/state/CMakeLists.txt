@@ -49,11 +49,8 @@ overwatch_library(actors_state LOOPS
     limits/lock_watches.cpp
     limits/parked_counts.cpp
     limits/parked_order.cpp
-    older/flow_table.cpp
     older/limit_queues_older.cpp
-    older/older_positions.cpp
     older/older_ready_tasks.cpp
-    older/turn_table.cpp
     lifecycle/admission_control.cpp
     lifecycle/task_lifecycle.cpp
     lifecycle/task_lifecycle_conflicts.cpp

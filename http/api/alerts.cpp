@@ -45,7 +45,7 @@ void add_alert_members(object_writer& json, const alert_record& x) {
     append_reading(json.member("reading"), x.reading);
 }
 
-// The alert is useful without its deliveries, which a leader of an earlier release cannot report.
+// The alert is useful without its deliveries, so a failure to read them is no error.
 response alert_response(service& s, const caf::expected<alert_record>& alert) {
   if (!alert)
     return error_response(alert.error());

@@ -61,19 +61,7 @@ failure check_preconditions(const request& x, const std::optional<Record>& curre
                                 '"' + name.substr(0, task_limits::name_bytes) + '"');
 }
 
-// A leader of an earlier release takes the guard for a part of the name: it finds no such definition, or a slash.
-bool is_refusal_of_guard(const failure& fault, const std::string& name) {
-  auto is_unfit = [](char c) { return static_cast<unsigned char>(c) < ' ' || c == '\x7F' || c == '/'; };
-  return fault.code == ec::not_found || (fault.field == "/name" && fault.message.rfind("has a '/'", 0) == 0 &&
-                                         std::none_of(name.begin(), name.end(), is_unfit));
-}
-
 constexpr int max_guarded_rounds = 8;
-
-caf::error leader_without_guards() {
-  return make_error(ec::unavailable, "the leader runs an earlier release, which has no such conditional request; "
-                                     "finish the upgrade, or omit If-Match and If-None-Match");
-}
 
 enum class definition_change : uint8_t { put, removal };
 
@@ -95,8 +83,6 @@ caf::expected<Record> change_definition(service& s, const request& x, Request ch
     change.name = with_guard(name, *current ? fingerprint_of(**current) : std::string{});
     auto changed = s.ask<Record>(change);
     const auto fault = changed ? failure{} : describe(changed.error());
-    if (is_refusal_of_guard(fault, name))
-      return leader_without_guards();
     if (fault.field != precondition_field)
       return changed;
   }
@@ -199,8 +185,6 @@ caf::expected<settings_reply> change_settings(service& s, const request& x, sett
     change.set[guard] = fingerprint_of(*current);
     auto changed = s.ask<settings_reply>(change);
     const auto fault = changed ? failure{} : describe(changed.error());
-    if (fault.field == '/' + guard)
-      return leader_without_guards();
     if (fault.field != precondition_field)
       return changed;
   }

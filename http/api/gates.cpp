@@ -9,7 +9,7 @@ namespace overwatch::http {
 
 namespace {
 
-// A leader of an earlier release has none.
+// The gates are useful without their readings, so a failure to read them is no error.
 gate_readings_reply gate_readings_of(service& s, const std::vector<gate_record>& gates) {
   const auto is_health = [](const gate_record& x) { return x.definition.kind == gate_kind::health; };
   if (std::none_of(gates.begin(), gates.end(), is_health))

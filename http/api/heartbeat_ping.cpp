@@ -4,7 +4,6 @@
 #include "config/text/monitor_options.hpp"
 #include "http/json/json_text.hpp"
 #include "messages/heartbeat.hpp"
-#include "messages/old_leader.hpp"
 
 #include <sodium.h>
 
@@ -44,8 +43,6 @@ ping_path_parts read_ping_path(const std::vector<std::string>& x) {
 caf::expected<std::vector<monitor_record>> heartbeats_at(service& s, const ping_path_parts& path) {
   auto found = s.ask<monitors_reply>(
     monitors_request{path.name.empty() ? std::string{ping_token_lookup} + path.token : path.name});
-  if (found && found->monitors.empty() && path.name.empty()) // the leader is of an earlier release
-    found = s.ask<monitors_reply>(monitors_request{});
   if (!found && describe(found.error()).code != ec::not_found)
     return std::move(found.error());
   std::vector<monitor_record> result;
@@ -103,28 +100,6 @@ void read_ping_parameters(const request& x, ping_request& out) {
     out.output = end_of_ping_body(x.parameters.text("msg"));
 }
 
-// For a leader that knows no `ping_request`, and therefore no run ids and no log pings.
-caf::error push_ping(service& s, const ping_request& x) {
-  if (x.kind == ping_kind::log)
-    return {};
-  pushed_metric ping;
-  ping.resource_type = name_of(monitor_kind::heartbeat);
-  ping.resource_id = x.resource_id;
-  if (x.kind == ping_kind::start) {
-    ping.metric = ping_start;
-  } else if (x.kind == ping_kind::failure) {
-    ping.metric = x.exit_code.value_or(0) != 0 ? ping_exit : ping_fail;
-    ping.value = ping.metric == ping_exit ? std::optional<double>{x.exit_code} : std::nullopt;
-    ping.unit = x.output;
-  }
-  auto pushed = s.ask<resources_state_reply>(push_metrics_request{{ping}});
-  if (!pushed && describe(pushed.error()).field == "/metrics/0/unit") { // it takes no output either
-    ping.unit.clear();
-    pushed = s.ask<resources_state_reply>(push_metrics_request{{ping}});
-  }
-  return pushed ? caf::error{} : pushed.error();
-}
-
 // The clients of each service expect its response, and those of earlier releases expect 204.
 response ping_response(const request& x, const ping_request& ping) {
   if (x.parameters.find("status") || x.parameters.find("msg") || x.parameters.find("ping"))
@@ -179,10 +154,7 @@ response ping_heartbeat(service& s, const request& x) {
     return error_response(errors);
   }
   const auto taken = s.ask<resources_state_reply>(ping);
-  auto error = taken ? caf::error{} : taken.error();
-  if (error && is_from_old_leader(describe(error)))
-    error = push_ping(s, ping);
-  return error ? error_response(error) : ping_response(x, ping);
+  return taken ? ping_response(x, ping) : error_response(taken.error());
 }
 
 std::string heartbeat_json(service& s, const monitor_record& x) {

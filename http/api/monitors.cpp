@@ -31,7 +31,6 @@ struct monitor_body {
   monitor_definition definition;
   std::string by;
   threshold_sides sides;
-  bool has_implied_lookup = false;
   monitor_home stored_home;
 };
 
@@ -202,8 +201,7 @@ std::optional<response> read_monitor(service& s, const request& x, std::string n
   read_fields({value, root, errors}, {{fields::monitor_fields(), out.definition}}, now(), {own_monitor_members, out});
   if (in_path && !out.name.empty() && out.name != name)
     errors.add(root.child("name"), "value_error", "the name differs from the one in the path; omit this field");
-  out.has_implied_lookup = implies_dns_lookup(out.definition, *stored);
-  if (out.has_implied_lookup)
+  if (implies_dns_lookup(out.definition, *stored))
     out.definition.options["lookup"] = "dns";
   take_sides_of_kind(s.options, out, errors);
   restore_hidden_options(*stored, out.definition, errors);
@@ -327,10 +325,6 @@ response put_monitor(service& s, const request& x) {
     return std::move(*error);
   put_monitor_request put{x.values.front(), std::move(body.definition), author(x.who, std::move(body.by))};
   auto stored = put_definition(s, x, put);
-  if (!stored && body.has_implied_lookup && describe(stored.error()).field == "/options/lookup") {
-    put.definition.options.erase("lookup"); // the cluster has older nodes
-    stored = put_definition(s, x, put);
-  }
   return stored ? monitor_response(s, stored, x.who) : refused_definition(stored.error());
 }
 

@@ -5,7 +5,6 @@
 #include "http/json/receiver_json.hpp"
 #include "messages/delivery.hpp"
 #include "messages/guarded_name.hpp"
-#include "messages/old_leader.hpp"
 #include "messages/receiver.hpp"
 
 #include <algorithm>
@@ -24,23 +23,9 @@ shown_receiver_part receiver_part_for(const caller& x) {
 
 std::string receiver_tag(const receiver_record& x) { return '"' + fingerprint_of(x.revision) + '"'; }
 
-// A leader of an earlier release has no managed receivers, and reports only the health of its own.
 std::optional<std::vector<receiver_record>> receivers_of_leader(service& s) {
   auto reply = s.gateway.ask<receivers_reply>(receivers_request{}, receiver_status_timeout);
-  if (reply)
-    return std::move(reply->receivers);
-  if (!is_from_old_leader(describe(reply.error())))
-    return std::nullopt;
-  const auto earlier = s.gateway.ask<deliveries_reply>(deliveries_request{}, receiver_status_timeout);
-  if (!earlier)
-    return std::nullopt;
-  std::vector<receiver_record> result;
-  for (const auto& x : earlier->receivers) {
-    auto& one = result.emplace_back(receiver_record{x.name});
-    one.failing_since = x.failing_since;
-    one.error = x.error;
-  }
-  return result;
+  return reply ? std::optional{std::move(reply->receivers)} : std::nullopt;
 }
 
 response list_receivers(service& s, const request& x) {

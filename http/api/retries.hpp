@@ -21,7 +21,7 @@ std::optional<response> read_retry_body(const request& x, retry_options& out);
 /// the retry needs a choice.
 problem retry_problem(const failure& x);
 
-/// False also while the leader of a partition runs an older release, or does not respond.
+/// False also while the leader of a partition does not respond.
 bool has_held_tasks(service& s);
 
 /// Where a task, or the first task of its chain of retries, stands in the order of submission.

@@ -37,7 +37,6 @@ caf::expected<rule_definition> definition_of(service& s, const request& x, rule_
   return changed;
 }
 
-// A leader of an earlier release has none.
 caf::expected<rule_backlogs_reply> backlogs_of(service& s, const std::vector<rule_record>& rules) {
   const auto has_events = [](const rule_record& x) { return !x.definition.on.empty(); };
   if (std::none_of(rules.begin(), rules.end(), has_events))

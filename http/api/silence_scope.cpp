@@ -51,7 +51,7 @@ std::optional<silence_scope> silence_scope::read(service& s) {
     its.alerts.push_back({{}, "schedule", x.name});
     its.is_on_any_node = x.definition.task.spec && x.definition.task.spec->further.get(on_each_node).value_or(false);
   }
-  if (receivers) // a leader of an earlier release does not report them
+  if (receivers)
     for (const auto& x : receivers->receivers)
       subject_of("resource", x.name).alerts.push_back({{}, std::string{receiver_resource_type}, x.name});
   for (const auto& x : alerts->alerts) {

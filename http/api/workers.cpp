@@ -180,13 +180,13 @@ void append_claimed(std::string& out, const claimed_attempt& x) {
   const auto undone = spec.further.get(rollback_of);
   json.boolean("resumed", x.fence.attempt > 1 || undone || spec.further.get(retry_of) || spec.further.get(resumed_from))
     .text_or_null("rollback_of", text_of(undone.value_or(task_id{})))
-    .integer("steps_protocol", spec.further.get(has_step_extensions) ? 2 : 1)
-    .boolean("can_hold", spec.further.get(accepts_step_reports).has_value())
-    .boolean("can_settle", spec.further.get(accepts_settlement).has_value())
-    .boolean("can_keep_keys", spec.further.get(accepts_step_keys).has_value());
-  if (const auto failures = spec.further.get(earlier_failures); failures || x.fence.attempt == 1)
-    json.integer("failed_attempts", failures.value_or(0)).integer("max_attempts", spec.retry.max_attempts);
-  if (!spec.rate.key.empty() && spec.further.get(accepts_step_keys)) // both came with storage format 15
+    .integer("steps_protocol", 2) // the libraries of 0.8.0 read these constants
+    .boolean("can_hold", true)
+    .boolean("can_settle", true)
+    .boolean("can_keep_keys", true)
+    .integer("failed_attempts", spec.further.get(earlier_failures).value_or(0))
+    .integer("max_attempts", spec.retry.max_attempts);
+  if (!spec.rate.key.empty())
     json.boolean("can_return_rate", true);
   if (holds_when_exhausted(spec))
     json.text("on_exhausted", name_of(exhaustion_policy::hold));

@@ -2,7 +2,6 @@
 
 #include "http/json/json_text.hpp"
 #include "messages/guarded_name.hpp"
-#include "messages/old_leader.hpp"
 
 namespace overwatch::http {
 
@@ -100,7 +99,7 @@ problem to_problem(const failure& x) {
   problem out{status_of(x.code), to_string(x.code == ec::not_leader ? ec::unavailable : x.code), x.message, {}};
   if (out.status == 422)
     out.errors.push_back({x.field, location_of(x.field), "value_error", x.message, {}, {}});
-  if (!x.field.empty() && !is_from_old_leader(x))
+  if (!x.field.empty())
     out.message = x.field + ": " + x.message;
   return out;
 }

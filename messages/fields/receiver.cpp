@@ -61,7 +61,7 @@ const table<receiver_record>& receiver_state_fields() {
 const table<receiver_test>& receiver_test_fields() {
   static const auto rows = {
     field<&receiver_test::node>("node", "The server that was to send the notification."),
-    field<&receiver_test::tested>("tested", "False if the server is unreachable or runs an earlier release."),
+    field<&receiver_test::tested>("tested", "False if the server is unreachable."),
     field<&receiver_test::taken>("taken", "The receiver accepted the notification."),
     field<&receiver_test::answer>("answer", "The receiver's response, or the reason of the failure."),
   };

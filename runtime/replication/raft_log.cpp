@@ -101,7 +101,6 @@ void raft_log::note_role(const role& before, log_update& out) {
   offered_.clear();
   uncommitted_.clear();
   uncommitted_bytes_ = 0;
-  told_lease_.clear();
   pre_vote_.reset();
   timeouts_ = 0;
   find_leader();

@@ -174,7 +174,6 @@ private:
   void elect(log_update& out);
   void campaign(log_update& out);
   bool is_late();
-  void tell_lease(member_id to, log_update& out);
 
   // pre-vote
   bool avoids_leadership() const { return options_.avoids_leadership && options_.avoids_leadership(); }
@@ -236,7 +235,6 @@ private:
     log_time timeout{-1}; ///< that was noticed too late
     log_time until{0};    ///< a leader has to be heard, else it counts
   } late_;
-  std::set<member_id> told_lease_; ///< of the current leadership: who knows that its leases are
 
   std::pair<uint64_t, uint64_t> lost_; ///< term and index of a committed entry that the store has lost
 

@@ -18,19 +18,6 @@ bool raft_log::is_late() {
   return late_.timeout == timeout && now_ < late_.until;
 }
 
-// Without this message, followers of 0.4.0 and 0.5.0 wait a full election timeout after they lose the leader.
-void raft_log::tell_lease(member_id to, log_update& out) {
-  if (!told_lease_.insert(to).second)
-    return;
-  raft_envelope x;
-  x.from = options_.id;
-  x.to = to;
-  x.content.kind = core_short_lease;
-  x.content.term = term();
-  x.sent_at = now_;
-  out.messages.push_back({to, encode_message(x)});
-}
-
 // One connection that failed says little: the others may hear the leader. So followers tell each other.
 void raft_log::lose_leader(log_update& out) {
   if (!is_follower() || heard_.leader != leader() || heard_.term != term())

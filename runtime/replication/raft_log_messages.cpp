@@ -40,7 +40,6 @@ log_update raft_log::receive(log_time now, std::string_view message) {
       // Messages come in their order: what was sent before the one that this answers has arrived, or is lost.
       for (auto& one : sent)
         one.is_under_way = one.is_under_way && one.at >= x.sent_at;
-      tell_lease(x.from, out);
       if (contradicts_match(x))
         refill(x.from, out);
       else if (x.content.rejected == 0 && x.content.index > core_match_index(core_.get(), x.from))

@@ -133,7 +133,6 @@ log_update raft_log::reach(log_time now, member_id id, bool in_reach) {
   log_update out;
   auto changes = in_reach ? in_reach_.insert(id).second : in_reach_.erase(id) > 0;
   forget_sent(id); // what was said on another connection is lost
-  told_lease_.erase(id);
   if (!changes)
     return out;
   if (leads() && find_member(id) != nullptr)

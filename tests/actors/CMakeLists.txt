@@ -116,7 +116,7 @@ overwatch_test(actors
     state/document_state_test.cpp
     state/document_table_test.cpp
     state/driven_state_test.cpp
-    state/flow_table_test.cpp
+
     state/format_test.cpp
     state/held_tasks_test.cpp
     state/imported_state_test.cpp

@@ -12,7 +12,7 @@ namespace overwatch::test {
 
 class CloneDetectionTest : public ::testing::Test {
 protected:
-  /// A process logs in a second after the previous one. `incarnation` 0 is one of 0.2.0.
+  /// A process logs in a second after the previous one.
   bool log_in(uint64_t incarnation) {
     time += 1s;
     edge_hello hello;
@@ -64,15 +64,6 @@ TEST_F(CloneDetectionTest, OfTwoMachinesThatDisplaceEachOtherOneIsRefused) {
   EXPECT_TRUE(log_in(1));
   time += clone_remembered_for;
   EXPECT_FALSE(cloned());
-}
-
-TEST_F(CloneDetectionTest, NodesOfTheLastReleaseAreNoticedByTheirPace) {
-  for (int i = 0; i < 20; ++i, time += 25s)
-    log_in(0);
-  EXPECT_FALSE(cloned());
-  for (int i = 0; i < 7; ++i)
-    log_in(0);
-  EXPECT_TRUE(cloned());
 }
 
 TEST_F(CloneDetectionTest, ACopyAndANodeWithAFullDiskMayHaveForgottenAttempts) {

@@ -21,7 +21,7 @@ protected:
 
   /// Commits the steps of a login, and returns the last.
   login_step log_in(const std::string& node, const edge_credential& credential, const std::string& token = {}) {
-    return log_in({node, credential, token, "1", time});
+    return log_in({node, credential, token, "1", time, 0, 1});
   }
 
   login_step log_in(const edge_hello& hello) {
@@ -45,6 +45,15 @@ TEST_F(LoginTest, ANodeGetsTheTermsOfItsTokenAndACredential) {
   EXPECT_EQ(joined.admitted.value().record.terms.labels.at("role"), "van");
   EXPECT_EQ(log_in("van", joined.renewed.value()).admitted.value().epoch, 2U);
   EXPECT_TRUE(log_in("van", {"own"}).refusal) << "the first secret ends when the next one is used";
+}
+
+TEST_F(LoginTest, ANodeOf020IsRefusedWithTheFixAndUsesNoToken) {
+  const auto before = version;
+  const auto refusal = log_in({"van", {"own"}, "token", "0.2.0", time}).refusal;
+  ASSERT_TRUE(refusal);
+  EXPECT_THAT(refusal.message, testing::HasSubstr("upgrade the node and start it on the same data directory"));
+  EXPECT_EQ(version, before);
+  EXPECT_TRUE(log_in("van", {"own"}, "token").admitted);
 }
 
 TEST_F(LoginTest, ANodesDocumentBeginsWithTheBytesOfTheLastRelease) {

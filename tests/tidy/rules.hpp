@@ -57,6 +57,9 @@ findings banned_marks(const files& tree);
 /// One word for one thing: words that name a concept of the model by another name.
 findings banned_words(const files& tree);
 
+/// Only `actors/state` and the tests name a storage format up to 16. A node replays those, but decides in none of them.
+findings old_formats(const files& tree);
+
 /// No absolute path that exists on one developer's machine only.
 findings machine_paths(const files& tree);
 

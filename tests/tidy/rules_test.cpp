@@ -37,6 +37,21 @@ TEST(RulesTest, HigherFoldersMayIncludeLowerOnes) {
   EXPECT_EQ(lines_of(include_directions, "tests/actors/a.cpp", "#include \"runtime/b.hpp\"\n"), line_numbers{});
 }
 
+TEST(RulesTest, OnlyTheStateMachineNamesAnOldFormat) {
+  const auto formats = make_file("actors/state/values/format.hpp", "inline constexpr uint32_t clock_format = 2;\n"
+                                                                   "inline constexpr uint32_t pins_format = 17;\n"
+                                                                   "inline constexpr uint32_t newest_format = 16;\n");
+  const auto found_in = [&](const char* path, const char* text) {
+    return old_formats({formats, make_file(path, text)}).size();
+  };
+  EXPECT_EQ(found_in("actors/front/a.cpp", "if (format_ >= clock_format)\n"), 1U);
+  EXPECT_EQ(found_in("runtime/a.cpp", "if (x.format < 16)\n"), 1U);
+  EXPECT_EQ(found_in("actors/front/a.cpp", "if (format_ >= pins_format || x.format < newest_format)\n"), 0U);
+  EXPECT_EQ(found_in("actors/state/tasks/a.cpp", "if (format >= clock_format)\n"), 0U);
+  EXPECT_EQ(found_in("tests/actors/a.cpp", "x.use_format(clock_format);\n"), 0U);
+  EXPECT_EQ(old_formats({}).size(), 1U);
+}
+
 TEST(RulesTest, NoFolderIncludesWhatIncludesIt) {
   const auto& all = directions();
   for (size_t i = 0; i < all.size(); ++i)

@@ -50,6 +50,8 @@ TEST(TreeTest, NothingIsUnfinishedSleepsOrWaitsForEver) { EXPECT_EQ(list(banned_
 
 TEST(TreeTest, OneWordNamesOneThing) { EXPECT_EQ(list(banned_words(tree())), ""); }
 
+TEST(TreeTest, OnlyTheStateMachineKnowsOldFormats) { EXPECT_EQ(list(old_formats(tree())), ""); }
+
 TEST(TreeTest, NoPathBelongsToOneMachine) { EXPECT_EQ(list(machine_paths(tree())), ""); }
 
 TEST(TreeTest, LinesEndWithoutWhiteSpace) { EXPECT_EQ(list(trailing_whitespace(tree())), ""); }

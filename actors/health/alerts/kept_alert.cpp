@@ -14,8 +14,8 @@ namespace {
 constexpr auto longest_wait_for_look = std::chrono::minutes{10};
 constexpr auto two_reports = std::chrono::seconds{20};
 
-/// The stored form of `alert_memory`. Before `delivery_format` it ends with `id_on_edge`, and a leader of such a
-/// release drops the rest when it writes the alert. `words` and `messages` are what that leader goes by.
+/// The stored form of `alert_memory`. Before 0.4.0 it ended with `id_on_edge`, and only `words` and `messages`
+/// recorded what was sent.
 struct stored_alert_memory {
   alert_memory common;                                   ///< without `receivers`
   std::vector<alert_word> words;                         ///< the newest that each receiver was sent

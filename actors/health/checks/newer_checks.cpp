@@ -1,7 +1,6 @@
 #include "actors/health/checks/newer_checks.hpp"
 
 #include "actors/health/checks/confirmation.hpp"
-#include "actors/state/values/format.hpp"
 #include "config/text/monitor_options.hpp"
 
 #include <algorithm>
@@ -31,34 +30,7 @@ failure newer_check_feature(const monitor_definition& x) {
   return {};
 }
 
-bool has_target_of_another(const monitor_book& book, const put_monitor_request& x) {
-  const auto& own = x.definition;
-  const auto labels = node_labels_of(own);
-  return !own.target.empty() && !is_pushed(own) &&
-         std::any_of(book.all().begin(), book.all().end(), [&](const auto& entry) {
-           const auto& other = *entry.second.what.definition;
-           return entry.first != x.name && other.kind == own.kind && other.node == own.node &&
-                  other.target == own.target && entry.second.labels == labels;
-         });
-}
-
 } // namespace
-
-failure check_monitor_format(const monitor_book& book, const put_monitor_request& x, uint32_t format) {
-  for (const std::string option : {"match", "loose-json"})
-    if (format < expiry_format && x.definition.options.count(option) > 0) // these came in the same release
-      return {ec::unavailable, "/options/" + option, "the option " + option + " needs " + std::string{newer_overwatch}};
-  if (format >= checks_format)
-    return {};
-  auto feature = newer_check_feature(x.definition);
-  if (!feature && x.definition.options.count(public_group_option) > 0)
-    feature = {ec::unavailable, "/options/public-group", "the option public-group"};
-  if (!feature && has_target_of_another(book, x)) // an older leader would refuse every change to both
-    feature = {ec::unavailable, "/target", "a second monitor of this target"};
-  if (feature)
-    feature.message += " needs a newer Overwatch on all nodes of the cluster";
-  return feature;
-}
 
 std::string why_edge_is_too_old(const monitor_definition& x, const std::string& version) {
   const auto feature = newer_check_feature(x);

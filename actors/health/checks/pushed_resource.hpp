@@ -124,7 +124,7 @@ private:
   judged_resource judged_;
   std::map<std::string, metric> metrics_;
   timestamp heard_;
-  std::optional<timestamp> started_; // the oldest start in `runs_`; all that a node before `runs_format` keeps
+  std::optional<timestamp> started_; // the oldest start in `runs_`; all that a release before 0.4.0 stored
   bool missed_ = false;
   bool paused_ = false; // its monitor
   heartbeat_runs runs_;

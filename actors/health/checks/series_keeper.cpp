@@ -19,7 +19,7 @@ constexpr milliseconds newest_batch_timeout{4'000};
 using series_keeper_pointer = series_keeper_actor::stateful_pointer<series_keeper_state>;
 
 series_role series_role_of(const leader_report& x) {
-  if (x.node.empty() || x.format < series_format)
+  if (x.node.empty() || x.has_old_format)
     return series_role::offline;
   return x.here ? series_role::leader : series_role::follower;
 }

@@ -51,7 +51,7 @@ watch_orders watch_plan::hear(const watch_report& x, timestamp now) {
   reply.version = x.orders;
   if (x.orders != 0 && !is_settled(now))
     return reply;
-  if (sends_changes_ && x.orders != 0 && node.version == x.orders)
+  if (x.orders != 0 && node.version == x.orders)
     reply.monitors = take_changes(x.node, node);
   renew_orders(x.node, node);
   if (x.all && node.version == x.orders)

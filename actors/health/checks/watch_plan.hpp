@@ -37,9 +37,6 @@ public:
   /// those that have orders go on with them.
   watch_orders hear(const watch_report& x, timestamp now);
 
-  /// From now on, a node that has the previous orders gets only the changes to them. All nodes must support that.
-  void send_changes() { sends_changes_ = true; }
-
   /// The manager has not run for `pause` before `now`, so no report could reach it. That time counts as no silence.
   void discount(std::chrono::microseconds pause, timestamp now);
 
@@ -86,7 +83,6 @@ private:
   std::map<std::string, node> nodes_;
   uint64_t revision_ = 1; // of who is there
   uint64_t last_version_; // differs from all that earlier managers gave
-  bool sends_changes_ = false;
 };
 
 inline constexpr auto away_after = std::chrono::seconds{30};   ///< three reports

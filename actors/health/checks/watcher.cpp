@@ -98,7 +98,7 @@ void watcher_state::obey(watch_orders& x) {
   for (auto& record : x.monitors)
     if (!x.changed && record.definition.paused) {
       drop(record.name);
-    } else if (!is_pushed(record.definition)) { // a manager of the previous release orders those too
+    } else if (!is_pushed(record.definition)) {
       ordered.insert(record.name);
       follow(std::move(record));
     }

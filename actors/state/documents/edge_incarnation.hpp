@@ -7,7 +7,7 @@
 
 namespace overwatch {
 
-/// Changes when the node has restarted. A node of 0.2.0 has only its logins.
+/// Changes when the node has restarted. The record of a node that last connected with 0.2.0 has only its logins.
 inline uint64_t incarnation_of(const edge_node_document& x) { return x.incarnation != 0 ? x.incarnation : x.epoch; }
 
 /// Of a rollout's task on an edge node: the node's incarnation when the newest attempt was assigned.

@@ -112,18 +112,4 @@ void output_table::erase(const task_id& id, const attempt_output& x) {
     context_.unwritten.erase(key_space::state, key_of(id, x.attempt, line));
 }
 
-write_batch local_output(const std::vector<output_command>& chunks) {
-  write_batch batch;
-  for (const auto& x : chunks) {
-    auto lines = x.chunk.unpack().value_or(std::vector<log_entry>{});
-    for (auto i = lines.size() - std::min<size_t>(lines.size(), keys::log_slots); i < lines.size(); ++i) {
-      auto number = std::min(x.chunk.start.lines + i + 1, max_local_line);
-      lines[i].attempt = x.attempt;
-      lines[i].sequence = keys::sequence_of_line(x.attempt, number);
-      batch.put(key_space::series, keys::log_line(x.id, x.attempt, number), encode(lines[i]));
-    }
-  }
-  return batch;
-}
-
 } // namespace overwatch

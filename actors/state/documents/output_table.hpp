@@ -75,8 +75,4 @@ private:
   stored_table<output_index> indexes_{context_, keys::prefix(context_.partition, 'L')};
 };
 
-/// The same lines as a cluster stores them before `output_format`: the newest `keys::log_slots` of each attempt, on
-/// this node only.
-write_batch local_output(const std::vector<output_command>& chunks);
-
 } // namespace overwatch

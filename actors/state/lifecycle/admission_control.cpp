@@ -77,6 +77,9 @@ bool reserves_files(const task_spec& x) {
 admission_control::admission_control(partition_context& context, task_table& tasks)
   : context_{context}, tasks_{tasks}, older_ready_{context, tasks, {keys::limit_table::older_ready, has_limit, false}},
     older_gated_{context, tasks, {keys::limit_table::older_gated, needs_renumbering, true}} {
+  for (auto& prefix : former_position_prefixes(context.partition))
+    if (context.has_keys(prefix))
+      former_positions_.push_back(std::move(prefix));
   for (const auto* spec : tasks.running())
     if (has_ordered_name(*spec))
       usage_.hold(*spec, tasks.peek(spec->id).value_or(task_entry{}).state.started_at.value_or(timestamp{}));
@@ -105,7 +108,7 @@ void admission_control::enqueue(task_entry& x) {
   state.due.reset();
   if (state.order == 0) {
     const uint8_t rank = context_.format >= ordering_format ? x.spec->further.get(task_rank).value_or(0) : 0;
-    state.order = ranked_order(rank, next_place(*x.spec));
+    state.order = ranked_order(rank, next_place());
   }
   const auto resumes = state.queued_at.has_value();
   if (!resumes) {
@@ -130,16 +133,23 @@ void admission_control::prepare_start(task_entry& x) {
 }
 
 // Each task has an arrival of its own, also within one log entry.
-uint64_t admission_control::next_place(const task_spec& spec) {
+uint64_t admission_control::next_place() {
   if (context_.format < arrival_format)
-    return older_positions_.first_place(spec);
+    return former_place;
   auto& last = context_.totals.last_order;
   return last = std::max(last + 1, arrival_at(context_.steady_now()));
 }
 
+admission_control::queue_standing admission_control::standing_of(const task_entry& x) {
+  if (x.state.order == 0)
+    return queue_standing::unnumbered;
+  if (x.state.status == task_status::queued && x.state.waits_for.empty())
+    return queue_standing::ready;
+  return wait_of(x.state).parks() ? queue_standing::parked : queue_standing::away;
+}
+
 // The scheduler has a task that was ready before under its present order, so that must not change here.
 void admission_control::update_order(task_entry& x, queue_standing before) {
-  older_positions_.update(x, before);
   if (context_.format < arrival_format || before == queue_standing::ready || standing_of(x) != queue_standing::ready)
     return;
   if (before == queue_standing::parked && has_older_number(x.state)) // it has no position yet
@@ -162,8 +172,7 @@ void admission_control::renumber_gated(applied_entry& out) {
   }
 }
 
-void admission_control::change_queue(task_entry& x, const task_spec& old) {
-  older_positions_.leave_ready_queue(x, old);
+void admission_control::change_queue(task_entry& x) {
   x.state.order = 0;
   if (x.state.status != task_status::queued)
     return;
@@ -191,11 +200,9 @@ task_state admission_control::bequeath(const task_entry& x, const task_spec& nex
 }
 
 void admission_control::leave_queue(task_entry& x) {
-  older_positions_.leave_ready_queue(x, *x.spec);
   set_waits(x, {});
   if (queues_.has(*x.spec))
     queues_.leave(*x.spec, false);
-  older_positions_.give_back(x);
 }
 
 change_kind admission_control::admit(task_entry& x, applied_entry& out) {
@@ -399,7 +406,6 @@ void admission_control::start(const task_entry& x) {
   const auto& spec = *x.spec;
   if (context_.format >= reservation_format && queues_.has(spec))
     queues_.reserve_for_overtaken(spec);
-  older_positions_.start(x);
   usage_.start(spec);
   if (has_snapshot_scope(spec))
     scopes_.hold(scopes_for(spec, x.state.node));
@@ -678,7 +684,8 @@ void admission_control::set_tenant(const std::string& fairness_key, bool paused,
 
 void admission_control::flush(write_batch& batch, uint64_t number) {
   parked_order_.flush(number);
-  older_positions_.flush(batch);
+  for (const auto& prefix : std::exchange(former_positions_, {}))
+    batch.erase_range(key_space::state, prefix, keys::after_prefix(prefix));
   parked_.flush(batch);
 }
 

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "actors/state/limits/limit_waits.hpp"
-#include "actors/state/older/older_positions.hpp"
+#include "actors/state/limits/limit_queues.hpp"
 #include "actors/state/older/older_ready_tasks.hpp"
 #include "actors/state/values/scope_set.hpp"
 #include "actors/state/tasks/task_table.hpp"
@@ -35,7 +35,7 @@ public:
   void change_rank(task_entry& x, priority old_importance, uint64_t old_rank);
 
   /// After a change of priority: the task goes to the back of its new queue.
-  void change_queue(task_entry& x, const task_spec& old);
+  void change_queue(task_entry& x);
 
   /// The task is about to be replaced by `next`. Returns the initial state of that one, with the task's arrival.
   task_state bequeath(const task_entry& x, const task_spec& next);
@@ -113,16 +113,19 @@ public:
   std::vector<std::string> parked_reasons() const;
   std::vector<std::string> free_reasons() const; ///< all but closed gates and paused tenants
   std::vector<std::string> closed_gates() const; ///< except approval gates
-  const flow_table& flows() const { return older_positions_.flows(); }
 
   void flush(write_batch& batch, uint64_t number);
   void flushed(uint64_t number) { parked_order_.flushed(number); }
 
 private:
+  /// Where a task was before it is queued or parked.
+  enum class queue_standing : uint8_t { unnumbered, ready, parked, away };
+
+  static queue_standing standing_of(const task_entry& x);
   const std::string* scope_in_the_way(const task_spec& spec, const std::string& node) const;
   std::vector<std::string> scopes_of_finished(const task_entry& x) const;
   void release_scopes(const std::vector<std::string>& scopes, applied_entry& out);
-  uint64_t next_place(const task_spec& spec);
+  uint64_t next_place();
   void update_order(task_entry& x, queue_standing before);
   void renumber_gated(applied_entry& out);
   change_kind offer(task_entry& x);
@@ -143,7 +146,6 @@ private:
   kept_locks kept_locks_;
   limit_queues queues_{context_, tasks_, usage_, parked_,
                        kept_locks_}; // its tasks are not in `parked_`, `parked_order_`
-  older_positions older_positions_{context_, tasks_, queues_};
   older_ready_tasks older_ready_; // with limits that may not know them, because they were ready before `queue_format`
   older_ready_tasks older_gated_; // with a gate, and a number from before `arrival_format`
   queued_limit_waits queued_waits_{queues_};
@@ -153,7 +155,8 @@ private:
   std::set<std::string> resuming_tenants_; // a task had to wait behind their parked ones; empty between log entries
   scope_set scopes_;
   scope_set reserved_files_;
-  std::set<task_id> rolling_back_; // the finished tasks that hold scopes
+  std::set<task_id> rolling_back_;            // the finished tasks that hold scopes
+  std::vector<std::string> former_positions_; // the prefixes that the next flush erases
 };
 
 } // namespace overwatch

@@ -281,19 +281,8 @@ public:
   /// Sets the record's numbers and its count of waiting tasks, and if asked, its `in_front`.
   void describe(const std::string& reason, limit_record& x, bool with_fronts) const;
 
-  // -- Only for `older_positions`.
-
-  /// True if the offered task must return to its old position in the ready queue. It had reached the front there and
-  /// was interrupted or lost the capacity to another task.
-  bool keeps_position(const task_spec& spec);
-
-  /// The tasks of its rank that its limits offer in front of it, and those behind it that arrived later. A task may be
-  /// listed more than once.
+  /// The tasks of its rank that its limits offer in front of it. A task may be listed more than once.
   std::vector<task_id> offered_in_front(const task_spec& spec);
-  std::vector<task_id> younger_offered_behind(const task_spec& spec);
-
-  /// True if the task's round has begun at all its limits. In the next one, other tenants' second tasks could pass it.
-  bool is_owed_a_turn(const task_spec& spec);
 
 private:
   // A task's membership in one group.

@@ -1,16 +1,7 @@
 #include "actors/state/log/command.hpp"
 
 #include "actors/state/values/format.hpp"
-#include "actors/state/values/paused_types.hpp"
-#include "actors/state/values/tenant_setting.hpp"
-#include "actors/state/values/shared_limit.hpp"
 #include "messages/codec.hpp"
-#include "messages/edge.hpp"
-#include "messages/schedule.hpp"
-#include "messages/settlement.hpp"
-#include "messages/compensation.hpp"
-#include "messages/lock_order.hpp"
-#include "messages/rule.hpp"
 
 #include <algorithm>
 #include <numeric>
@@ -266,35 +257,6 @@ void inspect(decoder& f, command_in_batch& x) {
   x.done = read_alternative(x.tag, x.x, [&](auto& alternative) { return decode_version_1(f, alternative); });
 }
 
-/// Monitors, alerts and silences, and rules that listen to alerts.
-bool of_health(const put_command& x) {
-  rule_record rule;
-  if (x.kind != document_kind::rule || !x.value || !decode(*x.value, rule))
-    return x.kind >= document_kind::monitor;
-  const auto& on = rule.definition.on;
-  return std::any_of(on.begin(), on.end(), [](auto kind) { return kind >= first_named_event; });
-}
-
-bool needs_retry_format(const command& x) {
-  if (const auto* workflow = std::get_if<workflow_command>(&x))
-    return std::any_of(workflow->tasks.begin(), workflow->tasks.end(),
-                       [](const auto& task) { return has_compensating_task(*task.spec); });
-  return std::holds_alternative<retry_command>(x) || std::holds_alternative<retry_workflow_command>(x) ||
-         std::holds_alternative<compensate_command>(x);
-}
-
-// An older leader would run a schedule for every node on one node only.
-bool needs_edge_format(const command& x) {
-  if (const auto* run = std::get_if<import_command>(&x))
-    return !run->state.node.empty();
-  const auto* document = std::get_if<put_command>(&x);
-  if (!document || document->kind != document_kind::schedule)
-    return document && document->kind == document_kind::edge;
-  schedule_record schedule;
-  const auto& spec = schedule.definition.task.spec;
-  return document->value && decode(*document->value, schedule) && spec && spec->further.get(on_each_node);
-}
-
 void encode_body(encoder& f, const command& x) {
   std::visit(
     [&](const auto& alternative) { inspect(f, const_cast<std::decay_t<decltype(alternative)>&>(alternative)); }, x);
@@ -306,92 +268,15 @@ size_t body_size(const command& x) {
   return counter.size();
 }
 
-// Whether the command carries a task whose spec meets the condition, also as the template of a schedule.
-template <class Condition>
-bool carries_task(const command& x, Condition meets) {
-  const auto is_such = [&](const submission& task) { return task.spec && meets(*task.spec); };
-  if (const auto* submit = std::get_if<submit_command>(&x))
-    return is_such(submit->task);
-  if (const auto* import = std::get_if<import_command>(&x))
-    return is_such(import->task);
-  if (const auto* workflow = std::get_if<workflow_command>(&x))
-    return std::any_of(workflow->tasks.begin(), workflow->tasks.end(), is_such);
-  if (const auto* write = std::get_if<write_steps_request>(&x))
-    return std::any_of(write->steps.begin(), write->steps.end(), [&](const auto& step) { return is_such(step.task); });
-  const auto* document = std::get_if<put_command>(&x);
-  if (document == nullptr || document->kind != document_kind::schedule || !document->value)
-    return false;
-  schedule_record schedule;
-  return decode(*document->value, schedule) && is_such(schedule.definition.task);
-}
-
-bool needs_held_format(const command& x) {
-  if (const auto* retry = std::get_if<retry_command>(&x))
-    return retry->delay.count() > 0;
-  const auto* write = std::get_if<write_steps_request>(&x);
-  return (write != nullptr && std::any_of(write->steps.begin(), write->steps.end(), is_step_report)) ||
-         carries_task(x, holds_when_exhausted);
-}
-
-bool needs_settlement_format(const command& x) {
-  const auto* write = std::get_if<write_steps_request>(&x);
-  return (write != nullptr && std::any_of(write->steps.begin(), write->steps.end(), needs_settlement)) ||
-         carries_task(x, uses_settlement);
-}
-
-bool uses_flow_control(const command& x) {
-  return std::holds_alternative<change_limit_request>(x) || carries_task(x, needs_queue_format);
-}
-
 } // namespace
 
-uint32_t needed_format(const command& x) {
-  if (const auto* undo = std::get_if<compensate_command>(&x); (undo != nullptr && undo->leaves_node) ||
-                                                              std::holds_alternative<defer_undo_command>(x) ||
-                                                              std::holds_alternative<undo_verdict_command>(x))
-    return undo_paths_format;
-  if (std::holds_alternative<overdue_undo_command>(x) || std::holds_alternative<give_up_undo_request>(x))
-    return owed_undo_format;
-  if (const auto* write = std::get_if<write_steps_request>(&x);
-      write != nullptr && std::any_of(write->steps.begin(), write->steps.end(), needs_step_keys))
-    return step_keys_format;
-  if (std::holds_alternative<step_aside_command>(x) || std::holds_alternative<continue_command>(x) ||
-      carries_task(x, keeps_order))
-    return lock_order_format;
-  if (std::holds_alternative<run_now_request>(x))
-    return run_now_format;
-  if (const auto* setting = std::get_if<setting_command>(&x); setting && tenant_of_setting(setting->key))
-    return tenant_pause_format;
-  if (needs_settlement_format(x))
-    return settlement_format;
-  if (needs_held_format(x))
-    return held_format;
-  if (uses_flow_control(x))
-    return queue_format;
-  if (std::holds_alternative<park_command>(x) || needs_edge_format(x))
-    return edge_format;
-  if (needs_retry_format(x))
-    return retry_format;
-  if (const auto* document = std::get_if<put_command>(&x))
-    return document->kind == document_kind::receiver  ? receiver_format
-           : document->kind == document_kind::rollout ? rollout_format
-           : document->kind == document_kind::access  ? access_format
-           : of_health(*document)                     ? health_format
-                                                      : first_format;
-  if (std::holds_alternative<drive_command>(x) || std::holds_alternative<import_command>(x))
-    return drive_format;
-  if (std::holds_alternative<output_command>(x))
-    return output_format;
-  if (std::holds_alternative<series_command>(x))
-    return series_format;
-  if (const auto* write = std::get_if<write_steps_request>(&x))
-    return std::any_of(write->steps.begin(), write->steps.end(), is_extended) ? replay_format : steps_format;
-  if (const auto* signal = std::get_if<signal_request>(&x))
-    return signal->message_id.empty() ? steps_format : replay_format;
-  if (const auto* setting = std::get_if<setting_command>(&x); setting && paused_type(setting->key))
-    return paused_types_format;
-  auto is_of_clock = std::holds_alternative<clock_command>(x) || std::holds_alternative<move_times_command>(x);
-  return is_of_clock ? clock_format : first_format;
+uint32_t needed_format(const command&) { return oldest_served_format; }
+
+bool brings_served_format(const mirror_command& x) {
+  return std::any_of(x.values.begin(), x.values.end(), [](const mirrored_value& one) {
+    return one.kind == mirrored_kind::setting && one.name == format_setting && one.value &&
+           is_served(format_of({{one.name, *one.value}}));
+  });
 }
 
 size_t encoded_size(const command& x) {

@@ -275,6 +275,9 @@ using command =
 /// The format that all members must know before it is proposed.
 uint32_t needed_format(const command& x);
 
+/// True if a partition that applies it has a format in which it may serve.
+bool brings_served_format(const mirror_command& x);
+
 /// One log entry.
 struct command_batch {
   timestamp time; ///< the leader's clock

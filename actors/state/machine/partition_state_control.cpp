@@ -73,7 +73,7 @@ command_result partition_state::run(const patch_command& x, task_entry& task, ap
   task.spec_stored = false;
   auto moved = old->importance != task.spec->importance;
   if (moved && state.order != 0)
-    admission_.change_queue(task, *old);
+    admission_.change_queue(task);
   auto waits_for_time_only = state.fence.attempt == 0 && state.parents_left == 0 && before != task_status::running;
   if (x.scheduled_at && waits_for_time_only) {
     const auto& time = task.spec->scheduled_at;

@@ -61,15 +61,6 @@ bool limit_queues::passes_older_group(const seat& x, const limit_place& place) {
   });
 }
 
-bool limit_queues::keeps_position(const task_spec& spec) {
-  const auto& place = *places_.find(row_of(spec.id));
-  const auto limits = shared_limits_of(spec);
-  for (size_t i = 0; i < limits.size(); ++i) // `join` gives no turn to a task that resumes
-    if (!limits[i].is_serial() && place_in_order(place.turns[i]) == 0)
-      return true;
-  return place.was_refused;
-}
-
 std::vector<task_id> limit_queues::offered_in_front(const task_spec& spec) {
   const auto& own = seats_of(spec, *places_.find(row_of(spec.id)));
   std::vector<task_id> result;
@@ -80,27 +71,6 @@ std::vector<task_id> limit_queues::offered_in_front(const task_spec& spec) {
         result.push_back(other.id);
   }
   return result;
-}
-
-std::vector<task_id> limit_queues::younger_offered_behind(const task_spec& spec) {
-  const auto& own = seats_of(spec, *places_.find(row_of(spec.id)));
-  std::vector<task_id> result;
-  for (size_t i = 0; i < own.limits.size(); ++i) {
-    const auto& turn = own.all[i].turn;
-    const auto& offered = find_group(own.all[i].reason, own.all[i].group)->offered;
-    for (auto other = std::upper_bound(offered.begin(), offered.end(), turn); other != offered.end(); ++other)
-      if (other->since > turn.since && has_same_rank(*other, turn))
-        result.push_back(other->id);
-  }
-  return result;
-}
-
-bool limit_queues::is_owed_a_turn(const task_spec& spec) {
-  const auto& own = seats_of(spec, *places_.find(row_of(spec.id)));
-  return std::all_of(own.all.begin(), own.all.begin() + static_cast<ptrdiff_t>(own.limits.size()), [&](const seat& x) {
-    const auto turn = place_in_order(x.turn.turn);
-    return turn > 0 && turn <= find_group(x.reason, x.group)->virtual_time;
-  });
 }
 
 } // namespace overwatch

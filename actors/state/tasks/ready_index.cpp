@@ -14,7 +14,6 @@ namespace overwatch {
 namespace {
 
 constexpr char ready_index_kind = 'R';
-constexpr std::string_view older_ready_kinds = "qQ";
 constexpr size_t ready_position_bytes = ready_lane_bytes + 24;
 
 struct ready_index_record {
@@ -45,15 +44,6 @@ uint64_t contested_class_of(const task_spec& spec) {
 
 std::string ready_key_of_entry(partition_id partition, const ready_index::entry& x) {
   return x.spec != nullptr ? ready_index_key(partition, x.spec->task_type, ready_position_of(*x.spec, x.order)) : "";
-}
-
-std::string older_ready_key_of(partition_id partition, const ready_index::entry& x) {
-  if (x.spec == nullptr)
-    return {};
-  const auto& size = x.spec->resources;
-  const auto asks_for_resources = size.cpu > 0 || size.memory_mb > 0 || size.io > 0 || !x.spec->placement.empty();
-  const auto make = asks_for_resources ? keys::resource_ready : keys::ready;
-  return make(partition, x.spec->id, x.spec->task_type, x.spec->importance, x.order);
 }
 
 } // namespace
@@ -102,8 +92,6 @@ ready_index::ready_index(partition_context& context) : context_{context} {
     counts_ = std::move(stored->counts);
   else if (stored || !context.totals.counts.empty())
     rebuild();
-  for (const auto kind : older_ready_kinds)
-    has_older_keys_ = has_older_keys_ || context.has_keys(keys::prefix(context.partition, kind));
 }
 
 void ready_index::rebuild() {
@@ -136,12 +124,6 @@ void ready_index::rebuild() {
 void ready_index::begin_flush(write_batch& batch) {
   auto changes = std::exchange(rebuilt_.changes, {});
   std::move(changes.begin(), changes.end(), std::back_inserter(batch.changes));
-  if (context_.format < arrival_format || !std::exchange(has_older_keys_, false))
-    return;
-  for (const auto kind : older_ready_kinds) {
-    const auto all = keys::prefix(context_.partition, kind);
-    batch.erase_range(key_space::state, all, keys::after_prefix(all));
-  }
 }
 
 void ready_index::replace(write_batch& batch, const entry& before, const entry& after) {
@@ -158,17 +140,6 @@ void ready_index::replace(write_batch& batch, const entry& before, const entry& 
     if (--counts_[before.spec->task_type] == 0)
       counts_.erase(before.spec->task_type);
   }
-  if (context_.format < arrival_format)
-    replace_older_key(batch, before, after);
-}
-
-void ready_index::replace_older_key(write_batch& batch, const entry& before, const entry& after) {
-  has_older_keys_ = true;
-  if (before.spec != nullptr)
-    batch.erase(key_space::state, older_ready_key_of(context_.partition, before));
-  if (after.spec != nullptr)
-    batch.put(key_space::state, older_ready_key_of(context_.partition, after),
-              context_.format >= queue_format ? ready_value_of(*after.spec) : after.spec->subsystem);
 }
 
 void ready_index::end_flush(write_batch& batch) {

@@ -27,8 +27,6 @@ std::map<std::string, uint64_t> read_ready_counts(const store_reader& db, partit
 ///
 /// It follows from the tasks, so it is no part of the replicated state, and exists in every format. If an earlier
 /// release has written the store, the constructor builds it anew, which reads every queued task once.
-///
-/// Until `arrival_format`, it also writes the ready queues of earlier releases, whose nodes may get a Raft snapshot.
 class ready_index {
 public:
   /// A task as the index sees it.
@@ -47,12 +45,10 @@ public:
 
 private:
   void rebuild();
-  void replace_older_key(write_batch& batch, const entry& before, const entry& after);
 
   partition_context& context_;
   std::map<std::string, uint64_t> counts_;
   write_batch rebuilt_;
-  bool has_older_keys_ = false;
 };
 
 } // namespace overwatch

@@ -44,12 +44,6 @@ uint64_t constraint_class_of(const task_spec& spec) {
   return hash.value();
 }
 
-std::string ready_value_of(const task_spec& spec) {
-  std::string value(1, '\0'); // no subsystem, which earlier releases wrote, starts with it
-  keys::append_u64(value, constraint_class_of(spec));
-  return value;
-}
-
 uint64_t tenant_hash_of(std::string_view fairness_key) { return stable_hash{}.add(fairness_key).value(); }
 
 } // namespace overwatch

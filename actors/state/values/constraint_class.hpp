@@ -28,7 +28,4 @@ uint64_t constraint_class_of(const task_spec& spec);
 
 uint64_t tenant_hash_of(std::string_view fairness_key);
 
-/// The value of a task's key in the ready queues of `queue_format` and `turns_format`.
-std::string ready_value_of(const task_spec& spec);
-
 } // namespace overwatch

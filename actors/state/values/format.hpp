@@ -11,6 +11,9 @@
 /// partition writes the new format into the log, as a setting that the mirror brings to the other partitions; from
 /// there on `apply` goes by it, and a node that does not know it is refused.
 ///
+/// A node replays entries of every format, but leads and serves only from `oldest_served_format` on. So only
+/// `actors/state` may name the formats up to that one.
+///
 /// A new command, kind of document or meaning: raise `newest_format`, name it here and in `needed_format`
 /// (`actors/state/log/command.hpp`). Until the cluster has that format, a proposal of it is refused with the nodes to
 /// upgrade.
@@ -67,15 +70,23 @@ inline constexpr uint32_t shared_offers_format = 16; ///< the groups under one l
 inline constexpr uint32_t gated_order_format = 16;   ///< tasks of earlier formats keep their order when a gate opens
 inline constexpr uint32_t newest_format = 16;
 
+/// Every server of `oldest_protocol` knows this format, so a leader raises an earlier one without waiting for anybody.
+inline constexpr uint32_t oldest_served_format = 16;
+
+inline bool is_served(uint32_t format) { return format >= oldest_served_format; }
+
+/// The store of an edge node has no Raft log, and has never changed its format.
+inline constexpr uint32_t edge_store_format = first_format;
+
 inline constexpr std::string_view format_setting = "format";
 
-/// That is in force.
+/// The format that is in force. Every log begins without the setting, and the first release never stored it.
 inline uint32_t format_of(const std::map<std::string, std::string>& settings) {
   auto i = settings.find(std::string{format_setting});
   return i == settings.end() ? first_format : static_cast<uint32_t>(std::stoul(i->second));
 }
 
-/// Part of every message that refuses a request until nodes are upgraded, also in those of earlier releases.
+/// Part of every message that refuses a request until nodes are upgraded.
 inline constexpr std::string_view newer_overwatch = "a newer Overwatch on all nodes of the cluster";
 
 /// Why what needs a newer format is refused; `behind`: the nodes that do not know it.

@@ -96,21 +96,6 @@ std::string index(partition_id partition, const task_id& id, std::string_view ta
   return key;
 }
 
-std::string ready_prefix(partition_id partition, std::string_view task_type, priority importance) {
-  auto key = with_text(partition, 'q', task_type);
-  key.push_back('\0');
-  key.push_back(static_cast<char>(importance));
-  return key;
-}
-
-std::string ready(partition_id partition, const task_id& id, std::string_view task_type, priority importance,
-                  uint64_t order) {
-  auto key = ready_prefix(partition, task_type, importance);
-  append_u64(key, order);
-  append_id(key, id);
-  return key;
-}
-
 std::string timer_at(partition_id partition, timestamp time) {
   auto key = prefix(partition, 'w');
   append_u64(key, sortable(time));
@@ -141,13 +126,6 @@ std::string expiring(partition_id partition, expiring_kind kind, std::string_vie
 }
 
 std::string setting(partition_id partition, std::string_view name) { return with_text(partition, 'o', name); }
-
-std::string resource_ready(partition_id partition, const task_id& id, std::string_view task_type, priority importance,
-                           uint64_t order) {
-  auto key = ready(partition, id, task_type, importance, order);
-  key[2] = 'Q';
-  return key;
-}
 
 std::string parked_prefix(partition_id partition, std::string_view reason) {
   auto key = with_text(partition, 'b', reason);

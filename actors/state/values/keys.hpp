@@ -28,12 +28,10 @@
 /// | state | partition `K` created_at id | - (a task with a `k` key) | creation_index | task_reader (lists) |
 /// | state | partition `R` | how far the ready index is, counts | ready_index | the same at start, task_reader |
 /// | state | partition `R` type NUL queue tenant order id | - | ready_index | task_reader (ready lanes) |
-/// | state | partition `q` type NUL priority order id | class (**) | ready_index | earlier releases |
 /// | state | partition `w` time kind id | - | task_table | task_reader (timers) |
 /// | state | partition `f` finished_at id | - | task_table | task_reader (retention) |
 /// | state | partition `u` unique key | id, until | submission_keys | the same |
 /// | state | partition `o` setting | value | partition_state | the same at start |
-/// | state | partition `Q` type NUL priority order id | class (**) | ready_index | likewise, for resources |
 /// | state | partition `b` reason NUL rank id | - | task_table | task_reader (parked tasks) |
 /// | state | partition `B` reason | number of parked tasks | parked_counts | the same at start |
 /// | state | partition `d` parent child | - | dependency_graph | the same at start |
@@ -58,13 +56,9 @@
 /// | state | partition `W` `w` class group reason | - | lock_watches | the same |
 /// | state | partition `W` `x` | the `w` keys that are yet to be woken | lock_watches | the same at start |
 /// | state | partition `W` `s` id | the task that waits for its unique key | unique_succession | the same |
-/// | state | partition `W` `C` type NUL priority rank class | class_turns (**) | turn_table | the same |
-/// | state | partition `W` `T` type NUL priority rank class fairness key | tenant_turns (**) | turn_table | the same |
-/// | state | partition `W` `N` type NUL priority rank fairness key | tenant_classes (**) | turn_table | the same |
 /// | state | partition `U` `c` id | replacement_chain | replacement_table | the same |
 /// | state | partition `U` `a` id | the next replaced task that has watchers | replacement_table | the same |
 /// | state | partition `U` `v` unique key | newest_version | key_versions | the same |
-/// | state | partition `n` type NUL priority fairness key | place given last (**) | flow_table | the same at start |
 /// | state | partition `v` workflow id | workflow | workflow_table | the same |
 /// | state | partition `y` workflow id | - (unfinished) | workflow_table | the same at start |
 /// | state | partition `O` | how far the outlines of tasks are | outline_table | the same at start, task_reader |
@@ -87,7 +81,8 @@
 ///
 /// (*) A task that reaches the store only once it has ended has its spec and payload behind its state, and no `s` key.
 ///
-/// (**) Only before `arrival_format`. Before `queue_format`, the value of a `q` or `Q` key is the subsystem or empty.
+/// Stores from before `arrival_format` also have `n`, `q` and `Q` keys, and the tables `C`, `T` and `N` of the `W`
+/// range. The first flush erases them.
 namespace overwatch::keys {
 
 /// What a timer of the `w` range is for.
@@ -147,17 +142,12 @@ std::string result(partition_id partition, const task_id& id);
 std::string odd_time(partition_id partition, const task_id& id);
 std::string index_prefix(partition_id partition, std::string_view task_type, task_status status);
 std::string index(partition_id partition, const task_id& id, std::string_view task_type, task_status status);
-std::string ready_prefix(partition_id partition, std::string_view task_type, priority importance);
-std::string ready(partition_id partition, const task_id& id, std::string_view task_type, priority importance,
-                  uint64_t order);
 std::string timer_at(partition_id partition, timestamp time);
 std::string timer(partition_id partition, const task_id& id, timestamp time, timer_kind kind);
 std::string finished_at(partition_id partition, timestamp time);
 std::string finished(partition_id partition, const task_id& id, timestamp time);
 std::string expiring(partition_id partition, expiring_kind kind, std::string_view name = {});
 std::string setting(partition_id partition, std::string_view name);
-std::string resource_ready(partition_id partition, const task_id& id, std::string_view task_type, priority importance,
-                           uint64_t order);
 std::string parked_prefix(partition_id partition, std::string_view reason);
 std::string parked(partition_id partition, const task_id& id, std::string_view reason, uint64_t rank);
 std::string parked_count(partition_id partition, std::string_view reason);
@@ -179,10 +169,10 @@ std::string log_line(const task_id& id, uint32_t attempt, uint64_t sequence);
 std::string log_lines_of(const task_id& id);
 std::string log_lines_of(const task_id& id, uint32_t attempt);
 
-/// The id at the end of an `i`, `k`, `K`, `q`, `Q`, `w`, `f`, `b`, `d`, `x`, `v` or `y` key.
+/// The id at the end of an `i`, `k`, `K`, `w`, `f`, `b`, `d`, `x`, `v` or `y` key.
 task_id id_of(std::string_view key);
 
-/// The order of a `q`, `Q` or `R` key, the rank of a `b` key.
+/// The order of an `R` key, the rank of a `b` key.
 uint64_t order_of(std::string_view ready_key);
 
 /// Span and number of an `O` key that has them.

@@ -104,9 +104,4 @@ std::vector<std::string> locks_of(const task_spec& spec) {
   return result;
 }
 
-bool needs_queue_format(const task_spec& spec) {
-  const auto& fields = spec.further;
-  return !fields.empty() && (fields.get(more_concurrency) || fields.get(more_rates) || fields.get(on_conflict));
-}
-
 } // namespace overwatch

@@ -42,7 +42,4 @@ std::vector<shared_limit> shared_limits_of(const task_spec& spec);
 /// The reasons of the task's locks, which are its serial limits, whether or not it has kept them.
 std::vector<std::string> locks_of(const task_spec& spec);
 
-/// True if a node of an earlier release would ignore one of the task's limits, or its `on_conflict`.
-bool needs_queue_format(const task_spec& spec);
-
 } // namespace overwatch

@@ -16,14 +16,7 @@ namespace overwatch::cli {
 replica_lag lag_of(const boost::json::value& group, const boost::json::value& member) {
   if (find_field(member, "behind") != nullptr)
     return {true, is_true(member, "behind"), count_of(member, "missing_entries")};
-  if (text_of(member, "node") == text_of(group, "leader"))
-    return {true, false, 0};
-  if (!is_true(group, "leads"))
-    return {};
-  // A leader before 0.6.0 reports only the positions.
-  const auto last = count_of(group, "last_index");
-  const auto entries = last - std::min(last, count_of(member, "match_index"));
-  return {true, entries > 0, entries};
+  return {text_of(member, "node") == text_of(group, "leader"), false, 0};
 }
 
 bool is_receiving_state(const boost::json::value& cluster) {

@@ -95,8 +95,7 @@ void node_watch_state::judge(const node_check& x) {
   }
 }
 
-// If no receiver works, only the missing heartbeat can alert somebody. Without a response the last one stands, because
-// a leader of an earlier release never responds.
+// If no receiver works, only the missing heartbeat can alert somebody. Without a response the last one stands.
 void node_watch_state::beat_unless_receivers_fail() {
   if (options_.heartbeat_url.empty() && options_.heartbeat_url_file.empty())
     return;

@@ -154,10 +154,10 @@ TEST_F(MembershipTest, NodeThatSpeaksNoCommonVersionIsToldWhichOneIsTooOld) {
   start("a");
   auto newer = greet("a", "b", protocol_version + 1, protocol_version + 2);
   EXPECT_EQ(newer.code, ec::conflict);
-  EXPECT_THAT(newer.message, ::testing::HasSubstr("\"a\" is too old; upgrade it"));
+  EXPECT_THAT(newer.message, ::testing::HasSubstr("\"a\" is too old for a rolling upgrade"));
   auto older = greet("a", "b", 0, oldest_protocol - 1);
   EXPECT_EQ(older.code, ec::conflict);
-  EXPECT_THAT(older.message, ::testing::HasSubstr("\"b\" is too old; upgrade it"));
+  EXPECT_THAT(older.message, ::testing::HasSubstr("\"b\" is too old for a rolling upgrade"));
 }
 
 // -- up and down ---------------------------------------------------------------

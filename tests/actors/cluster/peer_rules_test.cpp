@@ -56,7 +56,7 @@ TEST(PeerRulesTest, AdjacentVersionsOverlap) {
   EXPECT_THAT(refusal_text(x, view_of_a()),
               HasSubstr("supports versions " + std::to_string(protocol_version + 1) + " to " +
                         std::to_string(protocol_version + 1) + " of the cluster protocol"));
-  EXPECT_THAT(refusal_text(x, view_of_a()), HasSubstr("\"a\" is too old; upgrade it"));
+  EXPECT_THAT(refusal_text(x, view_of_a()), HasSubstr("\"a\" is too old for a rolling upgrade"));
 }
 
 TEST(PeerRulesTest, WhoDoesNotKnowTheFormatOfTheClusterIsRefused) {
@@ -70,18 +70,18 @@ TEST(PeerRulesTest, WhoDoesNotKnowTheFormatOfTheClusterIsRefused) {
   EXPECT_EQ(refusal_text(x, view), "");
 }
 
-TEST(PeerRulesTest, AServerBefore040IsRefusedWithTheFix) {
+TEST(PeerRulesTest, AServerBefore080IsRefusedWithTheFix) {
   auto x = hello_of_b();
-  x.oldest = 2;
-  x.protocol = 10;
+  x.oldest = 10;
+  x.protocol = 14;
   EXPECT_EQ(refusal_text(x, view_of_a()), "");
-  x.version = "0.3.0";
-  x.protocol = 9;
-  EXPECT_EQ(
-    refusal_text(x, view_of_a()),
-    "\"b\" (Overwatch 0.3.0) supports versions 2 to 9 of the cluster protocol, \"a\" versions 10 to " +
-      std::to_string(protocol_version) +
-      ": \"b\" is too old; upgrade it. Only adjacent releases are compatible, so upgrade one release at a time");
+  x.version = "0.7.0";
+  x.protocol = 13;
+  EXPECT_EQ(refusal_text(x, view_of_a()),
+            "\"b\" (Overwatch 0.7.0) supports versions 10 to 13 of the cluster protocol, \"a\" versions 14 to " +
+              std::to_string(protocol_version) +
+              ": \"b\" is too old for a rolling upgrade. Stop all servers of the cluster and start them with the newer "
+              "release, or upgrade them one release at a time");
 }
 
 TEST(PeerRulesTest, OtherClusterIsRefused) {
@@ -105,23 +105,6 @@ TEST(PeerRulesTest, BothNodesOfDifferentClustersWordTheSameSentence) {
   EXPECT_EQ(refusal_text(from_b, at_a), refusal_text(from_a, at_b));
   EXPECT_THAT(refusal_text(from_b, at_a),
               HasSubstr(R"(("a" holds 3 tasks; "b" holds no user data): keep the one whose data you want)"));
-}
-
-TEST(PeerRulesTest, AnOlderPeersAdviceToEmptyThisNodeIsReplaced) {
-  const auto* released =
-    R"("a" belongs to a different cluster than "b": start it with an empty data directory to join)";
-  const auto refusal = upgrade_refusal({ec::conflict, {}, released}, "b", view_of_a());
-  EXPECT_THAT(refusal.message, HasSubstr("keep the one whose data you want"));
-  EXPECT_EQ(refusal.field, refused_cluster);
-}
-
-TEST(PeerRulesTest, TheSentencesOf060GetTheirFields) {
-  const auto field_of = [](const char* text) {
-    return upgrade_refusal({ec::conflict, {}, text}, "b", view_of_a()).field;
-  };
-  EXPECT_EQ(field_of(R"("a" and "b" belong to different clusters ("a" holds 3 tasks)"), refused_cluster);
-  EXPECT_EQ(field_of(R"("a" was removed from the cluster: run `overwatch cluster add a a:7000`)"), refused_name);
-  EXPECT_EQ(field_of(R"(two nodes are named "a")"), "");
 }
 
 TEST(PeerRulesTest, OtherNumberOfPartitionsIsRefused) {

@@ -24,7 +24,8 @@ protected:
   }
 
   void log_in(const std::string& token) {
-    tell(subject, edge_frame{++connection, seal(encode(edge_hello{"van", {"own"}, token, "1", virtual_beginning}))});
+    const edge_hello hello{"van", {"own"}, token, "1", virtual_beginning, 0, 1};
+    tell(subject, edge_frame{++connection, seal(encode(hello))});
   }
 
   edge_node_document van() const {
@@ -57,7 +58,7 @@ TEST_F(EdgeHostTest, ANewLoginEndsTheOldSessionAndOnlyTheLastDisconnectIsRecorde
   EXPECT_FALSE(van().record.online);
 }
 
-TEST_F(EdgeHostTest, TheFirstCharterWaitsForTheReplicaAndPausesTheSchedulesOfAnOlderNode) {
+TEST_F(EdgeHostTest, TheFirstCharterWaitsForTheReplica) {
   log_in("join");
   EXPECT_EQ(frames.size(), 1U);
   auto spec = std::make_shared<task_spec>();
@@ -73,7 +74,7 @@ TEST_F(EdgeHostTest, TheFirstCharterWaitsForTheReplicaAndPausesTheSchedulesOfAnO
   const auto charter = sent<edge_orders>().charter;
   ASSERT_TRUE(charter);
   EXPECT_TRUE(charter->held);
-  EXPECT_TRUE(charter->schedules.at(0).definition.paused);
+  EXPECT_THAT(charter->schedules, testing::SizeIs(1));
 }
 
 TEST_F(EdgeHostTest, ARemovalEndsTheSessionAtOnce) {

@@ -179,20 +179,16 @@ TEST_F(LeaderViewTest, AnOfferCarriesItsRestrictions) {
   EXPECT_TRUE(std::get<pool_offer>(subject.offer({}, {}, {}, start)).live);
 }
 
-TEST_F(LeaderViewTest, OnlyALeaderThatKnowsTheConcurrencyGetsIt) {
+TEST_F(LeaderViewTest, TheOfferHasTheConcurrency) {
   const worker_capacity capacity{{}, {}, 4};
   EXPECT_EQ(std::get<bounded_offer>(subject.offer({}, {}, capacity, start)).concurrency, 4U);
-  leader_in_sight older;
-  older.knows_concurrency = false;
-  subject.take_new_leader(older, start);
-  EXPECT_TRUE(std::get<pool_offer>(subject.offer({}, {}, capacity, start)).live);
 }
 
 TEST_F(LeaderViewTest, RenewalIsDueAfterAQuarterOfALeaseOrWithANewLeader) {
   subject.set_lease(2s);
   subject.renewed(true, start, 1s);
   EXPECT_EQ(subject.renew_at(), start + 500ms);
-  subject.take_new_leader({}, start + 200ms);
+  subject.take_new_leader(start + 200ms);
   EXPECT_EQ(subject.renew_at(), start + 200ms);
   subject.renewed(false, start + 200ms, 1s);
   EXPECT_FALSE(subject.renew_at());

@@ -660,17 +660,6 @@ TEST_F(WorkerSessionsTest, WorkerThatLeavesStrandsNoAssignment) {
   EXPECT_GT(returned, 0U) << "no start was ever in flight";
 }
 
-TEST_F(WorkerSessionsTest, UnderAnOlderLeaderThePoolOfALeavingWorkerStaysForFiveSeconds) {
-  leader_in_sight older{0, caf::actor_cast<caf::strong_actor_ptr>(links.scheduler)};
-  older.knows_departures = false;
-  caf::anon_send(sessions, older);
-  ask<leave_reply>(gateway_handle, leave_request{attach_with_types(2)});
-  pass(4s);
-  EXPECT_EQ(pools().size(), 2U);
-  pass(2s);
-  EXPECT_TRUE(pools().empty());
-}
-
 TEST_F(WorkerSessionsTest, NodeWithoutALeaderSendsWorkersElsewhere) {
   auto worker = attach();
   submit_resize();
@@ -1133,20 +1122,9 @@ TEST_F(WorkerPrefetchTest, AttemptThatIsLostWithItsNodeDoesNotCount) {
 
 namespace {
 
-/// A worker with two slots for each of the types a, b and c, and a concurrency of 2. The parameter is whether the
-/// leader knows the concurrency.
-class WorkerConcurrencyTest : public WorkerPrefetchTest, public testing::WithParamInterface<bool> {
+/// A worker with two slots for each of the types a, b and c, and a concurrency of 2.
+class WorkerConcurrencyTest : public WorkerPrefetchTest {
 protected:
-  void SetUp() override {
-    WorkerPrefetchTest::SetUp();
-    leader_in_sight leader{0, caf::actor_cast<caf::strong_actor_ptr>(links.scheduler)};
-    leader.knows_concurrency = leader_knows_concurrency();
-    caf::anon_send(sessions, leader);
-    settle();
-  }
-
-  virtual bool leader_knows_concurrency() const { return GetParam(); }
-
   void attach_bounded(uint32_t prefetch = 0, uint32_t slots = 2) {
     attach_request request{{{"all", {{"a", slots}, {"b", slots}, {"c", slots}}, {}, {}}, {}}, 60s, {}, prefetch};
     request.capacity.concurrency = 2;
@@ -1196,16 +1174,9 @@ protected:
   std::vector<claimed_attempt> held; // oldest first
 };
 
-/// Only a leader that knows the concurrency shares it among tenants.
-class WorkerSharesTest : public WorkerConcurrencyTest {
-  bool leader_knows_concurrency() const override { return true; }
-};
-
 } // namespace
 
-INSTANTIATE_TEST_SUITE_P(Leaders, WorkerConcurrencyTest, testing::Bool());
-
-TEST_P(WorkerConcurrencyTest, WorkerHoldsExactlyItsConcurrencyAndNoAttemptIsWasted) {
+TEST_F(WorkerConcurrencyTest, WorkerHoldsExactlyItsConcurrencyAndNoAttemptIsWasted) {
   attach_bounded();
   for (auto type : {"a", "b", "c", "a", "b", "c", "a", "b", "c"})
     submit_to(type);
@@ -1218,7 +1189,7 @@ TEST_P(WorkerConcurrencyTest, WorkerHoldsExactlyItsConcurrencyAndNoAttemptIsWast
   }
 }
 
-TEST_P(WorkerConcurrencyTest, CriticalTaskOfAnIdleTypePassesTheBacklogOfABusyOne) {
+TEST_F(WorkerConcurrencyTest, CriticalTaskOfAnIdleTypePassesTheBacklogOfABusyOne) {
   attach_bounded();
   keep_claiming();
   for (int i = 0; i < 9; ++i)
@@ -1228,12 +1199,10 @@ TEST_P(WorkerConcurrencyTest, CriticalTaskOfAnIdleTypePassesTheBacklogOfABusyOne
   EXPECT_EQ(held_types(), "aa");
   EXPECT_EQ(status_of(urgent), task_status::queued) << "nothing starts for a full worker";
   finish_oldest();
-  if (!GetParam()) // an older leader fills the first slot that is offered
-    finish_oldest();
   EXPECT_EQ(held_types(), "ac");
 }
 
-TEST_P(WorkerConcurrencyTest, OutcomeThatArrivesBeforeTheRenewalKeepsTheSlotOnOffer) {
+TEST_F(WorkerConcurrencyTest, OutcomeThatArrivesBeforeTheRenewalKeepsTheSlotOnOffer) {
   attach_bounded(0, 1);
   submit_to("c", priority::critical);
   const auto next = submit_to("c", priority::critical);
@@ -1244,7 +1213,7 @@ TEST_P(WorkerConcurrencyTest, OutcomeThatArrivesBeforeTheRenewalKeepsTheSlotOnOf
   EXPECT_EQ(held.at(0).fence.attempt, 1u);
 }
 
-TEST_P(WorkerConcurrencyTest, ExcessAttemptReturnsToTheQueueBeforeItsTimeout) {
+TEST_F(WorkerConcurrencyTest, ExcessAttemptReturnsToTheQueueBeforeItsTimeout) {
   attach_bounded();
   std::vector<task_id> brief;
   submit_to("a", priority::critical);
@@ -1260,7 +1229,7 @@ TEST_P(WorkerConcurrencyTest, ExcessAttemptReturnsToTheQueueBeforeItsTimeout) {
   }
 }
 
-TEST_P(WorkerConcurrencyTest, PrefetchedAttemptsLeaveNoSlotIdle) {
+TEST_F(WorkerConcurrencyTest, PrefetchedAttemptsLeaveNoSlotIdle) {
   attach_bounded(2, 1);
   keep_claiming();
   for (int i = 0; i < 5; ++i)
@@ -1272,7 +1241,7 @@ TEST_P(WorkerConcurrencyTest, PrefetchedAttemptsLeaveNoSlotIdle) {
 }
 
 // The tasks of `locked` cannot be prefetched, and share their type with those of `narrow`.
-TEST_F(WorkerSharesTest, MoreTypesEarnATenantNoMorePrefetchedTasks) {
+TEST_F(WorkerConcurrencyTest, MoreTypesEarnATenantNoMorePrefetchedTasks) {
   attach_bounded(8);
   for (size_t i = 0; i < 90; ++i)
     for (const std::string tenant : {"wide", "narrow", "locked"})
@@ -1292,7 +1261,7 @@ TEST_F(WorkerSharesTest, MoreTypesEarnATenantNoMorePrefetchedTasks) {
   EXPECT_GE(std::min(starts["narrow"], starts["locked"]), 25);
 }
 
-TEST_P(WorkerConcurrencyTest, OffersEndSoonAfterTheLastClaim) {
+TEST_F(WorkerConcurrencyTest, OffersEndSoonAfterTheLastClaim) {
   attach_bounded();
   submit_to("a");
   ASSERT_EQ(sync({worker, {}, {}, {{"a", 1}, {"b", 1}}}).attempts.size(), 1u);
@@ -1300,7 +1269,7 @@ TEST_P(WorkerConcurrencyTest, OffersEndSoonAfterTheLastClaim) {
   EXPECT_EQ(get(submit_to("b")).state.fence.attempt, 0u);
 }
 
-TEST_P(WorkerConcurrencyTest, ConcurrencyCapsTheSlotsAndRequiresANewRegistrationAfterAFailover) {
+TEST_F(WorkerConcurrencyTest, ConcurrencyCapsTheSlotsAndRequiresANewRegistrationAfterAFailover) {
   attach_bounded(0, 50);
   EXPECT_EQ(ask<pools_reply>(sessions, pools_request{}).pools.at(0).slots, 2u);
   EXPECT_TRUE(failover_terms_of(worker)->restricted);

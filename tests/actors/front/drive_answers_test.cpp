@@ -229,33 +229,6 @@ TEST_F(DriveAnswersTest, CancelIsAnsweredWithItsEnd) {
   EXPECT_EQ(ask<scheduler_status>(links.scheduler, scheduler_status_request{}).running, 0u);
 }
 
-/// Another member does not know the commands.
-TEST_F(DriveAnswersTest, WaitsUntilAllNodesKnowIt) {
-  kill_all();
-  db = std::make_unique<memory_store>();
-  start();
-  auto id = submit("driven").id;
-  peer_report older;
-  older.node = "older";
-  older.member = 7;
-  older.format = drive_format - 1;
-  older.up = true;
-  auto hear = [&] {
-    caf::anon_send(links.replica, older);
-    for (int i = 0; i < 20; ++i)
-      advance(100ms);
-  };
-  hear();
-  failure fault;
-  ask<task_record>(gateway_handle, drive_request{id, drive_step::start, "ann", {}, {}, {}, {}}, &fault);
-  EXPECT_EQ(fault.code, ec::unavailable);
-  EXPECT_NE(fault.message.find("upgrade older"), std::string::npos) << fault.message;
-  EXPECT_EQ(status_of(id), task_status::queued);
-  older.format = newest_format;
-  hear();
-  EXPECT_EQ(drive(id, drive_step::start).state.status, task_status::running);
-}
-
 TEST_F(DriveAnswersTest, BadStepsAreNamed) {
   auto id = submit("driven").id;
   auto field_of = [&](auto change) {

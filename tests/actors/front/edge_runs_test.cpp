@@ -109,7 +109,6 @@ TEST(EdgeRunStateTest, ARunCountsAndIsAnnouncedOnce) {
   played_partition x;
   use_run_format(x, edge_format);
   auto run = *check_changed_run([](auto&) {});
-  EXPECT_EQ(needed_format(run), edge_format);
   auto entry = x.apply({run, run});
   ASSERT_EQ(entry.changes.size(), 1U);
   EXPECT_EQ(entry.changes[0].kind, change_kind::ended);

@@ -8,10 +8,10 @@ using namespace std::chrono_literals;
 /// What a gateway answers the other partitions, and what it asks the mirror of the control partition.
 namespace overwatch::test {
 
-/// A node that leads partition 1 of 2.
-class GatewayPartitionsTest : public control_node {
+/// A node that is the only member of partition 1 of 2.
+class UnmirroredPartitionTest : public control_node {
 protected:
-  GatewayPartitionsTest() {
+  UnmirroredPartitionTest() {
     replication.partition = 1;
     replication.partitions = 2;
     scheduling.partition = 1;
@@ -19,9 +19,36 @@ protected:
     start();
   }
 
-  bool tell(mirror_command news) {
-    return ask<mirror_reply>(gateway_handle, mirror_request{1, std::move(news)}).complete;
+  bool tell(mirror_command news, failure* fault = nullptr) {
+    news.values.push_back({mirrored_kind::setting, std::string{format_setting}, std::to_string(newest_format)});
+    return ask<mirror_reply>(gateway_handle, mirror_request{1, std::move(news)}, fault).complete;
   }
+
+  /// The request is refused, because no scheduler leads yet.
+  void bring_format() {
+    failure fault;
+    tell({{1, 1}, {}, {}}, &fault);
+    EXPECT_EQ(fault.code, ec::not_leader);
+  }
+};
+
+TEST_F(UnmirroredPartitionTest, LogsNothingUntilTheMirrorBringsAServedFormat) {
+  const auto applied = ask<uint64_t>(links.replica, flush_request{});
+  propose_request request;
+  request.commands.emplace_back(submit_command{task(1, [](task_spec& x) { x.id = id_of(1, 1); }), true});
+  failure fault;
+  ask<propose_reply>(links.scheduler, request, &fault);
+  EXPECT_EQ(fault.code, ec::not_leader);
+  ask<mirror_reply>(gateway_handle, mirror_request{1, {{1, 1}, {}, {}}}, &fault);
+  advance(1min, 1s);
+  EXPECT_EQ(ask<uint64_t>(links.replica, flush_request{}), applied);
+  bring_format();
+  EXPECT_FALSE(ask<propose_reply>(links.scheduler, request).results.at(0).error);
+}
+
+class GatewayPartitionsTest : public UnmirroredPartitionTest {
+protected:
+  GatewayPartitionsTest() { bring_format(); }
 };
 
 TEST_F(GatewayPartitionsTest, WhatTheControlPartitionSaysHoldsHere) {
@@ -165,11 +192,6 @@ protected:
     settle();
   }
 
-  void begin_with_the_newest_format() {
-    begin();
-    advance(1s);
-  }
-
   submission with_id(const task_id& id) {
     auto spec = std::make_shared<task_spec>();
     spec->id = id;
@@ -184,7 +206,7 @@ protected:
 
 TEST_F(AnyIdsTest, IsTakenAndFoundAgainAfterARestart) {
   ASSERT_EQ(elsewhere.partition(), 1);
-  begin_with_the_newest_format();
+  begin();
   auto receipt = ask<submit_reply>(gateway_handle, submit_request{{with_id(random)}}).receipts.at(0);
   EXPECT_EQ(receipt.id, random);
   EXPECT_FALSE(receipt.error) << receipt.error.message;
@@ -205,30 +227,8 @@ TEST_F(AnyIdsTest, IsTakenAndFoundAgainAfterARestart) {
   EXPECT_TRUE(ask<task_page>(gateway_handle, recent).tasks.empty());
 }
 
-TEST_F(AnyIdsTest, WaitsUntilAllNodesCanStoreIt) {
-  begin();
-  peer_report older;
-  older.node = "older";
-  older.member = 7;
-  older.format = first_format;
-  older.up = true;
-  caf::anon_send(links.replica, older);
-  for (int i = 0; i < 20; ++i)
-    advance(100ms);
-  failure fault;
-  ask<submit_reply>(gateway_handle, submit_request{{with_id(random)}}, &fault);
-  EXPECT_EQ(fault.code, ec::unavailable);
-  EXPECT_NE(fault.message.find("upgrade older"), std::string::npos) << fault.message;
-  EXPECT_EQ(ask<stats_reply>(gateway_handle, stats_request{}).submitted, 0u);
-  older.format = newest_format;
-  caf::anon_send(links.replica, older);
-  for (int i = 0; i < 20; ++i)
-    advance(100ms);
-  EXPECT_FALSE(ask<submit_reply>(gateway_handle, submit_request{{with_id(random)}}).receipts.at(0).error);
-}
-
 TEST_F(AnyIdsTest, TaskThatIsWhereItsIdPointsToIsNotDoubled) {
-  begin_with_the_newest_format();
+  begin();
   auto reply = ask<submit_reply>(gateway_handle, submit_request{{with_id(elsewhere), with_id(random)}});
   ASSERT_EQ(reply.receipts.size(), 2u);
   EXPECT_TRUE(reply.receipts[0].existing);
@@ -238,7 +238,7 @@ TEST_F(AnyIdsTest, TaskThatIsWhereItsIdPointsToIsNotDoubled) {
 }
 
 TEST_F(AnyIdsTest, IdOfATaskOfAnotherTypeInAnotherPartitionIsRefused) {
-  begin_with_the_newest_format();
+  begin();
   auto task = with_id(elsewhere);
   auto spec = std::make_shared<task_spec>(*task.spec);
   spec->task_type = "other";

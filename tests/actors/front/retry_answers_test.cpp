@@ -111,38 +111,4 @@ TEST_F(RetryAnswersTest, AClientCannotSubmitLinks) {
   EXPECT_TRUE(get(id).spec.further.empty());
 }
 
-TEST_F(RetryAnswersTest, ARetryIsAnUnlinkedCopyUntilAllNodesKnowTheFormat) {
-  kill_all();
-  db = std::make_unique<memory_store>();
-  start();
-  peer_report older;
-  older.node = "older";
-  older.member = 7;
-  older.up = true;
-  auto announce = [&](uint32_t format) {
-    older.format = format;
-    caf::anon_send(links.replica, older);
-    for (int i = 0; i < 20; ++i)
-      advance(100ms);
-  };
-  announce(retry_format - 1);
-  auto id = submit("mail").id;
-  ask<task_record>(gateway_handle, cancel_request{id, ""});
-  for (int i = 0; i < 2; ++i) {
-    auto copy = ask<submit_receipt>(gateway_handle, retry_task_request{id});
-    EXPECT_FALSE(copy.existing);
-    EXPECT_TRUE(get(copy.id).spec.further.empty());
-  }
-  EXPECT_TRUE(get(id).spec.further.empty());
-  failure fault;
-  ask<workflow_record>(gateway_handle, order(), &fault);
-  EXPECT_THAT(fault.message, testing::HasSubstr("upgrade older"));
-  fault = {};
-  ask<workflow_record>(gateway_handle, retry_workflow_request{id}, &fault);
-  EXPECT_THAT(fault.message, testing::HasSubstr("upgrade older"));
-  announce(retry_format);
-  auto linked = ask<submit_receipt>(gateway_handle, retry_request{id});
-  EXPECT_EQ(ask<submit_receipt>(gateway_handle, retry_task_request{id}).id, linked.id);
-}
-
 } // namespace overwatch::test

@@ -1,7 +1,6 @@
 #include "actors/front/router.hpp"
 
 #include "messages/compensation.hpp"
-#include "messages/old_leader.hpp"
 #include "messages/settlement.hpp"
 #include "messages/worker.hpp"
 #include "tests/support/deterministic_node.hpp"
@@ -159,42 +158,6 @@ protected:
   gateway_actor front_;
   std::vector<caf::actor> kept_;
 };
-
-TEST_F(RouterTest, FiltersByKeyItselfWhileTheLeaderIsOlder) {
-  // Tasks 3,000 to 1, of which every 1,000th is the tenant's. It knows only the released request.
-  auto older = keep(system_.spawn([](caf::event_based_actor*) -> caf::behavior {
-    return {[](const list_request& x) {
-      EXPECT_FALSE(needs_search(x.filter));
-      task_page page;
-      for (auto n = x.before ? x.before->high - 1 : 3'000; n > 0 && page.tasks.size() < x.limit; --n) {
-        auto& spec = page.tasks.emplace_back().spec;
-        spec.id = {n, 1};
-        spec.fairness_key = n % 1'000 == 0 ? "flood" : "quiet";
-        page.next = n > 1 ? std::optional{spec.id} : std::nullopt;
-      }
-      return page;
-    }};
-  }));
-  peer_report report;
-  report.node = "there";
-  report.up = true;
-  report.protocol = search_protocol - 1;
-  report.handles.gateways = {caf::actor_cast<caf::strong_actor_ptr>(older)};
-  caf::anon_send(router_, std::move(report));
-  leader("there");
-  list_request list;
-  list.filter.fairness_key = "flood";
-  list.limit = 2;
-  const auto first = send<task_page>(list)->value().value();
-  ASSERT_EQ(first.tasks.size(), 2U);
-  EXPECT_EQ(first.tasks[1].spec.id.high, 2'000U);
-  list.before = first.next;
-  const auto rest = send<task_page>(list)->value().value();
-  ASSERT_EQ(rest.tasks.size(), 1U);
-  EXPECT_FALSE(rest.next || rest.cut_short);
-  list.filter.search = "4711";
-  EXPECT_EQ(describe(send<task_page>(list)->value().error()).message, std::string{"node there"} + leader_too_old);
-}
 
 TEST_F(RouterTest, NodeThatDoesNotKnowWhoLeadsDeniesNothing) {
   for (int started = 0; started < 2; ++started) { // before its replica runs, and after
@@ -400,26 +363,20 @@ TEST_F(RouterTest, ReadThatNobodyAnswersIsUnavailable) {
   EXPECT_EQ(describe((**found).error()).code, ec::unavailable);
 }
 
+// The peers lack a protocol as those of this release will lack that of a later request.
 TEST_F(RouterTest, LeaderThatIsTooOldForARequestIsNamed) {
-  peer_report older;
-  older.node = "older";
-  older.up = true;
-  older.protocol = oldest_protocol;
-  older.handles.gateways = {caf::actor_cast<caf::strong_actor_ptr>(keep(play_silent_gateway(system_)))};
-  caf::anon_send(router_, std::move(older));
-  leader("older");
+  for (const auto* node : {"b", "c"}) {
+    peer_report older;
+    older.node = node;
+    older.up = true;
+    older.protocol = oldest_protocol - 1;
+    older.handles.gateways = {caf::actor_cast<caf::strong_actor_ptr>(keep(play_silent_gateway(system_)))};
+    caf::anon_send(router_, std::move(older));
+  }
+  leader("b");
   const auto answer = send<paused_tenants_reply>(pause_tenant_request{"acme"});
   ASSERT_TRUE(*answer && !**answer);
-  EXPECT_EQ(describe((**answer).error()).message, std::string{"node older"} + leader_too_old);
-  EXPECT_TRUE(is_from_old_leader({ec::unavailable, describe((**answer).error()).field, "any other wording"}));
-  EXPECT_FALSE(*send<task_record>(cancel_request{{1, 1}, {}})) << "this one it knows";
-}
-
-TEST(OldLeaderTest, TheRefusalOfAnEarlierReleaseIsRecognizedByItsMessage) {
-  const auto message = std::string{"node older"} + leader_too_old;
-  EXPECT_TRUE(is_from_old_leader({ec::unavailable, {}, message}));
-  EXPECT_FALSE(is_from_old_leader({ec::timed_out, {}, "the outcome is unknown. Last error: " + message}));
-  EXPECT_FALSE(is_from_old_leader({ec::unavailable, {}, "no leader"}));
+  EXPECT_EQ(describe((**answer).error()).message, std::string{"node b"} + leader_too_old + ", and also c");
 }
 
 TEST_F(RouterTest, AStopIsAcknowledgedOnceThisNodeShowsItOrAfterTwoSeconds) {
@@ -446,51 +403,6 @@ TEST_F(RouterTest, AStopIsAcknowledgedOnceThisNodeShowsItOrAfterTwoSeconds) {
   EXPECT_TRUE(*started && **started) << "the change has taken effect, although this node lags behind";
 }
 
-TEST_F(RouterTest, EveryRequestThatCarriesANewerTaskIsRefusedWithTheOlderNodes) {
-  for (const auto* node : {"b", "c"}) {
-    peer_report older;
-    older.node = node;
-    older.up = true;
-    older.protocol = settlement_protocol - 1;
-    older.handles.gateways = {caf::actor_cast<caf::strong_actor_ptr>(keep(play_silent_gateway(system_)))};
-    caf::anon_send(router_, std::move(older));
-  }
-  leader("b");
-  auto plain = one_task().tasks.front();
-  auto spec = std::make_shared<task_spec>(*plain.spec);
-  spec->further.set(keep_locks, true);
-  const submission task{spec, plain.payload};
-  const auto refusal = [](const auto& answer) {
-    return *answer && !**answer ? describe((**answer).error()).message : "no refusal";
-  };
-  const auto expected = upgrade_first({"b", "c"});
-  EXPECT_EQ(refusal(send<workflow_record>(submit_workflow_request{{}, "w", false, {{"a", task, {}}}})), expected);
-  spec = std::make_shared<task_spec>(*plain.spec);
-  spec->further.set(compensating_task, task);
-  plain.spec = spec;
-  EXPECT_EQ(refusal(send<workflow_record>(submit_workflow_request{{}, "w", true, {{"a", plain, {}}}})), expected);
-  put_schedule_request schedule;
-  schedule.definition.interval = std::chrono::minutes{1};
-  schedule.definition.task = task;
-  EXPECT_EQ(refusal(send<schedule_record>(schedule)), expected);
-  put_monitor_request monitor;
-  monitor.definition.repair.task = task;
-  EXPECT_EQ(refusal(send<monitor_record>(monitor)), expected);
-  create_rollout_request rollout;
-  rollout.definition.task = task;
-  EXPECT_EQ(refusal(send<rollout_record>(rollout)), expected);
-  write_steps_request steps;
-  steps.steps.emplace_back(step_write{step_kind::child, "pay"}).task = task;
-  EXPECT_EQ(refusal(send<step_page>(steps)), expected);
-  import_request imported;
-  imported.tasks.emplace_back().task = task;
-  const auto answer = send<import_reply>(imported);
-  ASSERT_TRUE(*answer);
-  EXPECT_EQ(**answer ? (**answer)->receipts.at(0).error.message : refusal(answer), expected);
-  EXPECT_EQ(refusal(send<paused_tenants_reply>(pause_tenant_request{"acme"})),
-            std::string{"node b"} + leader_too_old + ", and also c");
-}
-
 TEST_F(RouterTest, ARefusalUntilNodesAreUpgradedIsNotRetried) {
   peer("there", true, caf::actor_cast<gateway_actor>(keep(system_.spawn([]() -> caf::behavior {
          return {[](const pause_tenant_request&) -> caf::result<paused_tenants_reply> {
@@ -501,27 +413,6 @@ TEST_F(RouterTest, ARefusalUntilNodesAreUpgradedIsNotRetried) {
   const auto answer = send<paused_tenants_reply>(pause_tenant_request{"acme"});
   ASSERT_TRUE(*answer && !**answer);
   EXPECT_EQ(describe((**answer).error()).message, upgrade_first({"c"}));
-}
-
-TEST_F(RouterTest, OnlyTheTasksWithANewerOptionAreRefusedWhileANodeIsOlder) {
-  peer_report older;
-  older.node = "older";
-  older.up = true;
-  older.protocol = settlement_protocol - 1;
-  older.handles.gateways = {caf::actor_cast<caf::strong_actor_ptr>(keep(system_.spawn([]() -> caf::behavior {
-    return {[](const submit_request& x) { return submit_reply{std::vector<submit_receipt>(x.tasks.size())}; }};
-  })))};
-  caf::anon_send(router_, std::move(older));
-  leader("older");
-  auto request = one_task();
-  auto spec = std::make_shared<task_spec>(*request.tasks.front().spec);
-  spec->further.set(keep_locks, true);
-  request.tasks.insert(request.tasks.begin(), {spec, request.tasks.front().payload});
-  auto reply = send<submit_reply>(request);
-  ASSERT_TRUE(*reply && **reply);
-  const auto& receipts = (**reply)->receipts;
-  EXPECT_EQ(receipts.at(0).error.message, upgrade_first({"older"}));
-  EXPECT_FALSE(receipts.at(1).error);
 }
 
 /// Gateways that return fixed metric history. Each part has one point; its count identifies it in a sum.
@@ -588,10 +479,9 @@ protected:
     settle();
   }
 
-  void lead(partition_id partition, uint32_t format = first_format) {
+  void lead(partition_id partition) {
     leader_report x{partition, "own", true, 1, {}};
     x.partitions = 3;
-    x.format = format;
     caf::anon_send(router_, std::move(x));
   }
 
@@ -655,7 +545,6 @@ TEST_F(RouterPartitionsTest, TaskIsFoundWhereItsIdDoesNotPointTo) {
     ASSERT_TRUE(*missing && !**missing);
     EXPECT_EQ(describe((**missing).error()).code, ec::not_found);
   }
-  lead(control_partition, any_ids_format);
   auto again = [](task_spec& x) { x.id = id_in(2); };
   EXPECT_EQ(places({task("a", again)}).at(0), control_partition) << "a second submit";
   auto child = [](task_spec& x) { x.depends_on = {id_in(2)}; };

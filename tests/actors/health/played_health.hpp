@@ -36,7 +36,6 @@ protected:
       EXPECT_TRUE(book->load_edge_progress(name.substr(edge_progress_prefix.size()), value));
     for (const auto& [name, document] : monitors)
       book->monitor_changed(name, document, now);
-    book->store_pushed();
     for (const auto& [name, value] : pushed)
       EXPECT_TRUE(book->load_pushed(value, now));
     for (const auto& node : nodes)

@@ -84,27 +84,16 @@ TEST_F(WireTest, HelloOfANewerNodeIsReadAsFarAsItIsKnown) {
 
 TEST_F(WireTest, HelloOfAReleasedNodeIsRead) {
   hello sent;
-  sent.protocol = 10;
-  sent.oldest = 2;
+  sent.protocol = 14;
+  sent.oldest = 10;
+  sent.contents = "3 tasks";
   sent.member = 7;
   sent.roster = {{"b", "b:7000"}};
   auto x = crossed(sent);
   EXPECT_TRUE(fits(x));
   EXPECT_EQ(x.member, 7u);
   EXPECT_EQ(x.roster, sent.roster);
-}
-
-TEST_F(WireTest, HelloHasContentsOnlySinceItsProtocolHasThem) {
-  hello sent;
-  sent.contents = "3 tasks";
-  EXPECT_EQ(crossed(sent).contents, sent.contents);
-  sent.protocol = contents_protocol - 1;
-  sent.contents.clear();
-  auto bytes = bytes_of(sent);
-  bytes.resize(bytes.size() - bytes_of(std::string{}).size());
-  hello x;
-  caf::binary_deserializer source{system_, bytes};
-  EXPECT_FALSE(source(x));
+  EXPECT_EQ(x.contents, sent.contents);
 }
 
 TEST_F(WireTest, HelloThatDoesNotFitSaysWhoItIsFrom) {

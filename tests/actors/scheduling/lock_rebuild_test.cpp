@@ -19,6 +19,7 @@ protected:
   static constexpr size_t backlog = 2'500;
 
   void SetUp() override {
+    scheduling.needed_format = [](const command&) { return first_format; }; // to write the log of an earlier release
     start();
     propose(setting_command{std::string{format_setting}, std::to_string(line_names_format - 1)});
   }

@@ -157,9 +157,9 @@ protected:
       odds.push_back(dice.below(3) == 0 ? 1 + dice.below(3) : 0);
     common = {};
     choose_common_limits();
-    replication.standalone = seed % 4 != 1;
+    scheduling.needed_format = [](const command&) { return first_format; };
     start();
-    if (!replication.standalone)
+    if (seed % 4 == 1)
       begin_in_an_earlier_format();
     for (int step = 0; step < 70 && !HasFailure(); ++step) {
       SCOPED_TRACE("step " + std::to_string(step));
@@ -170,18 +170,14 @@ protected:
       std::cout << history;
   }
 
-  // A node of a cluster gets the newest format only after a moment. What waits by then has to be handed over.
+  // The log begins with the submits of an earlier release. The next leader has to take over what waits.
   void begin_in_an_earlier_format() {
     propose(setting_command{std::string{format_setting}, std::to_string(queue_format - 1)});
     is_recovering = has_earlier_format = true;
-    for (int step = 0; step < 4; ++step) {
+    for (int step = 0; step < 4; ++step)
       submit_some();
-      change_workers(false);
-      end_attempt();
-    }
-    wait(2s);
-    is_recovering = has_earlier_format = false;
-    replication.standalone = true;
+    has_earlier_format = false;
+    restart();
   }
 
   void choose_common_limits() {
@@ -234,7 +230,8 @@ protected:
       for (size_t i = 0; i < odds.size() && !uniform; ++i)
         if (dice.below(4) < odds[i])
           generated_fields()[i].set(spec, dice);
-      if (has_earlier_format && needs_queue_format(spec))
+      if (const auto& x = spec.further;
+          has_earlier_format && (x.get(more_concurrency) || x.get(more_rates) || x.get(on_conflict)))
         spec.further = {};
       return spec;
     };

@@ -29,7 +29,6 @@ class StartOrderTest : public deterministic_node, public ::testing::WithParamInt
 class UnblockedOrderTest : public ::testing::Test {
 protected:
   void park_two(uint64_t older, uint64_t younger) {
-    x.apply({setting_command{std::string{format_setting}, std::to_string(turns_format)}});
     for (const auto n : {uint64_t{1}, uint64_t{2}, older, younger}) {
       x.apply({submit(n, [](task_spec& spec) {
         with_two_at_once(spec);
@@ -37,7 +36,7 @@ protected:
       })});
       EXPECT_EQ(x.starts(n), n <= 2);
     }
-    for (uint64_t n = 10; n <= 20; ++n) // the last one stays queued, so that the rounds are not forgotten
+    for (uint64_t n = 10; n <= 20; ++n)
       x.apply({submit(n)});
     for (uint64_t n = 10; n < 20; ++n)
       x.complete(n);
@@ -146,10 +145,10 @@ TEST_F(UnblockedOrderTest, TaskOfAnotherRankEarnsTheParkedOnesNoBurst) {
 
 TEST(InterruptedOrderTest, AttemptKeepsItsPositionAtAClosedGateAcrossARestart) {
   played_partition x;
-  x.apply({setting_command{std::string{format_setting}, std::to_string(turns_format)}, gate("deploy", true)});
+  x.apply({gate("deploy", true)});
   x.apply({submit(30, waits_for_gate("deploy"))});
   const auto position = x.task(30).order;
-  for (uint64_t n = 10; n <= 20; ++n) // the last one stays queued, so that the rounds are not forgotten
+  for (uint64_t n = 10; n <= 20; ++n)
     x.apply({submit(n)});
   x.start(30);
   for (uint64_t n = 10; n < 20; ++n)

@@ -20,7 +20,6 @@ spec_change with_rank(priority importance, uint8_t rank) {
 
 TEST(TaskRankTest, RankOrdersBeforeAgeAlsoAfterAStartAndARestart) {
   played_partition partition;
-  partition.use_format(ordering_format);
   const auto high = priority::high;
   partition.apply({submit(1, with_rank(high, 9)), submit(2, with_rank(high, 9)), submit(3, with_rank(high, 9))});
   ASSERT_TRUE(partition.starts(1));
@@ -29,13 +28,6 @@ TEST(TaskRankTest, RankOrdersBeforeAgeAlsoAfterAStartAndARestart) {
   partition.apply({submit(4, with_rank(high, 2))});
   EXPECT_LT(partition.task(4).order, partition.task(2).order);
   EXPECT_LT(partition.task(2).order, partition.task(3).order);
-}
-
-TEST(TaskRankTest, RankHasNoEffectUntilAllNodesKnowIt) {
-  played_partition partition;
-  partition.use_format(history_format);
-  partition.apply({submit(1, with_rank(priority::high, 9)), submit(2, with_rank(priority::high, 2))});
-  EXPECT_LT(partition.task(1).order, partition.task(2).order);
 }
 
 } // namespace overwatch::test

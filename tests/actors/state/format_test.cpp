@@ -1,5 +1,4 @@
 #include "actors/state/values/format.hpp"
-#include "messages/task_rank.hpp"
 #include "tests/actors/scheduling/control_node.hpp"
 #include "tests/actors/state/played_partition.hpp"
 
@@ -30,77 +29,101 @@ TEST(FormatTest, TimeGoesBackFromTheNewFormatOn) {
   EXPECT_EQ(x.state->clock().offset, -far_off);
 }
 
-class FormatOfClusterTest : public control_node {
+/// Tests write the log of an earlier release by lowering the format, which no client can do.
+class FormatOfNodeTest : public control_node {
 protected:
-  peer_report b(uint32_t format, bool up = true) {
-    peer_report x;
-    x.node = "b";
-    x.address = "b:1";
-    x.member = 7;
-    x.instance = "b" + std::to_string(format);
-    x.format = format;
-    x.up = up;
-    return x;
+  FormatOfNodeTest() {
+    scheduling.needed_format = [](const command& x) {
+      return std::holds_alternative<clock_command>(x) ? newest_format + 1 : first_format;
+    };
   }
 
-  void hear(const peer_report& x) {
-    caf::anon_send(links.replica, x);
+  void set_format(uint32_t format) { propose(setting_command{std::string{format_setting}, std::to_string(format)}); }
+
+  void restart() {
+    crash(memory_store::survival::all);
+    start();
+  }
+
+  auto ask_for_the_next_format() {
+    propose_request request;
+    request.commands.emplace_back(clock_command{});
+    auto reply = self_->request(caf::actor_cast<caf::actor>(links.scheduler), caf::infinite, caf::make_message(request));
     settle();
-    advance(2s, 100ms);
+    return reply;
+  }
+
+  void report(uint32_t common, std::vector<std::string> behind) {
+    caf::anon_send(links.scheduler, format_report{common, std::move(behind)});
+    settle();
   }
 
   uint32_t format() { return format_of(ask<scheduler_status>(links.scheduler, scheduler_status_request{}).settings); }
 };
 
-TEST_F(FormatOfClusterTest, ALoneNodeHasTheNewestAtOnce) {
+TEST_F(FormatOfNodeTest, ANewNodeServesInAServedFormatAtOnce) {
+  replication.standalone = false; // it still waits for news of peers
   start();
-  advance(1s);
-  EXPECT_EQ(format(), newest_format);
+  EXPECT_EQ(format(), oldest_served_format);
 }
 
-TEST_F(FormatOfClusterTest, WaitsForTheOldestMember) {
+TEST_F(FormatOfNodeTest, ALogOfEachEarlierFormatIsRaisedBeforeItsTasksStart) {
   start();
-  hear(b(first_format));
-  EXPECT_EQ(format(), first_format);
-  failure fault;
-  propose_request request;
-  request.commands.emplace_back(clock_command{});
-  ask<propose_reply>(links.scheduler, request, &fault);
-  EXPECT_EQ(fault.code, ec::unavailable);
-  EXPECT_THAT(fault.message, ::testing::HasSubstr("upgrade b"));
-  hear(b(first_format, false));
-  EXPECT_EQ(format(), first_format) << "it may come back as it is";
-  hear(b(newest_format));
-  EXPECT_EQ(format(), newest_format);
-}
-
-class RankedSubmitTest : public FormatOfClusterTest {
-protected:
-  /// The order of a ranked task that is submitted before the cluster knows its format.
-  uint64_t order_with_peer(uint32_t peer_format) {
-    start();
-    propose_request request;
-    request.commands.emplace_back(test::submit(1, [](task_spec& x) { x.further.set(task_rank, 5); }));
-    caf::anon_send(links.scheduler, request);
-    hear(b(peer_format));
-    return get(id_of(1)).state.order;
+  for (auto earlier = first_format; earlier < oldest_served_format; ++earlier) {
+    set_format(earlier);
+    submit(std::to_string(earlier));
+    restart();
+    EXPECT_EQ(format(), newest_format);
+    EXPECT_THAT(run_all(offer("noop", 1)), testing::ElementsAre(std::to_string(earlier)));
+    restart();
   }
-};
-
-TEST_F(RankedSubmitTest, WaitsForTheFormatOfANewCluster) {
-  EXPECT_TRUE(is_ranked_order(order_with_peer(newest_format)));
 }
 
-TEST_F(RankedSubmitTest, IsAcceptedBesideAnOlderNode) { EXPECT_EQ(order_with_peer(history_format), 1u); }
-
-TEST_F(FormatOfClusterTest, WhatCameEarlyIsRefusedWhenANodeIsTooOld) {
+TEST_F(FormatOfNodeTest, ALaterFormatInTheUnappliedLogIsNotLowered) {
   start();
-  propose_request request;
-  request.commands.emplace_back(clock_command{});
-  auto early = self_->request(caf::actor_cast<caf::actor>(links.scheduler), caf::infinite, caf::make_message(request));
-  hear(b(first_format));
-  early.receive([](const propose_reply&) { ADD_FAILURE() << "b does not know it"; },
-                [](const caf::error& x) { EXPECT_THAT(describe(x).message, ::testing::HasSubstr("upgrade b")); });
+  set_format(newest_format + 1);
+  crash(memory_store::survival::none);
+  start();
+  EXPECT_EQ(format(), newest_format + 1);
+}
+
+TEST_F(FormatOfNodeTest, AClockThatWasAheadInTheFirstFormatIsCorrected) {
+  start();
+  set_format(first_format);
+  kill_all();
+  const auto clock = scheduling.clock;
+  scheduling.clock = replication.clock = [clock] { return clock() + far_off; };
+  start();
+  set_format(first_format);
+  submit("ahead");
+  scheduling.clock = replication.clock = clock;
+  restart();
+  EXPECT_THAT(run_all(offer("noop", 1)), testing::SizeIs(1));
+  const auto id = submit("now").id;
+  propose(cancel_command{id, {}});
+  EXPECT_LT(get(id).state.finished_at, time() + 1min);
+}
+
+TEST_F(FormatOfNodeTest, ACommandOfTheNextFormatWaitsUntilAllMembersKnowIt) {
+  start();
+  auto early = ask_for_the_next_format();
+  report(newest_format + 1, {});
+  receive_reply<propose_reply>(early, nullptr);
+  EXPECT_EQ(format(), newest_format + 1);
+}
+
+TEST_F(FormatOfNodeTest, ACommandOfTheNextFormatIsRefusedWithTheMembersThatLackIt) {
+  start();
+  auto early = ask_for_the_next_format();
+  report(newest_format, {"b"});
+  auto late = ask_for_the_next_format();
+  for (auto* reply : {&early, &late}) {
+    failure fault;
+    receive_reply<propose_reply>(*reply, &fault);
+    EXPECT_EQ(fault.code, ec::unavailable);
+    EXPECT_EQ(fault.message, upgrade_first({"b"}));
+  }
+  EXPECT_FALSE(submit("plain").error);
 }
 
 } // namespace overwatch::test

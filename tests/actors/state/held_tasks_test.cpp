@@ -134,23 +134,14 @@ TEST_F(HeldTasksTest, ADelayAppliesToAResumeAndToARetry) {
   EXPECT_EQ(status(1), task_status::queued);
 }
 
-TEST_F(HeldTasksTest, NewCommandsNeedTheFormatAndSurviveTheLog) {
+TEST_F(HeldTasksTest, TheCommandsSurviveTheLog) {
   const retry_command delayed{id_of(1), id_of(5), {}, {}, {}, 1min};
-  EXPECT_EQ(needed_format(submit(2, holds)), held_format);
-  EXPECT_EQ(needed_format(delayed), held_format);
-  EXPECT_EQ(needed_format(write_steps_request{id_of(1), {}, {{step_kind::hold, "hold"}}}), held_format);
   auto last = outcome(1, violation::exception);
   last.exhausted = true;
   command_batch read;
   ASSERT_TRUE(decode_batch(encode_batch({time, {delayed, last}}), read));
   EXPECT_EQ(std::get<retry_command>(read.commands.at(0)).delay, 1min);
   EXPECT_TRUE(std::get<finish_command>(read.commands.at(1)).exhausted);
-}
-
-TEST_F(HeldTasksTest, TheTaskOfAScheduleDecidesItsFormat) {
-  schedule_record schedule;
-  schedule.definition.task = submit(1, [](task_spec& x) { x.further.set(more_rates, {{"all", 1, 1s}}); }).task;
-  EXPECT_EQ(needed_format(put_command{document_kind::schedule, "sweep", encode(schedule), {}}), queue_format);
 }
 
 TEST_F(HeldTasksTest, SuccessesDisplaceTheRecentFailuresOfAType) {

@@ -52,15 +52,6 @@ TEST(KeysTest, LogEntriesSortByIndexWithinTheirPartition) {
   EXPECT_EQ(keys::read_u64(std::string_view{keys::log_entry(3, 77)}.substr(3)), 77u);
 }
 
-TEST(KeysTest, ReadyKeysSortByOrderThenId) {
-  auto key = [](uint64_t order, uint64_t n) { return keys::ready(0, id_in(0, n), "noop", priority::normal, order); };
-  EXPECT_LT(key(1, 9), key(2, 1));
-  EXPECT_LT(key(2, 1), key(2, 2));
-  EXPECT_LT(key(255, 1), key(256, 1));
-  EXPECT_EQ(keys::order_of(key(1'700'000'000'000'000, 5)), 1'700'000'000'000'000u);
-  EXPECT_EQ(keys::id_of(key(1, 5)), id_in(0, 5));
-}
-
 TEST(KeysTest, TimersSortByTime) {
   auto key = [](timestamp time, keys::timer_kind kind) { return keys::timer(0, id_in(0, 1), time, kind); };
   EXPECT_LT(key(timestamp{1us}, keys::timer_kind::deadline), key(timestamp{2us}, keys::timer_kind::eligible));
@@ -80,20 +71,6 @@ TEST(KeysTest, RangeUntilATimeHasWhatFinishedBefore) {
   EXPECT_FALSE(outside < last);
 }
 
-TEST(KeysTest, PrefixRangeHasItsKeysAndNoOthers) {
-  for (auto task_type : {"a", "ab", "a.b", "zz"}) {
-    auto first = keys::ready_prefix(1, task_type, priority::low);
-    auto last = keys::after_prefix(first);
-    for (auto other : {"a", "ab", "a.b", "zz"})
-      for (auto importance : {priority::high, priority::low, priority::background})
-        for (auto order : edges) {
-          auto key = keys::ready(1, id_in(1, 3), other, importance, order);
-          auto same = std::string_view{task_type} == other && importance == priority::low;
-          EXPECT_EQ(first <= key && key < last, same) << task_type << ' ' << other;
-        }
-  }
-}
-
 TEST(KeysTest, EndOfAPrefixOfHighBytesCarries) {
   EXPECT_EQ(keys::after_prefix("a"), "b");
   EXPECT_EQ(keys::after_prefix("a\xFF\xFF"), "b");
@@ -109,7 +86,6 @@ TEST(KeysTest, KindsOfOnePartitionDoNotOverlap) {
                                keys::state(2, id),
                                keys::result(2, id),
                                keys::index(2, id, "t", task_status::queued),
-                               keys::ready(2, id, "t", priority::high, 5),
                                keys::timer(2, id, timestamp{5us}, {}),
                                keys::finished(2, id, timestamp{5us}),
                                keys::odd_time(2, id),

@@ -206,8 +206,7 @@ TEST_F(OutputTableTest, RemovedTaskLeavesNoOutput) {
 
 TEST_F(OutputTableTest, AttemptThatBeganBeforeTheUpgradeContinuesItsNumbers) {
   write(3);
-  const output_command before{id_of(1), 1, limit, false, report.take_output().value_or(output_chunk{})};
-  EXPECT_EQ(local_output({before}).changes.size(), 3U);
+  ASSERT_TRUE(report.take_output()); // the release of that time stored these lines on its own node
   write(1);
   store();
   EXPECT_EQ(all().at(0).sequence, keys::sequence_of_line(1, 4));

@@ -48,7 +48,7 @@ inline put_command key(const std::string& name, std::optional<std::string> value
 }
 
 struct in_format {
-  uint32_t value = first_format;
+  uint32_t value = newest_format;
 };
 
 /// The state of a partition over a store in memory, driven command by command. Its store begins with the format's

@@ -312,10 +312,7 @@ TEST_F(SettlementTest, WaitingForADescendantThatNeedsAKeptLockIsRefused) {
   EXPECT_EQ(write({later}, id_of(4)).error.code, ec::invalid);
 }
 
-TEST_F(StepsTest, SettlementWaitsForItsFormat) {
-  EXPECT_EQ(needed_format(write_steps_request{id_of(1), {}, {SettlementTest::cleanup("x")}}), settlement_format);
-  EXPECT_EQ(needed_format(SettlementTest::say(2, "1")), settlement_format);
-  EXPECT_EQ(needed_format(submit(2, SettlementTest::keeper)), settlement_format);
+TEST_F(StepsTest, AnEarlierFormatRecordsNoSettlement) {
   signal("paid", "1");
   finish(1);
   EXPECT_TRUE(state->find(id_of(1)).value().spec.further.empty());

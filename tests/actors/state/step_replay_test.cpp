@@ -58,12 +58,10 @@ public:
   }
 };
 
-TEST_F(StepReplayTest, ExtensionsNeedTheFormatAndSurviveTheLogAndTheStore) {
+TEST_F(StepReplayTest, ExtensionsSurviveTheLogAndTheStore) {
   auto step = finally(failed("card"));
   step.note = "[1]";
   step.in_doubt = true;
-  EXPECT_EQ(needed_format(write_steps_request{id_of(1), {}, {run("plain")}}), steps_format);
-  EXPECT_EQ(needed_format(write_steps_request{id_of(1), {}, {run("plain"), step}}), replay_format);
   EXPECT_GT(packed_kind_and_signal(step).first, step_kind::undo) << "an older node must refuse it";
   command_batch batch;
   ASSERT_TRUE(decode_batch(

@@ -55,13 +55,10 @@ TEST_F(RolloutCommandsTest, RunSendsThePayloadWithTheCommandAndDetaches) {
 
 TEST_F(RolloutCommandsTest, RunDoesNotRetryWhenAServerIsTooOld) {
   node.on("POST /rollouts", {503, R"({"error":{"message":"this needs a newer Overwatch on all nodes: upgrade b"}})"});
-  node.on("POST /rollouts", {404, "{}"});
-  for (const auto* fix : {"upgrade b", "upgrade it to Overwatch 0.3.0"}) {
-    const auto result = run({"run", "--all", "upgrade"});
-    EXPECT_EQ(result.code, 4);
-    EXPECT_THAT(result.err, HasSubstr(fix));
-  }
-  EXPECT_EQ(node.requests().size(), 2U);
+  const auto result = run({"run", "--all", "upgrade"});
+  EXPECT_EQ(result.code, 4);
+  EXPECT_THAT(result.err, HasSubstr("upgrade b"));
+  EXPECT_EQ(node.requests().size(), 1U);
 }
 
 } // namespace overwatch::cli

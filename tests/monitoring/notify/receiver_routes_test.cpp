@@ -18,18 +18,19 @@ struct message_config : caf::actor_system_config {
   message_config() { add_messages(*this); }
 };
 
-/// A leader of an earlier release. It knows one receiver, which fails.
+/// A leader that knows one receiver, which fails.
 caf::behavior played_gateway(caf::event_based_actor*) {
   return {[](const try_receiver_request& x) -> caf::result<try_receiver_reply> {
             if (x.receiver != "my pager")
               return make_error(ec::not_found, "it is no receiver");
             return try_receiver_reply{false, "it answered 403"};
           },
-          [](const receivers_request&) -> caf::result<receivers_reply> {
-            return make_error(ec::unavailable, std::string{"node b"} + leader_too_old);
-          },
-          [](const deliveries_request&) {
-            return deliveries_reply{{{"my pager", timestamp{}, "HTTP 403"}}, {}};
+          [](const receivers_request&) {
+            receivers_reply reply;
+            auto& pager = reply.receivers.emplace_back(receiver_record{"my pager"});
+            pager.failing_since = timestamp{};
+            pager.error = "HTTP 403";
+            return reply;
           }};
 }
 

@@ -180,6 +180,4 @@ TEST_F(SeriesReplicationTest, RandomFaultsNeitherLoseNorDoubleSamples) {
   expect_everywhere(count);
 }
 
-TEST(SeriesCommandTest, NeedsTheSeriesFormat) { EXPECT_EQ(needed_format(series_command{}), series_format); }
-
 } // namespace overwatch::test

@@ -172,10 +172,7 @@ private:
     if (parts.empty())
       fail(name, text_of(*error, "message"));
     for (const auto& part : parts)
-      if (text_of(part, "field").find("dry_run") != std::string::npos && !wanted_->at(name).body.contains("dry_run"))
-        throw command_failure{exit_code::refused, "the node cannot validate definitions: upgrade it"};
-      else
-        fail(name, text_of(part, "field") + ": " + text_of(part, "message"));
+      fail(name, text_of(part, "field") + ": " + text_of(part, "message"));
   }
 
   // The node validates each monitor alone, so the relations between them are checked here.

@@ -68,7 +68,7 @@ node_definitions::node_definitions(const rest_client& client) : client_{client} 
     add_schema_properties(
       api, find_nested(api, {"paths", path, "put", "requestBody", "content", "application/json", "schema"}),
       writable_[section]);
-    if (writable_[section].empty() && section != "receivers") // an earlier release has no managed ones
+    if (writable_[section].empty())
       throw command_failure{exit_code::server, "the node's OpenAPI document does not describe PUT " + path};
   }
 }

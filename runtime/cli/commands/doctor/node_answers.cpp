@@ -50,7 +50,7 @@ void ask(const rest_client& client, const std::string& path, node_answers& answe
   if (!reply.good() && path == health_path)
     throw failure_of(reply);
   if (!reply.good())
-    return; // an earlier version, a key that may not see it, or nobody leads: then /health says so
+    return; // a key that may not see it, or nobody leads: then /health says so
   auto content = parse_json(reply.body);
   if (!content)
     throw command_failure{exit_code::server, "the server at this URL is not an overwatch node"};

@@ -43,9 +43,7 @@ table::cell state_of_monitor(const json::value& monitor) {
 }
 
 exit_code list_monitors(const command_context& context) {
-  auto reply = context.client().send("GET", "/monitors?uptime=true");
-  if (!reply.good()) // the previous release has no such parameter
-    reply = context.client().request("GET", "/monitors");
+  const auto reply = context.client().request("GET", "/monitors?uptime=true");
   if (reply.headers.count("overwatch-cut-short") > 0)
     context.console.err << "the uptime of some monitors could not be read in time; `overwatch monitors show` has it\n";
   return answer(context, reply, [&](const json::value& content) {

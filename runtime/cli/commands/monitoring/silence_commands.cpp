@@ -52,9 +52,7 @@ bool matches_nothing(const json::value& silence) {
 }
 
 exit_code list_silences(const command_context& context) {
-  auto reply = context.client().send("GET", "/silences?matches=true");
-  if (!reply.good()) // a node of an earlier release refuses the parameter
-    reply = context.client().request("GET", "/silences");
+  const auto reply = context.client().request("GET", "/silences?matches=true");
   return answer(context, reply, [&](const json::value& content) {
     table result{{{"SILENCE"}, {"NOW", false, true}, {"OF"}, {"WHEN"}, {"BY", false, false, 1}, {"REASON"}}};
     for (const auto& silence : list_of(content, "silences")) {

@@ -16,25 +16,14 @@ namespace {
 
 constexpr auto drain_poll_interval = std::chrono::milliseconds{500};
 
-/// A server of an earlier peer protocol interrupts the attempts of its workers when it stops.
-constexpr double outliving_workers_protocol = 13;
-
-bool interrupts_workers(const command_context& context, const std::string& node) {
-  const auto cluster = content_of(context.client().request("GET", "/cluster"));
-  for (const auto& server : list_of(cluster, "nodes"))
-    if (text_of(server, "name") == node)
-      return number_of(server, "protocol").value_or(0) < outliving_workers_protocol;
-  return false;
-}
-
-uint64_t attempts_on(const command_context& context, const std::string& node, bool counts_workers) {
+uint64_t attempts_on(const command_context& context, const std::string& node) {
   const auto count = [](const boost::json::value& x, const char* field) {
     return static_cast<uint64_t>(number_of(x, field).value_or(0));
   };
   std::optional<uint64_t> attempts;
   const auto pools = content_of(context.client().request("GET", "/pools"));
   for (const auto& pool : list_of(pools, "pools"))
-    if (text_of(pool, "node") == node && (counts_workers || text_of(pool, "worker").empty()))
+    if (text_of(pool, "node") == node && text_of(pool, "worker").empty())
       attempts = attempts.value_or(0) + count(pool, "busy") + count(pool, "waiting");
   if (attempts)
     return *attempts;
@@ -50,12 +39,11 @@ uint64_t attempts_on(const command_context& context, const std::string& node, bo
 
 void wait_until_drained(const command_context& context, const std::string& node) {
   const interrupt stop;
-  const auto counts_workers = interrupts_workers(context, node);
   for (uint64_t shown = 0;;) {
     if (stop.wait_for(drain_poll_interval)) // a task that started just before the drain has to reach its pool
       throw command_failure{exit_code::failed,
                             "interrupted: " + printable(node) + " stays drained and may still run tasks"};
-    const auto attempts = attempts_on(context, node, counts_workers);
+    const auto attempts = attempts_on(context, node);
     if (attempts == 0)
       return;
     if (attempts != shown)

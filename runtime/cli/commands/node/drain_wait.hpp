@@ -7,7 +7,7 @@
 namespace overwatch::cli {
 
 /// Blocks until stopping the drained node would interrupt no task, and shows the progress on standard error. Attempts
-/// of attached workers outlive a node of 0.7.0 or later, so they count only on an earlier one. Throws `command_failure`
+/// of attached workers outlive a node, so they do not count. Throws `command_failure`
 /// if a request fails, or the user interrupts it.
 void wait_until_drained(const command_context& context, const std::string& node);
 

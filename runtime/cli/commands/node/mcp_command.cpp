@@ -157,9 +157,7 @@ private:
     if (one.cancelled && !one.late)
       return;
     if (!reply.good() && reply.body.rfind(R"({"jsonrpc")", 0) != 0)
-      throw reply.status == 404 ? command_failure{exit_code::refused, "the node at " + context_.options.url +
-                                                                        " does not support MCP: upgrade it"}
-                                : failure_of(reply);
+      throw failure_of(reply);
     whole += reply.body;
     if (!relay(whole) && (one.is_request || !whole.empty()))
       throw command_failure{exit_code::unreachable,

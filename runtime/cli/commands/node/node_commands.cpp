@@ -58,24 +58,21 @@ void add_receiver_facts(fact_list& facts, const command_context& context) {
   for (const auto& receiver : list_of(content, "receivers"))
     if (const auto failure = receiver_failure_text(receiver); !failure.empty())
       facts.add("receiver", text_of(receiver, "name") + " is " + failure, colour::red);
-  const auto gaps = context.client().send("GET", "/routing/gaps"); // an older node has none
+  const auto gaps = context.client().send("GET", "/routing/gaps");
   for (const auto& notice : receiver_notices(content, gaps.good() ? content_of(gaps) : boost::json::value{}))
     facts.add("notifications", notice, colour::yellow);
 }
 
-// One line. An older node knows of none; without a leader nobody knows them, and the status must not wait for that.
+// One line. Without a leader nobody knows them, and the status must not wait for that.
 // Returns whether the leader has responded.
 bool add_alert_fact(fact_list& facts, const command_context& context) {
   constexpr milliseconds longest_wait{2'000};
-  constexpr long not_found = 404;
   rest_reply reply;
   try {
     reply = context.client(longest_wait).send("GET", "/alerts?limit=1");
   } catch (const command_failure&) {
     reply.status = 0;
   }
-  if (reply.status == not_found)
-    return false;
   if (!reply.good()) {
     facts.add("alerts", "unknown: the leader is not responding", colour::yellow);
     return false;
@@ -89,7 +86,7 @@ bool add_alert_fact(fact_list& facts, const command_context& context) {
 void add_tenant_facts(fact_list& facts, const command_context& context) {
   constexpr size_t most_shown = 10;
   const auto reply = context.client().send("GET", "/paused-tenants");
-  if (!reply.good()) // a cluster with an older node has none
+  if (!reply.good()) // the status is useful without them
     return;
   const auto content = content_of(reply);
   const auto& tenants = list_of(content, "tenants");
@@ -212,15 +209,10 @@ exit_code show_stats(const command_context& context) {
   return exit_code::good;
 }
 
-// A node that does not say whether something changed is an older one.
-bool was_so(const boost::json::value& reply) {
-  return find_field(reply, "changed") != nullptr && !is_true(reply, "changed");
-}
-
 exit_code pause_dispatch(const command_context& context, bool now_too) {
   const auto reply = context.client().request("POST", now_too ? "/stop?now=true" : "/stop", "{}");
   return answer(context, reply, [&](const boost::json::value& content) {
-    context.console.out << (was_so(content) ? "dispatch was already paused" : "dispatch is paused")
+    context.console.out << (!is_true(content, "changed") ? "dispatch was already paused" : "dispatch is paused")
                         << ": no task starts until `overwatch resume`; running tasks "
                         << (now_too ? "are being cancelled\n" : "continue\n");
   });
@@ -229,7 +221,8 @@ exit_code pause_dispatch(const command_context& context, bool now_too) {
 exit_code resume_dispatch(const command_context& context) {
   const auto reply = context.client().request("POST", "/start", "{}");
   return answer(context, reply, [&](const boost::json::value& content) {
-    context.console.out << (was_so(content) ? "dispatch was not paused\n" : "dispatch is resumed: tasks start again\n");
+    context.console.out << (!is_true(content, "changed") ? "dispatch was not paused\n"
+                                                         : "dispatch is resumed: tasks start again\n");
   });
 }
 

@@ -51,16 +51,6 @@ boost::json::value fleet_content(const rest_reply& reply) {
   return content_of(reply);
 }
 
-// A release without rollouts lacks the route. In a mixed cluster, the error names the nodes to upgrade.
-void refuse_if_too_old(const rest_reply& reply) {
-  constexpr long not_found = 404;
-  constexpr long unavailable = 503;
-  if (reply.status == not_found)
-    throw command_failure{exit_code::refused, "the node has no rollouts: upgrade it to Overwatch 0.3.0 or later"};
-  if (reply.status == unavailable && reply.body.find(": upgrade ") != std::string::npos)
-    throw command_failure{exit_code::refused, failure_of(reply).what()};
-}
-
 fleet_targets targets_of_rollout(const boost::json::value& rollout) {
   fleet_targets result;
   for (const auto& node : list_of(rollout, "nodes")) {
@@ -126,9 +116,7 @@ boost::json::value create_rollout(const console& console, const rest_client& cli
   fleet_progress progress{console};
   for (auto is_repeated = false;; is_repeated = true) {
     try {
-      const auto reply = client.send("POST", "/rollouts", body);
-      refuse_if_too_old(reply);
-      return fleet_content(reply);
+      return fleet_content(client.send("POST", "/rollouts", body));
     } catch (const command_failure& failure) {
       if (failure.code == exit_code::unreachable && !is_repeated) // probably a wrong URL
         throw;

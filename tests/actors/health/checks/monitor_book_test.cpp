@@ -141,23 +141,6 @@ TEST_F(MonitorBookTest, AMonitorThatIsBeingStoredAlreadyHasItsId) {
   EXPECT_FALSE(has_suffix()) << "the proposal has failed";
 }
 
-TEST_F(MonitorBookTest, AnOlderClusterRefusesWhatItWouldIgnore) {
-  EXPECT_EQ(put("web", service()), "");
-  const auto refused = [this](const std::function<void(monitor_definition&)>& change, const char* name = "web") {
-    put_monitor_request x{name, service(), {}};
-    change(x.definition);
-    EXPECT_FALSE(check_monitor_format(book, x, checks_format));
-    return check_monitor_format(book, x, checks_format - 1).field;
-  };
-  EXPECT_EQ(refused([](auto&) {}), "");
-  EXPECT_EQ(refused([](auto&) {}, "second"), "/target");
-  EXPECT_EQ(refused([](auto& x) { x.kind = monitor_kind::file; }), "/kind");
-  EXPECT_EQ(refused([](auto& x) { x.target = "unix:/run/a"; }), "/target");
-  EXPECT_EQ(refused([](auto& x) { x.limits = {{"body_bytes", {}, {}}}; }), "/limits/body_bytes");
-  for (const std::string name : {"successes", "send", "expect", "proxy", "public-group"})
-    EXPECT_EQ(refused([&name](auto& x) { x.options[name] = "2"; }), "/options/" + name);
-}
-
 TEST_F(MonitorBookTest, TargetsThatDifferOnlyInASecretHaveDistinctStableIds) {
   auto id_after_put = [this](const std::string& name, const std::string& target) {
     auto x = service();

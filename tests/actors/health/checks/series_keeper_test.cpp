@@ -32,8 +32,8 @@ protected:
     return keep(system_.spawn(series_keeper, std::shared_ptr<series_store>{series}, options));
   }
 
-  void report_leader(const series_keeper_actor& keeper, const std::string& node, uint32_t format = series_format) {
-    caf::anon_send(keeper, leader_report{control_partition, node, node == "here", 1, {}, format});
+  void report_leader(const series_keeper_actor& keeper, const std::string& node, bool has_old_format = false) {
+    caf::anon_send(keeper, leader_report{control_partition, node, node == "here", 1, {}, has_old_format});
     settle();
   }
 
@@ -88,10 +88,10 @@ TEST_F(SeriesKeeperTest, SaysWhatTheStoreSays) {
   EXPECT_EQ(fault.code, ec::no_space);
 }
 
-TEST_F(SeriesKeeperTest, ReplicatesOnlyWithALeaderAndTheNewFormat) {
+TEST_F(SeriesKeeperTest, ReplicatesOnlyWithALeaderAndAServedFormat) {
   auto keeper = start_keeper();
   series->unsent = 1;
-  report_leader(keeper, "other", series_format - 1);
+  report_leader(keeper, "other", true);
   advance(10s);
   report_leader(keeper, "");
   advance(10s);

@@ -51,9 +51,6 @@ TEST_F(WatchPlanTest, ANodeWithThePreviousOrdersGetsOnlyTheChanges) {
   for (auto i = 0; i < 100; ++i)
     put(std::to_string(i), monitor_kind::service);
   hear("n1");
-  put("early", monitor_kind::service);
-  EXPECT_EQ(hear("n1").monitors.size(), 105U) << "a node of an earlier release needs all";
-  plan.send_changes();
   put("new", monitor_kind::service);
   put("elsewhere", monitor_kind::service, "n2");
   monitors.set("7", std::nullopt);

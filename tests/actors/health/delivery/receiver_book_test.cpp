@@ -139,8 +139,4 @@ TEST_F(ReceiverBookTest, TheirNumberIsBounded) {
   EXPECT_TRUE(store({"last", "syslog", {{"from", "critical"}}}));
 }
 
-TEST_F(ReceiverBookTest, ItsDocumentsNeedTheirFormat) {
-  EXPECT_EQ(needed_format(put_command{document_kind::receiver, "hook", "", {}}), receiver_format);
-}
-
 } // namespace overwatch::test
