@@ -88,7 +88,7 @@ std::shared_ptr<exchange> dispatcher::begin(std::string_view head, const connect
   }
   const auto fields = x->head.fields();
   x->client = read_visitor(fields.info(), fields.path());
-  auto found = std::find_if(fast_routes_.begin(), fast_routes_.end(), [&](size_t i) {
+  auto found = std::ranges::find_if(fast_routes_, [&](size_t i) {
     return routes_[i].method == x->client.method && routes_[i].pattern == x->client.path;
   });
   if (found == fast_routes_.end() || !has_small_plain_body(fields))

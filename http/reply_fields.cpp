@@ -36,7 +36,7 @@ void visit_properties(const json::object& schemas, const json::object& schema, c
 
 const json::object& schema_of_message(const json::object& schemas, const route& target, int status) {
   const auto& messages = target.described.messages;
-  const auto found = std::find_if(messages.begin(), messages.end(), [&](const auto& x) { return x.status == status; });
+  const auto found = std::ranges::find_if(messages, [&](const auto& x) { return x.status == status; });
   return schemas.at(messages.at(static_cast<size_t>(found - messages.begin())).formats.at(0).schema).as_object();
 }
 
@@ -79,8 +79,7 @@ bool drop_reply_fields(const route& target, std::string& body) {
   if (parse_bounded_json(body, {}, value) || !value.is_object())
     return false;
   auto& object = value.get_object();
-  if (std::none_of(known.of_all_kinds.begin(), known.of_all_kinds.end(),
-                   [&](const std::string& name) { return object.contains(name); }))
+  if (std::ranges::none_of(known.of_all_kinds, [&](const std::string& name) { return object.contains(name); }))
     return false;
   const auto of_kind = known.by_kind.find(member_text(&object, "kind"));
   for (const auto& name : of_kind != known.by_kind.end() ? of_kind->second : known.of_all_kinds)

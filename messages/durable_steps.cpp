@@ -267,7 +267,7 @@ void durable_steps::move_past_outcomes() {
 
 // A step's error has ended the attempt, perhaps after steps that cleaned up, so the next attempt runs that step again.
 void durable_steps::reopen_outcome_of(const std::exception_ptr& error) {
-  const auto found = std::find_if(outcomes_.begin(), outcomes_.end(), [&](const auto& x) { return x.error == error; });
+  const auto found = std::ranges::find_if(outcomes_, [&](const auto& x) { return x.error == error; });
   if (found == outcomes_.end() || !found->is_final)
     return;
   if (!found->is_exact)
@@ -303,7 +303,7 @@ std::string durable_steps::run(const std::string& name, const action& function, 
 std::string durable_steps::run_with(const std::string& name, const step_options& options, const action& function,
                                     undo_action undo) {
   check_step_options(name, options);
-  if (const std::lock_guard lock{mutex_}; !options.undo_name.empty() && named_undos_.count(options.undo_name) == 0)
+  if (const std::lock_guard lock{mutex_}; !options.undo_name.empty() && !named_undos_.contains(options.undo_name))
     throw attempt_failed{
       "undo \"" + options.undo_name + "\" of " + step_called(name) + " is unknown; call define_undo first", false};
   const auto unique = next_name(step_kind::run, name);
@@ -375,7 +375,7 @@ std::string durable_steps::run_step(const std::string& name, const step_options&
       return &x.second != known && x.second.kind != step_kind::signal && x.second.started_at >= known->finished_at;
     };
     const auto was_passed = known->status == step_status::failed && known->note.empty() && !known->is_final &&
-                            std::any_of(stored_.begin(), stored_.end(), follows);
+                            std::ranges::any_of(stored_, follows);
     if (was_passed)
       set_final({{step_kind::run, name}}, true);
     if (replaying_ || was_passed || known->is_final.value_or(false))

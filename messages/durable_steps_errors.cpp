@@ -52,8 +52,7 @@ step_failure_note step_failure_note::of(const std::exception_ptr& error) {
     std::rethrow_exception(error);
   } catch (const std::exception& known) {
     note.type = front_bytes(typeid(known).name(), step_error_type_bytes);
-    const auto* nearest = std::find_if(standard_step_errors.begin(), standard_step_errors.end(),
-                                       [&](const auto& x) { return x.matches(known); });
+    const auto* nearest = std::ranges::find_if(standard_step_errors, [&](const auto& x) { return x.matches(known); });
     if (nearest != standard_step_errors.end())
       note.standard_type = nearest->name();
     if (const auto* step = dynamic_cast<const step_failed*>(&known))

@@ -22,8 +22,7 @@ step_record skipped_step(const step_write& x) {
 // The step that ended first, or the end if all are waiting.
 auto earliest_step(const std::vector<step_record>& steps) {
   const auto ended = [](const step_record& x) { return x.finished_at.value_or(timestamp::max()); };
-  const auto first =
-    std::min_element(steps.begin(), steps.end(), [&](const auto& x, const auto& y) { return ended(x) < ended(y); });
+  const auto first = std::ranges::min_element(steps, [&](const auto& x, const auto& y) { return ended(x) < ended(y); });
   return first->status == step_status::waiting ? steps.end() : first;
 }
 
@@ -106,7 +105,7 @@ first_event durable_steps::wait_for_first(const std::string& name, const std::ve
   if (const auto* mark = find_finished(step_kind::mark, race)) {
     const size_t winner = std::strtoul(mark->result.c_str(), nullptr, 10);
     const auto is_stored = [this](const step_write& x) {
-      return x.kind == step_kind::child || stored_.count({x.kind, x.name}) > 0;
+      return x.kind == step_kind::child || stored_.contains({x.kind, x.name});
     };
     if (winner >= writes.size() || !is_stored(writes[winner]))
       throw attempt_failed{"step \"" + race + "\" was won by event " + mark->result +
@@ -211,7 +210,7 @@ std::vector<step_record> durable_steps::run_children(const std::string& name, st
       step.await = true;
       step.group = group;
       set_child_options(step, options);
-      if (stored_.count({step.kind, step.name}) == 0)
+      if (!stored_.contains({step.kind, step.name}))
         step.task = std::move(tasks[i]);
       bytes += step.task.payload ? step.task.payload->size() : 0;
       batch.push_back(std::move(step));
@@ -225,7 +224,7 @@ std::vector<step_record> durable_steps::run_children(const std::string& name, st
     positions.clear();
     bytes = 0;
   }
-  if (std::any_of(children.begin(), children.end(), [](const auto& x) { return x.status == step_status::waiting; }))
+  if (std::ranges::any_of(children, [](const auto& x) { return x.status == step_status::waiting; }))
     suspend_at(name);
   for (const auto& child : children)
     observe(child);

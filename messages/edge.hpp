@@ -34,7 +34,7 @@ struct edge_terms {
   bool any_work = false;                     ///< it also takes tasks that are not placed on it by name or label
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, edge_terms& x) {
+Inspector::result_type inspect(Inspector& f, edge_terms& x) {
   return f(x.labels, x.offline, x.any_work);
 }
 
@@ -53,7 +53,7 @@ struct edge_record {
   bool disk_full = false;               ///< it cannot write its store, as of its last report
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, edge_record& x) {
+Inspector::result_type inspect(Inspector& f, edge_record& x) {
   return in_envelope(f, {2, 1}, x.node, x.terms, x.joined_at, x.version, x.server, x.online, x.since, x.running,
                      x.clock_offset, x.dropped, x.cloned_at, x.disk_full);
 }
@@ -64,7 +64,7 @@ struct edges_request {
   std::string node; ///< only this one, or `not_found`; empty: all
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, edges_request& x) {
+Inspector::result_type inspect(Inspector& f, edges_request& x) {
   return in_envelope(f, {}, x.node);
 }
 
@@ -72,7 +72,7 @@ struct edges_reply {
   std::vector<edge_record> nodes;
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, edges_reply& x) {
+Inspector::result_type inspect(Inspector& f, edges_reply& x) {
   return in_envelope(f, {}, x.nodes);
 }
 
@@ -90,7 +90,7 @@ struct create_join_token_request {
   bool awaits_server = false; ///< the sender listens for edge nodes, so wait until the cluster has recorded that
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, create_join_token_request& x) {
+Inspector::result_type inspect(Inspector& f, create_join_token_request& x) {
   return in_envelope(f, {2, 1}, x.hash, x.terms, x.node, x.uses, x.lifetime, x.by, x.fleet, x.awaits_server);
 }
 
@@ -102,7 +102,7 @@ struct join_token {
   timestamp expires_at;               ///< not in the text form
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, join_token& x) {
+Inspector::result_type inspect(Inspector& f, join_token& x) {
   return in_envelope(f, {}, x.secret, x.fingerprint, x.addresses, x.expires_at);
 }
 
@@ -123,7 +123,7 @@ struct join_token_record {
   timestamp expires_at;
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, join_token_record& x) {
+Inspector::result_type inspect(Inspector& f, join_token_record& x) {
   return in_envelope(f, {}, x.id, x.terms, x.node, x.fleet, x.uses, x.used, x.expires_at);
 }
 
@@ -133,7 +133,7 @@ struct join_tokens_request {
   bool only_fleet = false;
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, join_tokens_request& x) {
+Inspector::result_type inspect(Inspector& f, join_tokens_request& x) {
   return in_envelope(f, {}, x.only_fleet);
 }
 
@@ -143,7 +143,7 @@ struct revoke_join_token_request {
   std::string by;
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, revoke_join_token_request& x) {
+Inspector::result_type inspect(Inspector& f, revoke_join_token_request& x) {
   return in_envelope(f, {}, x.id, x.by);
 }
 
@@ -151,7 +151,7 @@ struct join_tokens_reply {
   std::vector<join_token_record> tokens;
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, join_tokens_reply& x) {
+Inspector::result_type inspect(Inspector& f, join_tokens_reply& x) {
   return in_envelope(f, {}, x.tokens);
 }
 
@@ -164,7 +164,7 @@ struct change_edge_request {
   std::string by;
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, change_edge_request& x) {
+Inspector::result_type inspect(Inspector& f, change_edge_request& x) {
   return in_envelope(f, {}, x.node, x.labels, x.offline, x.any_work, x.by);
 }
 
@@ -174,7 +174,7 @@ struct remove_edge_request {
   std::string by;
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, remove_edge_request& x) {
+Inspector::result_type inspect(Inspector& f, remove_edge_request& x) {
   return in_envelope(f, {}, x.node, x.by);
 }
 

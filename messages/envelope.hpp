@@ -31,7 +31,7 @@ inline caf::error check_readable(envelope_header received, envelope_header own) 
 
 /// The body of an `inspect` function. Inspectors other than CAF's serializers see only the fields.
 template <class Inspector, class... Fields>
-typename Inspector::result_type in_envelope(Inspector& f, envelope_header own, Fields&... fields) {
+Inspector::result_type in_envelope(Inspector& f, envelope_header own, Fields&... fields) {
   if constexpr (std::is_base_of_v<caf::serializer, Inspector>) {
     std::vector<char> bytes;
     if (auto error = caf::binary_serializer{f.context(), bytes}(fields...))

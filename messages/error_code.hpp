@@ -1,11 +1,11 @@
 #pragma once
 
+#include <cstdint> // before the next one, which lacks it
 #include <caf/atom.hpp>
 #include <caf/error.hpp>
 #include <caf/make_message.hpp>
 #include <caf/message.hpp>
 
-#include <cstdint>
 #include <string>
 
 namespace overwatch {

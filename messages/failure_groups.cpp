@@ -36,26 +36,26 @@ size_t word_length(std::string_view text) {
   for (size_t i = 1; i < text.size(); ++i) {
     if (is_alphanumeric(text[i]))
       length = i + 1;
-    else if (inner.find(text[i]) == std::string_view::npos)
+    else if (!inner.contains(text[i]))
       break;
   }
   return length;
 }
 
 bool equals_lower_case(std::string_view word, std::string_view lower) {
-  return std::equal(word.begin(), word.end(), lower.begin(), lower.end(),
-                    [](char a, char b) { return (a >= 'A' && a <= 'Z' ? a - 'A' + 'a' : a) == b; });
+  return std::ranges::equal(word, lower,
+                            [](char a, char b) { return (a >= 'A' && a <= 'Z' ? a - 'A' + 'a' : a) == b; });
 }
 
 // `HTTP 503`, `exit status 2`, or `550 mailbox unavailable`: another code is another failure.
 bool is_status_code(std::string_view word, std::string_view previous) {
   constexpr std::array<std::string_view, 8> labels{"http",  "smtp",   "status", "code",
                                                    "errno", "signal", "exit",   "error"};
-  if (word.size() > 3 || !std::all_of(word.begin(), word.end(), is_decimal))
+  if (word.size() > 3 || !std::ranges::all_of(word, is_decimal))
     return false;
   if (previous.empty())
     return word.size() == 3;
-  return std::any_of(labels.begin(), labels.end(), [&](auto label) { return equals_lower_case(previous, label); });
+  return std::ranges::any_of(labels, [&](auto label) { return equals_lower_case(previous, label); });
 }
 
 void append_pattern_word(std::string& out, std::string_view word, std::string_view previous) {
@@ -68,7 +68,7 @@ void append_pattern_word(std::string& out, std::string_view word, std::string_vi
     return;
   }
   auto is_path = word.size() > 1 && (word.front() == '/' || std::count(word.begin(), word.end(), '/') > 1);
-  auto varies = is_path || word.find_first_of("@\\") != none || std::any_of(word.begin(), word.end(), is_decimal);
+  auto varies = is_path || word.find_first_of("@\\") != none || std::ranges::any_of(word, is_decimal);
   out += varies && !is_status_code(word, previous) ? pattern_wildcard : word;
 }
 
@@ -80,7 +80,7 @@ std::string_view significant_line(std::string_view message) {
   if (first == std::string_view::npos)
     return {};
   message = message.substr(first, message.find_last_not_of(blanks) + 1 - first);
-  if (message.substr(0, traceback.size()) == traceback)
+  if (message.starts_with(traceback))
     return message.substr(message.rfind('\n') + 1);
   return message.substr(0, message.find_first_of("\r\n"));
 }
@@ -178,7 +178,7 @@ bool add_newest(failure_group& group, const failed_task& task) {
   auto is_newer = [](const failed_task& a, const failed_task& b) {
     return std::tie(b.time, b.id) < std::tie(a.time, a.id);
   };
-  auto place = std::upper_bound(list.begin(), list.end(), task, is_newer);
+  auto place = std::ranges::upper_bound(list, task, is_newer);
   auto is_first = place == list.begin();
   list.insert(place, task);
   if (list.size() > failure_limits::listed_tasks)
@@ -204,7 +204,7 @@ void add_failures(failure_page& all, failure_page&& one) {
     to.retrying += from.retrying;
     to.first_seen = std::min(to.first_seen, from.first_seen);
     from.trend.resize(to.trend.size());
-    std::transform(to.trend.begin(), to.trend.end(), from.trend.begin(), to.trend.begin(), std::plus<>{});
+    std::ranges::transform(to.trend, from.trend, to.trend.begin(), std::plus<>{});
     auto has_example = false;
     for (const auto& task : from.newest)
       has_example |= add_newest(to, task);

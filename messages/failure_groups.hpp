@@ -38,7 +38,7 @@ struct failures_request {
 };
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, failures_request& x) {
+Inspector::result_type inspect(Inspector& f, failures_request& x) {
   return with_released_filter(f, x.filter, x.text, x.group, x.time, x.scan_time, x.level);
 }
 
@@ -48,7 +48,7 @@ struct failed_task {
 };
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, failed_task& x) {
+Inspector::result_type inspect(Inspector& f, failed_task& x) {
   return f(x.id, x.time);
 }
 
@@ -68,7 +68,7 @@ struct failure_group {
 };
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, failure_group& x) {
+Inspector::result_type inspect(Inspector& f, failure_group& x) {
   return f(x.id, x.task_type, x.kind, x.pattern, x.count, x.retrying, x.first_seen, x.trend, x.newest, x.example_name,
            x.example_message, x.example_workflow);
 }
@@ -80,7 +80,7 @@ struct failure_page {
 };
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, failure_page& x) {
+Inspector::result_type inspect(Inspector& f, failure_page& x) {
   return f(x.groups, x.examined, x.complete);
 }
 

@@ -37,7 +37,7 @@ struct conflict_rule {
 };
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, conflict_rule& x) {
+Inspector::result_type inspect(Inspector& f, conflict_rule& x) {
   return f(x.policy, x.max_delay);
 }
 
@@ -50,7 +50,7 @@ struct key_succession {
 };
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, key_succession& x) {
+Inspector::result_type inspect(Inspector& f, key_succession& x) {
   return f(x.after, x.first_created);
 }
 
@@ -88,7 +88,7 @@ struct stated_limit {
 };
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, stated_limit& x) {
+Inspector::result_type inspect(Inspector& f, stated_limit& x) {
   return in_envelope(f, {}, x.limit, x.per, x.waiting, x.running);
 }
 
@@ -111,7 +111,7 @@ struct limit_record {
 };
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, limit_record& x) {
+Inspector::result_type inspect(Inspector& f, limit_record& x) {
   return in_envelope(f, {3}, x.kind, x.key, x.limit, x.per, x.overridden, x.paused, x.held_until, x.waiting, x.running,
                      x.stated, x.in_front);
 }
@@ -127,7 +127,7 @@ struct limits_request {
 };
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, limits_request& x) {
+Inspector::result_type inspect(Inspector& f, limits_request& x) {
   return in_envelope(f, {}, x.prefix, x.after, x.limit);
 }
 
@@ -137,7 +137,7 @@ struct limit_page {
 };
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, limit_page& x) {
+Inspector::result_type inspect(Inspector& f, limit_page& x) {
   return in_envelope(f, {}, x.limits, x.more);
 }
 
@@ -155,7 +155,7 @@ struct change_limit_request {
 };
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, change_limit_request& x) {
+Inspector::result_type inspect(Inspector& f, change_limit_request& x) {
   return in_envelope(f, {}, x.kind, x.key, x.reset, x.limit, x.per, x.paused, x.hold);
 }
 

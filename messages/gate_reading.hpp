@@ -23,7 +23,7 @@ struct gate_reading {
   std::string node;            ///< of a machine metric in a cluster, where each node has its own value
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, gate_reading& x) {
+Inspector::result_type inspect(Inspector& f, gate_reading& x) {
   return in_envelope(f, {}, x.metric, x.value, x.age, x.node);
 }
 
@@ -31,7 +31,7 @@ struct gate_readings_request {
   static constexpr bool only_reads = true;
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, gate_readings_request& /*x*/) {
+Inspector::result_type inspect(Inspector& f, gate_readings_request& /*x*/) {
   return in_envelope(f, {});
 }
 
@@ -39,7 +39,7 @@ struct gate_readings_reply {
   std::map<std::string, gate_reading> gates; ///< the health gates, by name
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, gate_readings_reply& x) {
+Inspector::result_type inspect(Inspector& f, gate_readings_reply& x) {
   return in_envelope(f, {}, x.gates);
 }
 

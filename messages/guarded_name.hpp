@@ -44,7 +44,7 @@ inline std::string fingerprint_of(const gate_record& x) {
 /// True for the settings that `PUT /config` changes. Declared and paused task types and drains are not among them.
 inline bool is_live_configuration(std::string_view key) {
   return key == "max_concurrent_tasks" || key == "generation_interval" || key == "retention" || key == "log.level" ||
-         key.substr(0, 6) == "slots.";
+         key.starts_with("slots.");
 }
 
 /// A `settings_request` applies only to settings with this fingerprint if it has it under the key `guard_separator`.

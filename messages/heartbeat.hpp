@@ -42,7 +42,7 @@ struct ping_request {
   std::optional<double> latency_ms; ///< recorded as a metric; finite
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, ping_request& x) {
+Inspector::result_type inspect(Inspector& f, ping_request& x) {
   return in_envelope(f, {}, x.resource_id, x.kind, x.run, x.exit_code, x.output, x.latency_ms);
 }
 
@@ -56,7 +56,7 @@ struct ping_record {
   std::string message;              ///< the last line of the output
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, ping_record& x) {
+Inspector::result_type inspect(Inspector& f, ping_record& x) {
   return f(x.time, x.kind, x.run, x.exit_code, x.duration_s, x.message);
 }
 
@@ -67,7 +67,7 @@ struct unfinished_run {
   std::optional<timestamp> deadline; ///< none: the monitor has no `max-runtime`
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, unfinished_run& x) {
+Inspector::result_type inspect(Inspector& f, unfinished_run& x) {
   return f(x.run, x.started_at, x.deadline);
 }
 
@@ -77,7 +77,7 @@ struct pings_request {
   std::string resource_id;
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, pings_request& x) {
+Inspector::result_type inspect(Inspector& f, pings_request& x) {
   return in_envelope(f, {}, x.resource_id);
 }
 
@@ -88,7 +88,7 @@ struct pings_reply {
   std::vector<ping_record> pings;      ///< newest first
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, pings_reply& x) {
+Inspector::result_type inspect(Inspector& f, pings_reply& x) {
   return in_envelope(f, {}, x.due_at, x.deadline, x.running, x.pings);
 }
 

@@ -22,7 +22,7 @@ struct run_now_request {
 };
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, run_now_request& x) {
+Inspector::result_type inspect(Inspector& f, run_now_request& x) {
   return in_envelope(f, {}, x.id);
 }
 
@@ -37,7 +37,7 @@ struct pause_tenant_request {
 };
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, pause_tenant_request& x) {
+Inspector::result_type inspect(Inspector& f, pause_tenant_request& x) {
   return in_envelope(f, {}, x.fairness_key, x.paused);
 }
 
@@ -47,7 +47,7 @@ struct paused_tenants_request {
 };
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, paused_tenants_request& x) {
+Inspector::result_type inspect(Inspector& f, paused_tenants_request& x) {
   return in_envelope(f, {}, x.prefix);
 }
 
@@ -57,7 +57,7 @@ struct paused_tenant {
 };
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, paused_tenant& x) {
+Inspector::result_type inspect(Inspector& f, paused_tenant& x) {
   return in_envelope(f, {}, x.fairness_key, x.since);
 }
 
@@ -67,7 +67,7 @@ struct paused_tenants_reply {
 };
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, paused_tenants_reply& x) {
+Inspector::result_type inspect(Inspector& f, paused_tenants_reply& x) {
   return in_envelope(f, {}, x.tenants);
 }
 

@@ -7,6 +7,8 @@
 #include <caf/resumable.hpp>
 #include <caf/scheduler/coordinator.hpp>
 
+#include <ranges>
+
 namespace overwatch {
 
 namespace {
@@ -52,8 +54,8 @@ inline_actors::inline_actors() : outer_{std::exchange(current_inline_actors(), t
 }
 
 inline_actors::~inline_actors() {
-  for (auto i = waiting_.rbegin(); i != waiting_.rend(); ++i)
-    pass_to_scheduler(*i->first, i->second);
+  for (const auto& x : std::views::reverse(waiting_))
+    pass_to_scheduler(*x.first, x.second);
   waiting_.clear();
   waiting_.swap(spare_actor_list());
   current_inline_actors() = outer_;

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint> // before the next one, which lacks it
 #include <caf/atom.hpp>
 #include <caf/fwd.hpp>
 

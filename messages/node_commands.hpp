@@ -15,7 +15,7 @@ struct command_servers_request {
   std::string command;
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, command_servers_request& x) {
+Inspector::result_type inspect(Inspector& f, command_servers_request& x) {
   return in_envelope(f, {}, x.command);
 }
 
@@ -23,7 +23,7 @@ struct command_servers_reply {
   std::set<std::string> servers;
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, command_servers_reply& x) {
+Inspector::result_type inspect(Inspector& f, command_servers_reply& x) {
   return in_envelope(f, {}, x.servers);
 }
 

@@ -30,7 +30,7 @@ struct owed_undo {
   std::string node{}; ///< where it has to run; empty: on no particular node
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, owed_undo& x) {
+Inspector::result_type inspect(Inspector& f, owed_undo& x) {
   return f(x.is_compensation, x.stage, x.node);
 }
 
@@ -63,7 +63,7 @@ struct undo_note {
   bool is_due = false; ///< a later task has been rolled back since, so the restore is tried again
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, undo_note& x) {
+Inspector::result_type inspect(Inspector& f, undo_note& x) {
   return f(x.verdict, x.time, x.is_due);
 }
 
@@ -117,7 +117,7 @@ struct give_up_undo_request {
   std::string reason{}; ///< at most 4,096 bytes
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, give_up_undo_request& x) {
+Inspector::result_type inspect(Inspector& f, give_up_undo_request& x) {
   return in_envelope(f, {}, x.id, x.by, x.reason);
 }
 

@@ -23,7 +23,7 @@ struct values_request {
   milliseconds wait{0}; ///< 0 to 60 s
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, values_request& x) {
+Inspector::result_type inspect(Inspector& f, values_request& x) {
   return in_envelope(f, {}, x.id, x.name, x.after, x.wait);
 }
 
@@ -34,7 +34,7 @@ struct published_value {
   timestamp published_at;
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, published_value& x) {
+Inspector::result_type inspect(Inspector& f, published_value& x) {
   return in_envelope(f, {}, x.name, x.value, x.version, x.published_at);
 }
 
@@ -44,7 +44,7 @@ struct values_reply {
   std::vector<published_value> values{}; ///< in the order of their first write
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, values_reply& x) {
+Inspector::result_type inspect(Inspector& f, values_reply& x) {
   return in_envelope(f, {}, x.id, x.status, x.values);
 }
 

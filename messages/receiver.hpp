@@ -49,7 +49,7 @@ struct receiver_record {
   std::string error{};                      ///< why it fails
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, receiver_record& x) {
+Inspector::result_type inspect(Inspector& f, receiver_record& x) {
   return in_envelope(f, {}, x.name, x.kind, x.options, x.managed, x.hides_managed, x.pause, x.revision, x.changed_at,
                      x.by, x.failing_since, x.error);
 }
@@ -60,7 +60,7 @@ struct receivers_request {
   std::string name{}; ///< empty: all
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, receivers_request& x) {
+Inspector::result_type inspect(Inspector& f, receivers_request& x) {
   return in_envelope(f, {}, x.name);
 }
 
@@ -68,7 +68,7 @@ struct receivers_reply {
   std::vector<receiver_record> receivers; ///< by name
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, receivers_reply& x) {
+Inspector::result_type inspect(Inspector& f, receivers_reply& x) {
   return in_envelope(f, {}, x.receivers);
 }
 
@@ -85,7 +85,7 @@ struct put_receiver_request {
   std::string by{};
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, put_receiver_request& x) {
+Inspector::result_type inspect(Inspector& f, put_receiver_request& x) {
   return in_envelope(f, {}, x.name, x.kind, x.options, x.paused, x.is_partial, x.dry_run, x.expected, x.by);
 }
 
@@ -95,7 +95,7 @@ struct put_receiver_reply {
   std::vector<std::string> warnings{};
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, put_receiver_reply& x) {
+Inspector::result_type inspect(Inspector& f, put_receiver_reply& x) {
   return in_envelope(f, {}, x.receiver, x.changed, x.warnings);
 }
 
@@ -105,7 +105,7 @@ struct remove_receiver_request {
   std::optional<task_id> expected{}; ///< applies only to this revision
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, remove_receiver_request& x) {
+Inspector::result_type inspect(Inspector& f, remove_receiver_request& x) {
   return in_envelope(f, {}, x.name, x.expected);
 }
 
@@ -118,7 +118,7 @@ struct test_receiver_request {
   std::map<std::string, std::string> options{}; ///< of the draft; `***` is the secret of the stored receiver
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, test_receiver_request& x) {
+Inspector::result_type inspect(Inspector& f, test_receiver_request& x) {
   return in_envelope(f, {}, x.name, x.revision, x.kind, x.options);
 }
 
@@ -129,7 +129,7 @@ struct receiver_test {
   std::string answer{}; ///< the receiver's response, or the reason of the failure
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, receiver_test& x) {
+Inspector::result_type inspect(Inspector& f, receiver_test& x) {
   return in_envelope(f, {}, x.node, x.tested, x.taken, x.answer);
 }
 
@@ -137,7 +137,7 @@ struct test_receiver_reply {
   std::vector<receiver_test> servers; ///< by name
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, test_receiver_reply& x) {
+Inspector::result_type inspect(Inspector& f, test_receiver_reply& x) {
   return in_envelope(f, {}, x.servers);
 }
 
@@ -146,7 +146,7 @@ struct receiver_files_request {
   static constexpr bool only_reads = true;
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, receiver_files_request&) {
+Inspector::result_type inspect(Inspector& f, receiver_files_request&) {
   return in_envelope(f, {});
 }
 
@@ -155,7 +155,7 @@ struct receiver_file {
   std::map<std::string, std::string> fingerprints{}; ///< by setting, such as `receivers.ops`; they cover secrets too
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, receiver_file& x) {
+Inspector::result_type inspect(Inspector& f, receiver_file& x) {
   return in_envelope(f, {}, x.node, x.fingerprints);
 }
 
@@ -163,7 +163,7 @@ struct receiver_files_reply {
   std::vector<receiver_file> servers;
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, receiver_files_reply& x) {
+Inspector::result_type inspect(Inspector& f, receiver_files_reply& x) {
   return in_envelope(f, {}, x.servers);
 }
 

@@ -17,7 +17,7 @@ struct lag_request {
   static constexpr bool only_reads = true;
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, lag_request&) {
+Inspector::result_type inspect(Inspector& f, lag_request&) {
   return in_envelope(f, {});
 }
 
@@ -30,7 +30,7 @@ struct member_lag {
   std::optional<uint64_t> entries{}; ///< of the Raft log that it lacks; none until it has responded to this leader
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, member_lag& x) {
+Inspector::result_type inspect(Inspector& f, member_lag& x) {
   return in_envelope(f, {}, x.partition, x.leader, x.member, x.is_behind, x.entries);
 }
 
@@ -38,7 +38,7 @@ struct lag_reply {
   std::vector<member_lag> members;
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, lag_reply& x) {
+Inspector::result_type inspect(Inspector& f, lag_reply& x) {
   return in_envelope(f, {}, x.members);
 }
 

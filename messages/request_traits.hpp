@@ -23,7 +23,7 @@ struct reply_among<
 
 /// The type of the gateway's response to a request.
 template <class Request>
-using reply_to = typename reply_among<Request, gateway_actor::signatures>::type;
+using reply_to = reply_among<Request, gateway_actor::signatures>::type;
 
 template <class Request, class = void>
 struct only_reads : std::false_type {};

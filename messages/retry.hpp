@@ -18,7 +18,7 @@ struct retry_source {
 };
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, retry_source& x) {
+Inspector::result_type inspect(Inspector& f, retry_source& x) {
   return f(x.id, x.keep_steps);
 }
 
@@ -30,7 +30,7 @@ struct retry_link {
 };
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, retry_link& x) {
+Inspector::result_type inspect(Inspector& f, retry_link& x) {
   return f(x.id, x.status, x.superseded);
 }
 
@@ -58,7 +58,7 @@ struct retry_options {
 };
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, retry_options& x) {
+Inspector::result_type inspect(Inspector& f, retry_options& x) {
   return f(x.fresh, x.mode, x.limits);
 }
 
@@ -78,7 +78,7 @@ struct retry_task_request {
 };
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, retry_task_request& x) {
+Inspector::result_type inspect(Inspector& f, retry_task_request& x) {
   return f(x.id, x.options, x.known_retry);
 }
 
@@ -91,7 +91,7 @@ struct delayed_retry_request {
 };
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, delayed_retry_request& x) {
+Inspector::result_type inspect(Inspector& f, delayed_retry_request& x) {
   return in_envelope(f, {}, x.id, x.options, x.known_retry, x.delay);
 }
 
@@ -104,7 +104,7 @@ struct retry_workflow_request {
 };
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, retry_workflow_request& x) {
+Inspector::result_type inspect(Inspector& f, retry_workflow_request& x) {
   return f(x.id, x.options);
 }
 

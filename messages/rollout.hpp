@@ -48,7 +48,7 @@ struct rollout_definition {
   bool wait_restart = false;                 ///< a node completes only when it has restarted after its task
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, rollout_definition& x) {
+Inspector::result_type inspect(Inspector& f, rollout_definition& x) {
   return f(x.task, x.labels, x.nodes, x.parallel, x.max_failures, x.wait_offline, x.wait_restart);
 }
 
@@ -63,7 +63,7 @@ struct rollout_node {
   std::string last_line; ///< of the command's output, or why the command did not run to its end
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, rollout_node& x) {
+Inspector::result_type inspect(Inspector& f, rollout_node& x) {
   return f(x.node, x.status, x.obstacle, x.task, x.exit_code, x.seconds, x.last_line);
 }
 
@@ -80,7 +80,7 @@ struct rollout_record {
   std::vector<rollout_node> nodes; ///< by name; empty in lists
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, rollout_record& x) {
+Inspector::result_type inspect(Inspector& f, rollout_record& x) {
   return in_envelope(f, {}, x.id, x.definition, x.status, x.created_by, x.created_at, x.finished_at, x.cancelled_by,
                      x.resumes, x.counts, x.nodes);
 }
@@ -92,7 +92,7 @@ struct create_rollout_request {
   std::string by;
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, create_rollout_request& x) {
+Inspector::result_type inspect(Inspector& f, create_rollout_request& x) {
   return in_envelope(f, {}, x.id, x.definition, x.by);
 }
 
@@ -102,7 +102,7 @@ struct rollout_request {
   task_id id;
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, rollout_request& x) {
+Inspector::result_type inspect(Inspector& f, rollout_request& x) {
   return in_envelope(f, {}, x.id);
 }
 
@@ -112,7 +112,7 @@ struct rollouts_request {
   bool only_running = false;
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, rollouts_request& x) {
+Inspector::result_type inspect(Inspector& f, rollouts_request& x) {
   return in_envelope(f, {}, x.only_running);
 }
 
@@ -120,7 +120,7 @@ struct rollouts_reply {
   std::vector<rollout_record> rollouts;
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, rollouts_reply& x) {
+Inspector::result_type inspect(Inspector& f, rollouts_reply& x) {
   return in_envelope(f, {}, x.rollouts);
 }
 
@@ -135,7 +135,7 @@ struct control_rollout_request {
   std::string by;
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, control_rollout_request& x) {
+Inspector::result_type inspect(Inspector& f, control_rollout_request& x) {
   return in_envelope(f, {}, x.id, x.action, x.by);
 }
 

@@ -15,7 +15,7 @@ struct rule_backlog {
   uint64_t lost = 0; ///< since the rule was last saved
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, rule_backlog& x) {
+Inspector::result_type inspect(Inspector& f, rule_backlog& x) {
   return in_envelope(f, {}, x.waiting, x.lost);
 }
 
@@ -23,7 +23,7 @@ struct rule_backlogs_request {
   static constexpr bool only_reads = true;
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, rule_backlogs_request& /*x*/) {
+Inspector::result_type inspect(Inspector& f, rule_backlogs_request& /*x*/) {
   return in_envelope(f, {});
 }
 
@@ -31,7 +31,7 @@ struct rule_backlogs_reply {
   std::map<std::string, rule_backlog> rules; ///< the enabled rules that name events
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, rule_backlogs_reply& x) {
+Inspector::result_type inspect(Inspector& f, rule_backlogs_reply& x) {
   return in_envelope(f, {}, x.rules);
 }
 

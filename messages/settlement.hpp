@@ -31,7 +31,7 @@ struct owed_item {
   task_id child{};
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, owed_item& x) {
+Inspector::result_type inspect(Inspector& f, owed_item& x) {
   return f(x.kind, x.name, x.count, x.child);
 }
 
@@ -40,7 +40,7 @@ struct unsettled_work {
   bool settling = false;          ///< a rollback task or a child is still working on them
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, unsettled_work& x) {
+Inspector::result_type inspect(Inspector& f, unsettled_work& x) {
   return f(x.items, x.settling);
 }
 
@@ -62,7 +62,7 @@ struct submitted_signal {
   std::string message_id{}; ///< at most 256 bytes; empty: the id of the submit
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, submitted_signal& x) {
+Inspector::result_type inspect(Inspector& f, submitted_signal& x) {
   return f(x.name, x.data, x.message_id);
 }
 

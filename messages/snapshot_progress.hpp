@@ -15,7 +15,7 @@ inline constexpr std::chrono::seconds snapshot_stall_time{30};
 /// True if a transfer to the node that reported the status has made progress lately. The node cannot tell then whether
 /// any partition has a leader, because the transfers of the others may wait for their turn.
 inline bool is_receiving_state(const cluster_status& cluster, timestamp now) {
-  return std::any_of(cluster.partitions.begin(), cluster.partitions.end(), [now](const group_status& x) {
+  return std::ranges::any_of(cluster.partitions, [now](const group_status& x) {
     return x.received_at && *x.received_at > now - snapshot_stall_time && *x.received_at < now + snapshot_stall_time;
   });
 }

@@ -91,7 +91,7 @@ struct earlier_runs {
   bool rolled_back = false; ///< steps were undone since, so children that had completed run again
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, earlier_runs& x) {
+Inspector::result_type inspect(Inspector& f, earlier_runs& x) {
   return f(x.ids, x.rolled_back);
 }
 
@@ -115,7 +115,7 @@ struct running_step {
   timestamp since; ///< the begin of its current try
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, running_step& x) {
+Inspector::result_type inspect(Inspector& f, running_step& x) {
   return f(x.name, x.since);
 }
 
@@ -127,7 +127,7 @@ struct entity_loss {
   uint32_t signals = 0; ///< that it had not taken
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, entity_loss& x) {
+Inspector::result_type inspect(Inspector& f, entity_loss& x) {
   return f(x.state, x.signals);
 }
 
@@ -172,7 +172,7 @@ std::string packed_signal(const step_record& x);
 void unpack_extensions(step_record& x);
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, step_record& x) {
+Inspector::result_type inspect(Inspector& f, step_record& x) {
   auto fields = [&](std::string& signal) {
     return f(x.number, x.kind, x.name, x.status, x.attempt, x.started_at, x.finished_at, x.until, signal, x.child,
              x.result, x.error, x.undo, x.undone_at);
@@ -238,7 +238,7 @@ std::pair<step_kind, std::string> packed_kind_and_signal(const step_write& x);
 void unpack_extensions(step_write& x);
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, step_write& x) {
+Inspector::result_type inspect(Inspector& f, step_write& x) {
   auto fields = [&](step_kind& kind, std::string& signal) {
     return f(kind, x.name, x.result, x.error, x.undo, x.execution, x.duration, signal, x.task, x.await, x.submitted);
   };
@@ -264,7 +264,7 @@ struct write_steps_request {
   bool worker_role = false; ///< children need their type in `limits` to run inside a node, and get no snapshot scope
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, write_steps_request& x) {
+Inspector::result_type inspect(Inspector& f, write_steps_request& x) {
   return f(x.id, x.fence, x.steps, x.limits, x.worker_role);
 }
 
@@ -277,7 +277,7 @@ struct steps_request {
   std::optional<fencing_token> fence{}; ///< if set: `conflict` unless this attempt is running
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, steps_request& x) {
+Inspector::result_type inspect(Inspector& f, steps_request& x) {
   return f(x.id, x.after, x.limits, x.fence);
 }
 
@@ -299,7 +299,7 @@ struct step_page {
   std::string payload{};   ///< first page of a rollback task: the payload of the task that it rolls back
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, step_page& x) {
+Inspector::result_type inspect(Inspector& f, step_page& x) {
   return f(x.steps, x.total, x.scope, x.rollback_task, x.payload);
 }
 
@@ -319,7 +319,7 @@ std::pair<std::string, std::string> packed_name_and_data(const signal_request& x
 void unpack_extensions(signal_request& x);
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, signal_request& x) {
+Inspector::result_type inspect(Inspector& f, signal_request& x) {
   if constexpr (Inspector::writes_state) {
     auto result = f(x.id, x.name, x.data, x.limits);
     unpack_extensions(x);
@@ -335,7 +335,7 @@ struct signal_receipt {
   task_status status = task_status::pending; ///< of the task, afterwards
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, signal_receipt& x) {
+Inspector::result_type inspect(Inspector& f, signal_receipt& x) {
   return f(x.existing, x.status);
 }
 

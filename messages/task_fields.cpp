@@ -87,7 +87,7 @@ task_row internal(std::string_view name, uint32_t number, unsigned uses = 0) {
 }
 
 template <const auto& Field>
-using extension_type = typename std::decay_t<decltype(Field)>::type;
+using extension_type = std::decay_t<decltype(Field)>::type;
 
 template <const auto& Field>
 extension_type<Field> get_extension(const task_spec& spec) {
@@ -113,7 +113,7 @@ fields::row extension_field(std::string_view name, std::string_view text) {
 }
 
 template <auto Member>
-auto get_conflict_option(const task_spec& spec) -> typename fields::member_path<Member>::type {
+auto get_conflict_option(const task_spec& spec) -> fields::member_path<Member>::type {
   return get_extension<on_conflict>(spec).*Member;
 }
 
@@ -329,7 +329,7 @@ T from_option(option_value x) {
 
 template <auto Member>
 option_access access_to_member() {
-  using type = typename fields::member_path<Member>::type;
+  using type = fields::member_path<Member>::type;
   return {[](const task_spec& spec) { return to_option(spec.*Member); },
           [](task_spec& spec, option_value x) { spec.*Member = from_option<type>(std::move(x)); }};
 }

@@ -2,6 +2,7 @@
 
 #include "messages/time.hpp"
 
+#include <compare>
 #include <cstdint>
 #include <functional>
 #include <optional>
@@ -27,11 +28,9 @@ struct task_id {
 
   partition_id partition() const { return static_cast<partition_id>((low >> 46) & 0xFFFF); }
   bool is_nil() const { return high == 0 && low == 0; }
-};
 
-inline bool operator==(const task_id& x, const task_id& y) { return x.high == y.high && x.low == y.low; }
-inline bool operator!=(const task_id& x, const task_id& y) { return !(x == y); }
-inline bool operator<(const task_id& x, const task_id& y) { return x.high != y.high ? x.high < y.high : x.low < y.low; }
+  auto operator<=>(const task_id&) const = default;
+};
 
 /// Lower-case text with dashes: 36 characters.
 std::string to_string(const task_id& id);

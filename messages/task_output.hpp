@@ -27,7 +27,7 @@ struct output_request {
 };
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, output_request& x) {
+Inspector::result_type inspect(Inspector& f, output_request& x) {
   return f(x.id, x.after, x.limit, x.oldest, x.contains);
 }
 
@@ -43,7 +43,7 @@ struct output_page {
 };
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, output_page& x) {
+Inspector::result_type inspect(Inspector& f, output_page& x) {
   return f(x.entries, x.next, x.more, x.missing_attempts);
 }
 

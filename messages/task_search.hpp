@@ -11,7 +11,7 @@ namespace overwatch {
 struct search_tasks_request : list_request {};
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, search_tasks_request& x) {
+Inspector::result_type inspect(Inspector& f, search_tasks_request& x) {
   return in_envelope(f, {}, x.filter, x.limit, x.before, x.level, x.filter.unique_key, x.filter.fairness_key,
                      x.filter.search, x.payload_starts);
 }
@@ -19,7 +19,7 @@ typename Inspector::result_type inspect(Inspector& f, search_tasks_request& x) {
 struct search_failures_request : failures_request {};
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, search_failures_request& x) {
+Inspector::result_type inspect(Inspector& f, search_failures_request& x) {
   return in_envelope(f, {}, x.filter, x.text, x.group, x.time, x.scan_time, x.level, x.filter.unique_key,
                      x.filter.fairness_key, x.filter.search);
 }

@@ -19,7 +19,7 @@ struct task_statuses_request {
   std::vector<task_id> ids;
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, task_statuses_request& x) {
+Inspector::result_type inspect(Inspector& f, task_statuses_request& x) {
   return in_envelope(f, {}, x.ids);
 }
 
@@ -28,7 +28,7 @@ struct task_statuses_reply {
   std::vector<task_id> held;         ///< those of them that wait for a retry or a cancel
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, task_statuses_reply& x) {
+Inspector::result_type inspect(Inspector& f, task_statuses_reply& x) {
   return in_envelope(f, {}, x.tasks, x.held);
 }
 

@@ -16,7 +16,7 @@ void add_type_health(type_health_reply& all, type_health_reply&& one) {
   all.more_owed += added.more_owed;
   const auto is_before = [](const type_health& a, const type_health& b) { return a.task_type < b.task_type; };
   for (auto& from : added.types) {
-    const auto to = std::lower_bound(all.types.begin(), all.types.end(), from, is_before);
+    const auto to = std::ranges::lower_bound(all.types, from, is_before);
     if (to == all.types.end() || to->task_type != from.task_type) {
       all.types.insert(to, std::move(from));
       continue;

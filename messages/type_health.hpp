@@ -23,7 +23,7 @@ struct type_health_request {
   std::optional<task_id> owed_by{};
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, type_health_request& x) {
+Inspector::result_type inspect(Inspector& f, type_health_request& x) {
   return in_envelope(f, {2, 1}, x.level, x.owed_by);
 }
 
@@ -36,7 +36,7 @@ struct type_health {
   task_id undo_skipped_in{};                  ///< the task of that step
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, type_health& x) {
+Inspector::result_type inspect(Inspector& f, type_health& x) {
   return f(x.task_type, x.held, x.recent_failures, x.failed_at, x.undo_skipped_at, x.undo_skipped_in);
 }
 
@@ -47,7 +47,7 @@ struct unsettled_task {
   std::string reason{}; ///< of a restore that is owed or should be checked
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, unsettled_task& x) {
+Inspector::result_type inspect(Inspector& f, unsettled_task& x) {
   return in_envelope(f, {2, 1}, x.id, x.time, x.reason);
 }
 
@@ -63,7 +63,7 @@ struct open_undo {
   std::optional<timestamp> restored_at{}; ///< none: it is owed
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, open_undo& x) {
+Inspector::result_type inspect(Inspector& f, open_undo& x) {
   return in_envelope(f, {}, x.task, x.name, x.task_type, x.workflow, x.is_compensation, x.node, x.reason,
                      x.restored_at);
 }
@@ -82,7 +82,7 @@ struct unsettled_workflow {
   std::vector<std::string> nodes{}; ///< of its open undos; at most `max_unsettled_nodes`
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, unsettled_workflow& x) {
+Inspector::result_type inspect(Inspector& f, unsettled_workflow& x) {
   return in_envelope(f, {}, x.first, x.owed, x.nodes);
 }
 
@@ -95,7 +95,7 @@ struct type_health_reply {
   uint64_t more_owed = 0;                            ///< that are not in `owed`
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, type_health_reply& x) {
+Inspector::result_type inspect(Inspector& f, type_health_reply& x) {
   return in_envelope(f, {3, 1}, x.types, x.unsettled, x.workflows, x.more_workflows, x.owed, x.more_owed);
 }
 

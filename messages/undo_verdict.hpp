@@ -31,7 +31,7 @@ struct undo_verdict {
   std::vector<task_id> later_tasks{}; ///< of `superseded`: some of the tasks that have rewritten its paths
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, undo_verdict& x) {
+Inspector::result_type inspect(Inspector& f, undo_verdict& x) {
   return in_envelope(f, {}, x.outcome, x.reason, x.later_tasks);
 }
 

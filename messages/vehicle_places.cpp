@@ -11,7 +11,7 @@ namespace {
 void add_labelled_vehicles(std::map<std::string, vehicle_place>& vehicles, const vehicle_place& place,
                            const std::map<std::string, std::string>& labels) {
   for (const auto& [label, value] : labels) {
-    if (label.rfind(vehicle_label_prefix, 0) != 0 || value != vehicle_label_value)
+    if (!label.starts_with(vehicle_label_prefix) || value != vehicle_label_value)
       continue;
     auto& known = vehicles[label.substr(vehicle_label_prefix.size())];
     if (known.node.empty() || (place.present && !known.present))
@@ -38,11 +38,11 @@ std::map<std::string, vehicle_place> find_vehicle_places(const resources_reply& 
       if (resource.resource_type == name_of(monitor_kind::vehicle))
         unlabelled.insert(resource.node);
   for (auto& [name, place] : vehicles) {
-    place.on_edge = edge_names.count(place.node) > 0;
+    place.on_edge = edge_names.contains(place.node);
     unlabelled.erase(place.node);
   }
   for (const auto& edge : edges)
-    if (unlabelled.count(edge.node) > 0)
+    if (unlabelled.contains(edge.node))
       vehicles.try_emplace(edge.node, vehicle_place{edge.node, edge.online, true, true});
   return vehicles;
 }

@@ -81,7 +81,7 @@ socket_owner_kind owner_of_client(std::string_view tables, const tcp_peer& peer,
     if (!user || row[inode_column] == "0")
       out = std::max(out, socket_owner_kind::closed);
     else
-      out = std::max(out, confined.count(*user) > 0 ? socket_owner_kind::confined : socket_owner_kind::other);
+      out = std::max(out, confined.contains(*user) ? socket_owner_kind::confined : socket_owner_kind::other);
   });
   return out;
 }

@@ -30,7 +30,7 @@ public:
 
   caf::expected<key_record> put_key(const std::string& key, std::string value,
                                     std::optional<uint64_t> expected) override {
-    if (expected || key.rfind(vehicle_report_prefix, 0) != 0)
+    if (expected || !key.starts_with(vehicle_report_prefix))
       return no_cluster();
     const std::lock_guard lock{mutex_};
     return reports_[key] = {key, std::move(value), 0, now()};
@@ -49,7 +49,7 @@ private:
 };
 
 bool asks_for_reload(const attempt_context& attempt) {
-  if (attempt.payload().find(reload_command_name) == std::string::npos)
+  if (!attempt.payload().contains(reload_command_name))
     return false;
   boost::system::error_code failed;
   return text_in(boost::json::parse(attempt.payload(), failed), "command") == reload_command_name;
@@ -133,7 +133,7 @@ new_setup edge_setup::reconfigure(const reread_settings& x) {
   auto concerns_probes = [](const auto& name) {
     return is_in_section(name, "commands") || is_in_section(name, "monitors");
   };
-  return {std::make_shared<const node_setup>(setup_), std::any_of(x.changed.begin(), x.changed.end(), concerns_probes)};
+  return {std::make_shared<const node_setup>(setup_), std::ranges::any_of(x.changed, concerns_probes)};
 }
 
 void edge_setup::configure() {
@@ -145,7 +145,7 @@ void edge_setup::configure() {
   setup_.watcher->unconfirmed = parts_.checks->failures;
   auto& pools = setup_.pools;
   auto notifies = [](const pool_options& one) { return one.task_type == notification_type; };
-  pools.erase(std::remove_if(pools.begin(), pools.end(), notifies), pools.end());
+  std::erase_if(pools, notifies);
   for (auto& one : pools)
     if (one.task_type == vehicle_task_type)
       one.services = std::make_shared<local_vehicle_services>();

@@ -33,7 +33,7 @@ std::string membership_state::why_restored_node_waits() const {
   std::vector<std::string> foreign;
   std::vector<std::string> unchecked;
   for (const auto& [node, x] : peers_) {
-    if (x.known_by != source::configuration || removed_.count(node) > 0)
+    if (x.known_by != source::configuration || removed_.contains(node))
       continue;
     if (!x.foreign_for_dials)
       unchecked.push_back(node);

@@ -147,7 +147,7 @@ void edge_agent_state::grant(const lease_request& x) {
 
 void edge_agent_state::start(assignment x) {
   const auto task_type = x.task.spec->task_type;
-  if (options_.pools.count(task_type) > 0) {
+  if (options_.pools.contains(task_type)) {
     assignment_batch batch;
     batch.attempts.push_back(std::move(x));
     tell_pool(task_type, std::move(batch));
@@ -180,8 +180,7 @@ void edge_agent_state::interrupt(const attempt_book::record& x, cancellation::ca
 
 bool edge_agent_state::captures(const task_spec& x) const {
   const auto& hooked = options_.inventory.hooked_types;
-  return options_.snapshotter &&
-         (!x.snapshot.files.empty() || std::find(hooked.begin(), hooked.end(), x.task_type) != hooked.end());
+  return options_.snapshotter && (!x.snapshot.files.empty() || std::ranges::find(hooked, x.task_type) != hooked.end());
 }
 
 void edge_agent_state::take(output_batch x) {

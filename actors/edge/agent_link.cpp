@@ -23,7 +23,7 @@ constexpr std::chrono::minutes snapshot_call_timeout{120};
 std::vector<std::string> edge_agent_state::addresses() const {
   auto result = options_.identity.addresses;
   for (const auto& address : charter_.addresses)
-    if (std::find(result.begin(), result.end(), address) == result.end())
+    if (std::ranges::find(result, address) == result.end())
       result.push_back(address);
   return result;
 }
@@ -197,7 +197,7 @@ void edge_agent_state::pass_progress(progress_batch& x) {
     const auto* held = attempts_->find(one.id, one.fence);
     return held == nullptr || held->own;
   };
-  x.attempts.erase(std::remove_if(x.attempts.begin(), x.attempts.end(), is_own), x.attempts.end());
+  std::erase_if(x.attempts, is_own);
   edge_report report;
   report.progress = std::move(x);
   if (!report.progress.attempts.empty() && !link_.sending && encode(report).size() < edge_outbox::batch_bytes)
@@ -265,7 +265,7 @@ void edge_agent_state::call(const snapshot_call& x, const undo_request& undo) {
   } else {
     auto listed = [answer, own = attempts_->own_tasks()](stored_snapshots& all) {
       auto is_own = [&](const auto& one) { return std::find(own.begin(), own.end(), one.id) != own.end(); };
-      all.tasks.erase(std::remove_if(all.tasks.begin(), all.tasks.end(), is_own), all.tasks.end());
+      std::erase_if(all.tasks, is_own);
       answer({}, encode(all));
     };
     self_->request(options_.snapshotter, snapshot_call_timeout, stored_snapshots_request{}).then(listed, failed);

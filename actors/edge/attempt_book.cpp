@@ -36,7 +36,7 @@ attempt_outcome returned_attempt(const assignment& x) {
 attempt_book::attempt_book(options x, edge_outbox& outbox, const edge_values& stored)
   : options_{std::move(x)}, outbox_{outbox}, random_{options_.seed} {
   for (const auto& [name, value] : stored)
-    if (record one; name.rfind(record_prefix, 0) == 0 && decode(value, one) && one.what.task.spec)
+    if (record one; name.starts_with(record_prefix) && decode(value, one) && one.what.task.spec)
       records_.emplace(name, std::move(one));
 }
 
@@ -86,7 +86,7 @@ bool attempt_book::competes(const record& x) const {
   const auto& spec = *x.what.task.spec;
   if (spec.snapshot.files.empty() && spec.resources.exclusive.empty())
     return false;
-  return std::any_of(records_.begin(), records_.end(), [&](const auto& entry) {
+  return std::ranges::any_of(records_, [&](const auto& entry) {
     const auto& other = entry.second;
     return (other.stage == phase::running || other.stage == phase::restoring) && (x.own || other.own) &&
            share_local_name(spec, *other.what.task.spec);
@@ -143,7 +143,7 @@ std::vector<stop_attempt> attempt_book::unleased(milliseconds uptime) const {
 
 attempt_book::record* attempt_book::find(const task_id& id, const fencing_token& fence) {
   const auto prefix = prefix_of_task(id);
-  for (auto i = records_.lower_bound(prefix); i != records_.end() && i->first.rfind(prefix, 0) == 0; ++i)
+  for (auto i = records_.lower_bound(prefix); i != records_.end() && i->first.starts_with(prefix); ++i)
     if (i->second.what.fence == fence)
       return &i->second;
   return nullptr;
@@ -155,9 +155,9 @@ attempt_book::record* attempt_book::find(const task_id& id, const fencing_token&
 void attempt_book::add_output(output_command x) {
   const auto prefix = prefix_of_task(x.id);
   auto i = records_.lower_bound(prefix);
-  while (i != records_.end() && i->first.rfind(prefix, 0) == 0 && i->second.what.fence.attempt != x.attempt)
+  while (i != records_.end() && i->first.starts_with(prefix) && i->second.what.fence.attempt != x.attempt)
     ++i;
-  if (i == records_.end() || i->first.rfind(prefix, 0) != 0 || i->second.stage != phase::running)
+  if (i == records_.end() || !i->first.starts_with(prefix) || i->second.stage != phase::running)
     return;
   auto& owner = i->second;
   const auto limit = x.limit;

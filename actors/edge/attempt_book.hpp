@@ -100,7 +100,7 @@ private:
 attempt_outcome returned_attempt(const assignment& x);
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, attempt_book::record& x) {
+Inspector::result_type inspect(Inspector& f, attempt_book::record& x) {
   return f(x.what, x.what.partition, x.own, x.stage, x.state, x.history);
 }
 

@@ -77,11 +77,11 @@ std::vector<series_sample> read_samples(const edge_entry& x, const std::string& 
 
 void keep_ordered_samples(std::vector<series_sample>& samples, uint64_t orders) {
   auto is_unordered = [orders](const series_sample& x) {
-    const auto* name = std::find(monitor_kind_names.begin(), monitor_kind_names.end(), x.resource_type);
+    const auto* name = std::ranges::find(monitor_kind_names, x.resource_type);
     return name == monitor_kind_names.end() ||
            (orders & edge_kind_bit(static_cast<monitor_kind>(name - monitor_kind_names.begin()))) == 0;
   };
-  samples.erase(std::remove_if(samples.begin(), samples.end(), is_unordered), samples.end());
+  std::erase_if(samples, is_unordered);
 }
 
 std::optional<edge_status_change> read_status(const edge_entry& x, timestamp now) {

@@ -42,9 +42,9 @@ void sanitize_outcome(attempt_outcome& x, const sanitize_terms& terms) {
 
 void keep_valid_types(std::vector<std::string>& types) {
   auto is_invalid = [](const std::string& x) { return !is_task_type(x) || x == notification_type; };
-  types.erase(std::remove_if(types.begin(), types.end(), is_invalid), types.end());
-  std::sort(types.begin(), types.end());
-  types.erase(std::unique(types.begin(), types.end()), types.end());
+  std::erase_if(types, is_invalid);
+  std::ranges::sort(types);
+  types.erase(std::ranges::unique(types).begin(), types.end());
   types.resize(std::min(types.size(), max_edge_task_types));
 }
 

@@ -19,7 +19,7 @@ constexpr size_t max_waiting_joins = 1'000;
 
 // The health manager's own documents begin with a slash, and change all the time.
 bool concerns_monitors(const document_change& x) {
-  return x.kind == document_kind::silence || (x.kind == document_kind::monitor && x.name.rfind('/', 0) != 0);
+  return x.kind == document_kind::silence || (x.kind == document_kind::monitor && !x.name.starts_with('/'));
 }
 
 } // namespace
@@ -68,7 +68,7 @@ void edge_host_state::load(document_kind kind, std::function<void()> then) {
       }
       std::vector<std::string> gone;
       for (const auto& [key, version] : versions_)
-        if (key.first == kind && seen.count(key.second) == 0)
+        if (key.first == kind && !seen.contains(key.second))
           gone.push_back(key.second);
       for (const auto& document : gone)
         follow(kind, document, nullptr, 0);
@@ -242,7 +242,7 @@ void edge_host_state::end_login(const login& x, const login_step& step) {
              {{"node", x.hello.node}, {"reason", step.refusal.message}});
     edge_welcome refusal;
     refusal.refusal = step.refusal;
-    refusal.removed = controls_.is_removed(x.hello.node) && registry_.nodes.count(x.hello.node) == 0;
+    refusal.removed = controls_.is_removed(x.hello.node) && !registry_.nodes.contains(x.hello.node);
     self_->send(port, edge_frame{x.connection, seal(encode(refusal))});
     self_->send(port, edge_hangup{x.connection, step.refusal.message});
   } else {

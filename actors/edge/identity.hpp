@@ -22,7 +22,7 @@ struct edge_identity {
   bool joined = false;
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, edge_identity& x) {
+Inspector::result_type inspect(Inspector& f, edge_identity& x) {
   return f(x.node, x.credential, x.fingerprint, x.addresses, x.token, x.offers_token, x.joined);
 }
 
@@ -34,7 +34,7 @@ struct edge_standing {
   milliseconds skew{0}; ///< the cluster's clock minus the uptime of that boot
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, edge_standing& x) {
+Inspector::result_type inspect(Inspector& f, edge_standing& x) {
   return f(x.epoch, x.refused, x.boot, x.skew);
 }
 

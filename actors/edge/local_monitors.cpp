@@ -52,9 +52,9 @@ local_monitors::local_monitors(std::string node, uint64_t seed, const edge_value
     counters_.stream = ids_.next(now, control_partition).low;
   take_orders(stored_monitor_value<watch_orders>(stored, monitor_orders_key));
   for (const auto& [key, value] : stored)
-    if (key.rfind(monitor_alert_prefix, 0) == 0)
+    if (key.starts_with(monitor_alert_prefix))
       alerts_.load(value);
-  for (auto key = gathered_sample_key(0); stored.count(key) > 0; key = gathered_sample_key(samples_.size()))
+  for (auto key = gathered_sample_key(0); stored.contains(key); key = gathered_sample_key(samples_.size()))
     samples_.push_back(stored_monitor_value<gathered_sample>(stored, key.c_str()));
   follow_clock(now);
   for (const auto& state : stored_monitor_value<watch_report>(stored, monitor_resources_key).resources)
@@ -149,7 +149,7 @@ void local_monitors::take(resource_state x, timestamp now) {
   resource_terms terms;
   terms.interval = monitor->interval;
   terms.is_expected = [taken = resources_.find(x.resource_type, x.resource_id)](const std::string& metric) {
-    return taken->had_value.count(metric) > 0;
+    return taken->had_value.contains(metric);
   };
   alerts_.see(x, terms, now);
 }
@@ -216,8 +216,8 @@ void local_monitors::task_ended(const task_record& task, timestamp now, edge_eff
 
 bool local_monitors::wants_repair(const task_id& task, timestamp now) {
   const auto alerts = alerts_.alerts_of_task(task);
-  return !alerts.empty() && std::all_of(alerts.begin(), alerts.end(),
-                                        [&](const task_id& id) { return repairs_.may_start(*alerts_.find(id), now); });
+  return !alerts.empty() &&
+         std::ranges::all_of(alerts, [&](const task_id& id) { return repairs_.may_start(*alerts_.find(id), now); });
 }
 
 void local_monitors::tick(timestamp now, edge_effects& out) {

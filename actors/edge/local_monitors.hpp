@@ -53,7 +53,7 @@ private:
     timestamp clock; // when they were stored
 
     template <class Inspector>
-    friend typename Inspector::result_type inspect(Inspector& f, counters& x) {
+    friend Inspector::result_type inspect(Inspector& f, counters& x) {
       return f(x.sequence, x.stream, x.batch, x.clock);
     }
   };

@@ -28,7 +28,7 @@ using handled_spans = std::vector<std::pair<timestamp, timestamp>>;
 /// Keeps the spans sorted and apart. Above the limit it closes the smallest gap.
 void add_handled_span(handled_spans& spans, timestamp first, timestamp last) {
   spans.emplace_back(first, last);
-  std::sort(spans.begin(), spans.end());
+  std::ranges::sort(spans);
   while (spans.size() > 1) {
     auto gap = [&](size_t i) { return spans[i].first - spans[i - 1].second; };
     size_t closest = 1;
@@ -49,7 +49,7 @@ timestamp earliest_receipt(const schedule_record& orders) {
 bool is_without_task(const schedule_slot& x) { return x.how != slot_outcome::submitted; }
 
 std::string slots_without_task(std::vector<schedule_slot> history) {
-  history.erase(std::remove_if(history.begin(), history.end(), std::not_fn(is_without_task)), history.end());
+  std::erase_if(history, std::not_fn(is_without_task));
   return encode(node_history{{}, std::move(history)});
 }
 
@@ -70,8 +70,8 @@ local_schedules::local_schedules(std::string node, uint64_t seed, const edge_val
     book_{[ids = task_id_generator{seed}](timestamp time) mutable { return ids.next(time, control_partition); },
           [schedules = schedules_.get()](const schedule_record& x, timestamp slot) {
             const auto& spans = schedules->at(x.name).done.spans;
-            return std::any_of(spans.begin(), spans.end(),
-                               [&](const auto& span) { return span.first <= slot && slot <= span.second; });
+            return std::ranges::any_of(spans,
+                                       [&](const auto& span) { return span.first <= slot && slot <= span.second; });
           }} {
   for (const auto& [key, value] : stored) {
     auto name = setting_suffix(key, schedule_orders_prefix);
@@ -79,7 +79,7 @@ local_schedules::local_schedules(std::string node, uint64_t seed, const edge_val
     if (entry x; done != stored.end() && decode(value, x.orders) && decode(done->second, x.done))
       schedules_->emplace(*name, std::move(x));
   }
-  owes_boot_runs_ = stored.count(schedule_boot_value) > 0;
+  owes_boot_runs_ = stored.contains(schedule_boot_value);
   reload(now, false);
 }
 
@@ -112,7 +112,7 @@ void local_schedules::obey(const std::vector<schedule_record>& schedules, timest
     changed = accept(x, now, out) || changed;
   }
   for (auto i = schedules_->begin(); i != schedules_->end();) {
-    if (names.count(i->first) > 0) {
+    if (names.contains(i->first)) {
       ++i;
       continue;
     }
@@ -172,7 +172,7 @@ void local_schedules::reload(timestamp now, bool jumped) {
     record.queued = x.done.queued;
     record.last_task = x.done.last_task;
     record.history = x.done.history;
-    if (auto fault = book_.load(std::move(record), unfinished_.count(x.done.last_task) > 0))
+    if (auto fault = book_.load(std::move(record), unfinished_.contains(x.done.last_task)))
       log_line(severity::error, "edge", "cannot run a schedule on this node",
                {{"schedule", name}, {"reason", fault.message}});
   }
@@ -242,7 +242,7 @@ std::vector<edge_slots> local_schedules::take_news() {
 
 void local_schedules::repeat_news() {
   for (const auto& [name, x] : *schedules_)
-    if (std::any_of(x.done.history.begin(), x.done.history.end(), is_without_task))
+    if (std::ranges::any_of(x.done.history, is_without_task))
       with_news_.insert(name);
 }
 

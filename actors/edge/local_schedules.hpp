@@ -35,7 +35,7 @@ public:
   /// One of the node's own tasks has ended, after all of its attempts.
   void task_ended(const task_record& task, timestamp now, edge_effects& out);
 
-  bool has(const std::string& name) const { return schedules_->count(name) > 0; }
+  bool has(const std::string& name) const { return schedules_->contains(name); }
 
   /// When `tick` has something to do; may be in the past.
   std::optional<timestamp> next_due() const;
@@ -60,7 +60,7 @@ private:
     std::vector<schedule_slot> history;                 // without outcomes, which the cluster learns from the runs
 
     template <class Inspector>
-    friend typename Inspector::result_type inspect(Inspector& f, progress& x) {
+    friend Inspector::result_type inspect(Inspector& f, progress& x) {
       return f(x.origin, x.handled, x.queued, x.last_task, x.spans, x.history);
     }
   };

@@ -107,7 +107,7 @@ login_step join(const edge_registry& known, const edge_hello& hello, const std::
                         "--uses N`");
   const auto old = known.nodes.find(name);
   const auto replaces = old != known.nodes.end();
-  if (known.servers.count(name) > 0 || (replaces && !may_replace(token, has_used, old->second.value.record.terms)))
+  if (known.servers.contains(name) || (replaces && !may_replace(token, has_used, old->second.value.record.terms)))
     return refuse_login("the node name " + name +
                         " is taken: choose another with --name, or remove the old node with " +
                         "`overwatch cluster remove " + name + '`');

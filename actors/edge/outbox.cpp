@@ -59,11 +59,10 @@ void edge_outbox::discard(const std::string& key) {
 // Entries in memory are newer than all stored ones.
 void edge_outbox::each(const std::string& prefix, const std::string& first, bool with_pending,
                        const std::function<bool(const std::string&, std::string_view)>& visit) const {
-  for (auto i = scan_from(db_, first, prefix.front()); i->valid() && i->key().substr(0, prefix.size()) == prefix;
-       i->next())
-    if (const std::string key{i->key()}; pending_.count(key) == 0 && !visit(key, i->value()))
+  for (auto i = scan_from(db_, first, prefix.front()); i->valid() && i->key().starts_with(prefix); i->next())
+    if (const std::string key{i->key()}; !pending_.contains(key) && !visit(key, i->value()))
       return;
-  for (auto i = pending_.lower_bound(first); with_pending && i != pending_.end() && i->first.rfind(prefix, 0) == 0; ++i)
+  for (auto i = pending_.lower_bound(first); with_pending && i != pending_.end() && i->first.starts_with(prefix); ++i)
     if (i->second && !visit(i->first, *i->second))
       return;
 }
@@ -87,7 +86,7 @@ std::string edge_outbox::put(std::string prefix, std::string value) {
 
 void edge_outbox::remove(const std::string& key, size_t bytes) {
   count(key, bytes, false);
-  pending_bytes_ -= pending_.count(key) > 0 ? bytes : 0;
+  pending_bytes_ -= pending_.contains(key) ? bytes : 0;
   discard(key);
 }
 

@@ -20,7 +20,7 @@ struct outbox_entry {
   std::string owner{};  ///< the value that is erased once it is acknowledged
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, outbox_entry& x) {
+Inspector::result_type inspect(Inspector& f, outbox_entry& x) {
   return f(x.entry, x.boot, x.skew, x.owner);
 }
 

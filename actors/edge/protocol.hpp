@@ -59,7 +59,7 @@ struct edge_credential {
   uint64_t generation = 0; ///< 0: the node chose the secret
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, edge_credential& x) {
+Inspector::result_type inspect(Inspector& f, edge_credential& x) {
   return f(x.secret, x.generation);
 }
 
@@ -76,7 +76,7 @@ struct edge_hello {
   bool rejoins = false;     ///< its credential was refused, so it offers the token that it joined with again
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, edge_hello& x) {
+Inspector::result_type inspect(Inspector& f, edge_hello& x) {
   return f(x.node, x.credential, x.token, x.version, x.clock, x.dropped, x.incarnation, x.returns, x.epoch, x.rejoins);
 }
 
@@ -89,7 +89,7 @@ struct edge_welcome {
   bool removed = false;                   ///< with a refusal: an admin has removed the node
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, edge_welcome& x) {
+Inspector::result_type inspect(Inspector& f, edge_welcome& x) {
   return f(x.refusal, x.node, x.clock, x.renewed, x.epoch, x.removed);
 }
 
@@ -101,7 +101,7 @@ struct edge_attempt {
   held_attempt attempt;
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, edge_attempt& x) {
+Inspector::result_type inspect(Inspector& f, edge_attempt& x) {
   return f(x.partition, x.attempt);
 }
 
@@ -117,7 +117,7 @@ struct edge_inventory {
   bool records_paths = false;       ///< it knows `snapshot_action::undo`
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, edge_inventory& x) {
+Inspector::result_type inspect(Inspector& f, edge_inventory& x) {
   return f(x.task_types, x.hooked_types, x.slots, x.cpus, x.memory_mb, x.held, x.lists_later_changes, x.records_paths);
 }
 
@@ -128,7 +128,7 @@ struct edge_result {
   std::optional<restore_reply> restored{}; ///< the node has already rolled back the files of the failed attempt
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, edge_result& x) {
+Inspector::result_type inspect(Inspector& f, edge_result& x) {
   return f(x.partition, x.output, x.restored);
 }
 
@@ -146,7 +146,7 @@ struct edge_entry {
   std::chrono::seconds shift{0}; ///< to add to its times, because the node's clock was wrong
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, edge_entry& x) {
+Inspector::result_type inspect(Inspector& f, edge_entry& x) {
   return f(x.kind, x.body, x.shift);
 }
 
@@ -165,7 +165,7 @@ struct snapshot_call {
   task_id id;
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, snapshot_call& x) {
+Inspector::result_type inspect(Inspector& f, snapshot_call& x) {
   return f(x.number, x.action, x.id);
 }
 
@@ -175,7 +175,7 @@ struct snapshot_answer {
   std::string body; ///< a `restore_reply`, `stored_snapshots`, `later_changes_reply` or `undo_reply`
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, snapshot_answer& x) {
+Inspector::result_type inspect(Inspector& f, snapshot_answer& x) {
   return f(x.number, x.error, x.body);
 }
 
@@ -190,7 +190,7 @@ struct edge_report {
   std::optional<bool> disk_full; ///< after the login, and when it changes
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, edge_report& x) {
+Inspector::result_type inspect(Inspector& f, edge_report& x) {
   return f(x.inventory, x.entries, x.progress, x.monitor_version, x.resources, x.answers, x.slots, x.disk_full);
 }
 
@@ -211,12 +211,12 @@ struct edge_charter {
 
   /// True if the node does not start such a task for its schedules and repairs.
   bool holds_back(const task_spec& x) const {
-    return held || removed || std::find(paused_types.begin(), paused_types.end(), x.task_type) != paused_types.end() ||
-           std::binary_search(paused_tenants.begin(), paused_tenants.end(), x.fairness_key);
+    return held || removed || std::ranges::find(paused_types, x.task_type) != paused_types.end() ||
+           std::ranges::binary_search(paused_tenants, x.fairness_key);
   }
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, edge_charter& x) {
+Inspector::result_type inspect(Inspector& f, edge_charter& x) {
   return f(x.offline, x.addresses, x.schedules, x.held, x.paused_types, x.stop_at, x.removed, x.knows_full_disk,
            x.cancels, x.paused_tenants);
 }
@@ -234,7 +234,7 @@ struct edge_orders {
   std::shared_ptr<const undo_request> undo; ///< of the only call
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, edge_orders& x) {
+Inspector::result_type inspect(Inspector& f, edge_orders& x) {
   return f(x.acknowledged, x.partition, x.attempts, x.stops, x.deadlines, x.charter, x.monitors, x.calls, x.releases,
            x.undo);
 }

@@ -155,7 +155,7 @@ void edge_session_state::pass_progress(progress_batch x) {
 
 void edge_session_state::take_slots(std::vector<edge_slots> x) {
   for (auto& [schedule, history] : x) {
-    if (schedule.size() > max_schedule_name_bytes || (slots_.size() >= max_schedules && slots_.count(schedule) == 0))
+    if (schedule.size() > max_schedule_name_bytes || (slots_.size() >= max_schedules && !slots_.contains(schedule)))
       continue;
     auto& kept = slots_[schedule];
     kept.assign(history.begin(),
@@ -378,14 +378,14 @@ caf::result<restore_reply> edge_session_state::restore(const restore_request& x)
 }
 
 caf::result<later_changes_reply> edge_session_state::list_later_changes(const later_changes_request& x) {
-  if (!inventory_ || !inventory_->lists_later_changes || restored_.count(x.id) > 0)
+  if (!inventory_ || !inventory_->lists_later_changes || restored_.contains(x.id))
     return later_changes_reply{};
   return call<later_changes_reply>(snapshot_action::list_later_changes, x.id);
 }
 
 // If the node has restored the files itself, the `restore_request` that follows gets that result.
 caf::result<undo_reply> edge_session_state::undo(const undo_request& x) {
-  if (!inventory_ || !inventory_->records_paths || restored_.count(x.id) > 0)
+  if (!inventory_ || !inventory_->records_paths || restored_.contains(x.id))
     return undo_reply{};
   edge_orders orders;
   orders.undo = std::make_shared<const undo_request>(x);
@@ -400,7 +400,7 @@ caf::result<stored_snapshots> edge_session_state::list_snapshots() {
 
 void edge_session_state::tick_soon() {
   auto waits = [](const leader& x) { return !x.answered; };
-  if (!ticking_ && std::any_of(leaders_.begin(), leaders_.end(), waits)) {
+  if (!ticking_ && std::ranges::any_of(leaders_, waits)) {
     ticking_ = true;
     self_->delayed_send(self_, options_.links.retry, caf::tick_atom::value);
   }

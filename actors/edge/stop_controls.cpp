@@ -34,8 +34,8 @@ bool stop_controls::set_all(const std::map<std::string, std::string>& settings) 
 }
 
 void stop_controls::add_to(edge_charter& charter, const std::string& node) const {
-  charter.held = settings_.count(stopped_dispatch_setting) > 0;
-  charter.cancels = charter.held && settings_.count(cancel_running_setting) > 0;
+  charter.held = settings_.contains(stopped_dispatch_setting);
+  charter.cancels = charter.held && settings_.contains(cancel_running_setting);
   for (auto i = settings_.lower_bound(std::string{paused_types_setting}); i != settings_.end(); ++i) {
     auto task_type = paused_type(i->first);
     if (!task_type)
@@ -54,8 +54,6 @@ void stop_controls::add_to(edge_charter& charter, const std::string& node) const
     charter.stop_at = timestamp{limit};
 }
 
-bool stop_controls::is_removed(const std::string& node) const {
-  return settings_.count(removed_edge_setting(node)) > 0;
-}
+bool stop_controls::is_removed(const std::string& node) const { return settings_.contains(removed_edge_setting(node)); }
 
 } // namespace overwatch

@@ -16,7 +16,7 @@ bool is_after(const event_position& position, const event_cursor& x) {
 
 // True while a replica of this node has not applied everything up to `position`.
 bool is_ahead_of(const event_position& position, const event_position& newest) {
-  return std::any_of(position.cursors.begin(), position.cursors.end(), [&](const event_cursor& x) {
+  return std::ranges::any_of(position.cursors, [&](const event_cursor& x) {
     const auto* here = newest.find(x.partition);
     return here == nullptr || here->index < x.index;
   });
@@ -27,13 +27,12 @@ bool is_ahead_of(const event_position& position, const event_position& newest) {
 // A rule's own tasks do not trigger it.
 bool rule_readers::is_unread(const named_reader& by, const event& x) {
   const auto& kinds = by.second.kinds;
-  return std::find(kinds.begin(), kinds.end(), x.kind) != kinds.end() &&
-         is_after(by.second.cursor.position, x.cursor) &&
+  return std::ranges::find(kinds, x.kind) != kinds.end() && is_after(by.second.cursor.position, x.cursor) &&
          (!x.spec || x.spec->origin.kind != origin_kind::rule || x.spec->origin.id != by.first);
 }
 
 bool rule_readers::is_unread(const event& x) const {
-  return std::any_of(readers_.begin(), readers_.end(), [&](const named_reader& by) { return is_unread(by, x); });
+  return std::ranges::any_of(readers_, [&](const named_reader& by) { return is_unread(by, x); });
 }
 
 rule_readers::named_reader& rule_readers::set(const std::string& rule, const std::vector<event_kind>& kinds,
@@ -56,8 +55,8 @@ unread_events rule_readers::unread(const event_ring& ring) const {
       result.events.push_back(x);
   };
   for (const auto& [partition, events] : inherited_)
-    std::for_each(events.begin(), events.end(), add);
-  std::for_each(held_.begin(), held_.end(), add);
+    std::ranges::for_each(events, add);
+  std::ranges::for_each(held_, add);
   for (auto number = ring.first(); number != ring.end(); ++number)
     add(ring.at(number));
   return result;
@@ -136,7 +135,7 @@ rule_events_reply rule_readers::read(const rule_events_request& x, const event_r
     if (missing > 0 && !is_after(cursor.counted_to, one.cursor))
       --missing;
   };
-  std::for_each(held_.begin(), held_.end(), visit);
+  std::ranges::for_each(held_, visit);
   for (auto number = ring.first_unseen(cursor.position); number != ring.end(); ++number)
     visit(ring.at(number));
   cursor.waiting = found;

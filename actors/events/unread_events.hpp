@@ -22,11 +22,11 @@ struct unread_events {
   std::vector<event> events; ///< those of one partition are in order
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, unread_events::rule& x) {
+Inspector::result_type inspect(Inspector& f, unread_events::rule& x) {
   return f(x.kinds, x.cursor);
 }
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, unread_events& x) {
+Inspector::result_type inspect(Inspector& f, unread_events& x) {
   return f(x.rules, x.events);
 }
 

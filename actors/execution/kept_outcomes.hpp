@@ -16,7 +16,7 @@ struct kept_outcome {
   std::vector<output_command> last_output;
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, kept_outcome& x) {
+Inspector::result_type inspect(Inspector& f, kept_outcome& x) {
   return f(x.outcome, x.outcome.partition, x.outcome.retry_after, x.last_output);
 }
 

@@ -41,7 +41,7 @@ std::vector<output_command> output_queue::unstored(const attempt_name& name, uin
   return result;
 }
 
-bool output_queue::has(const attempt_name& name) const { return positions_.count(key_of(name)) > 0; }
+bool output_queue::has(const attempt_name& name) const { return positions_.contains(key_of(name)); }
 
 const std::vector<output_command>& output_queue::batch(uint64_t limit, time_point now) {
   if (!in_flight_.empty())
@@ -80,7 +80,7 @@ std::vector<attempt_name> output_queue::acknowledge() {
 
 bool output_queue::has_backlog() const {
   uint64_t bytes = 0;
-  return std::any_of(streams_.begin(), streams_.end(), [&](const stream& x) {
+  return std::ranges::any_of(streams_, [&](const stream& x) {
     bytes += x.floods ? 0 : x.report->pending_output();
     return x.ended || bytes >= batch_bytes;
   });

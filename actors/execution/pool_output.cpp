@@ -92,7 +92,7 @@ void pool_state::output_stored(partition_id partition) {
 // If the request fails, the outcomes are not settled, and are sent again with their chunks.
 void pool_state::send_with_output(const leader& to, output_batch x) {
   const auto& outcomes = x.ended.outcomes;
-  if (std::any_of(outcomes.begin(), outcomes.end(), [](const auto& one) { return one.retry_after.has_value(); }))
+  if (std::ranges::any_of(outcomes, [](const auto& one) { return one.retry_after.has_value(); }))
     x.pack_delays();
   if (x.chunks.empty() && x.retry_delays.empty()) {
     self_->send(to.handle, std::move(x.ended));

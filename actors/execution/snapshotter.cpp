@@ -367,7 +367,8 @@ void snapshotter_state::start(entry&& x) {
   running_.emplace(number, std::move(x));
   auto thread = options_->detached ? self_->spawn<caf::detached>(copying) : self_->spawn(copying);
   self_->request(thread, options_->time_limit + end_grace, operation)
-    .then([=, this](caf::ok_atom) { finish(number, {}); }, [=, this](caf::error& error) { finish(number, describe(error)); });
+    .then([=, this](caf::ok_atom) { finish(number, {}); },
+          [=, this](caf::error& error) { finish(number, describe(error)); });
 }
 
 void snapshotter_state::finish(uint64_t number, const failure& late) {

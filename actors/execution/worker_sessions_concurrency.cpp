@@ -44,20 +44,20 @@ void worker_sessions_state::hand_out_by_priority(session& x) {
   for (auto& [type, served] : x.active) {
     if (served.parked.empty() || served.claims.empty())
       continue;
-    std::stable_sort(served.parked.begin(), served.parked.end(), is_before);
+    std::ranges::stable_sort(served.parked, is_before);
     for (const auto& parked : served.parked)
       order.emplace_back(rank(parked), &served);
   }
   if (order.empty())
     return;
-  std::stable_sort(order.begin(), order.end(), [](const auto& a, const auto& b) { return a.first < b.first; });
+  std::ranges::stable_sort(order, [](const auto& a, const auto& b) { return a.first < b.first; });
 
   auto prefetch = prefetch_of(x.id);
   auto available = free_capacity_of(x, false);
   std::vector<exchange_ptr> answered;
   for (const auto& entry : order) {
     auto& served = *entry.second;
-    auto claim = std::find_if(served.claims.begin(), served.claims.end(), [](const auto& y) { return y.limit > 0; });
+    auto claim = std::ranges::find_if(served.claims, [](const auto& y) { return y.limit > 0; });
     if (claim == served.claims.end() || served.claimed >= served.slots)
       continue;
     const auto& next = *served.parked.front().first;
@@ -69,7 +69,7 @@ void worker_sessions_state::hand_out_by_priority(session& x) {
     available.to_start -= starts ? 1 : 0;
     available.to_hold -= std::min(available.to_hold, 1U);
     --claim->limit;
-    if (std::find(answered.begin(), answered.end(), claim->of) == answered.end())
+    if (std::ranges::find(answered, claim->of) == answered.end())
       answered.push_back(claim->of);
   }
   for (const auto& request : answered)

@@ -164,7 +164,7 @@ void worker_sessions_state::pursue(const report_ptr& x) {
   }
   for (const auto& [number, leader] : leaders_) {
     auto partition = number;
-    if (!leader.scheduler || x->answered.count(partition) > 0 ||
+    if (!leader.scheduler || x->answered.contains(partition) ||
         std::exchange(x->asked[partition], leader.scheduler) == leader.scheduler)
       continue;
     self_->request(caf::actor_cast<scheduler_actor>(leader.scheduler), options_.report_limit, x->report)

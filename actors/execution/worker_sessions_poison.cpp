@@ -57,8 +57,8 @@ void worker_sessions_state::add_poisoned(const session& to, exchange& x) {
   const auto& subsystems = to.subsystems;
   for (auto i = poisoned_.begin(); i != poisoned_.end();) {
     const auto& labels = i->first;
-    if (to.services.count(labels.task_type) > 0 && permits_task(x.request.limits, labels) &&
-        (subsystems.empty() || std::find(subsystems.begin(), subsystems.end(), labels.subsystem) != subsystems.end())) {
+    if (to.services.contains(labels.task_type) && permits_task(x.request.limits, labels) &&
+        (subsystems.empty() || std::ranges::find(subsystems, labels.subsystem) != subsystems.end())) {
       x.reply.poisoned.push_back(std::move(i->second));
       i = poisoned_.erase(i);
     } else {

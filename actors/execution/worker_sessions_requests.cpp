@@ -121,7 +121,7 @@ caf::error worker_sessions_state::check_claims(const exchange& x) {
     return make_error(ec::not_found, "node " + options_.node + " is stopping or drained; register at another node");
   for (const auto& [type, limit] : request.claims) {
     auto field = "/claim/" + type.substr(0, task_limits::type_bytes);
-    auto is_served = session->services.count(type) > 0 || (type.empty() && session->services.size() == 1);
+    auto is_served = session->services.contains(type) || (type.empty() && session->services.size() == 1);
     auto may_be_added = session->resumed && is_task_type(type) && session->services.size() < worker_limits::task_types;
     if (!is_served && !may_be_added)
       return make_error(ec::invalid,
@@ -154,9 +154,9 @@ void worker_sessions_state::take_heartbeats(const exchange_ptr& x) {
   for (const auto& beat : request.running) {
     attempt_name which{beat.id, beat.fence};
     auto known = attempts_.find(which);
-    if (session && session->attempts.count(which) > 0)
+    if (session && session->attempts.contains(which))
       known->second.until = session->until;
-    else if (known != attempts_.end() ? !known->second.how : settled_.count(which) == 0)
+    else if (known != attempts_.end() ? !known->second.how : !settled_.contains(which))
       elsewhere.push_back(&beat); // otherwise its outcome has overtaken the heartbeat
   }
   // Without a leader the renewal may be void. A released worker does not time its lease, so it has to get its stops.
@@ -177,7 +177,7 @@ void worker_sessions_state::take_outcomes_and_claims(const exchange_ptr& x) {
   auto& request = x->request;
   auto* session = find(request.worker);
   for (const auto& beat : std::exchange(request.running, {}))
-    if (attempt_name which{beat.id, beat.fence}; session && session->attempts.count(which) > 0)
+    if (attempt_name which{beat.id, beat.fence}; session && session->attempts.contains(which))
       report(*attempts_.at(which).context, beat);
   if (session && request.withdraw)
     drop_claims(*session);

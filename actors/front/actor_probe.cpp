@@ -19,7 +19,7 @@ constexpr milliseconds busy_after{100};           // for an actor that blocks
 constexpr std::chrono::minutes probe_lifetime{1}; // after it, a silent actor may get another probe
 
 void add_actor_subject(std::vector<std::string>& to, const std::string& subject) {
-  const auto place = std::lower_bound(to.begin(), to.end(), subject);
+  const auto place = std::ranges::lower_bound(to, subject);
   if (subject.empty() || (place != to.end() && *place == subject))
     return;
   to.insert(place, subject);
@@ -50,7 +50,7 @@ public:
     auto is_awaited = [&](const auto& x) {
       return x.second.is_own && now - began_ < (x.second.role.blocks ? busy_after : milliseconds{actor_probe_limit});
     };
-    if (!promise_ || std::any_of(pending_.begin(), pending_.end(), is_awaited))
+    if (!promise_ || std::ranges::any_of(pending_, is_awaited))
       return;
     for (const auto& [id, x] : pending_) {
       auto& group = reply_.groups[x.group];
@@ -125,7 +125,7 @@ private:
     set_probed_at(actor, std::nullopt);
     record_wait(pending_.extract(actor.id()).mapped(), self_->clock().now());
     deliver_if_done();
-    if (!promise_ && std::none_of(pending_.begin(), pending_.end(), [](const auto& x) { return x.second.is_own; }))
+    if (!promise_ && std::ranges::none_of(pending_, [](const auto& x) { return x.second.is_own; }))
       self_->quit();
   }
 

@@ -111,8 +111,8 @@ caf::result<cluster_status> cluster_answers::status(const cluster_request& x) {
     promise.deliver(std::move(result));
   };
   gateway_.when_current(
-    consistency::current, [=, this]() mutable { gateway_.ask(gateway_.links.replica, group_request{}, with_group, promise); },
-    promise);
+    consistency::current,
+    [=, this]() mutable { gateway_.ask(gateway_.links.replica, group_request{}, with_group, promise); }, promise);
   return promise;
 }
 

@@ -24,7 +24,7 @@ documents_request edge_documents(std::string_view prefix, std::string_view name 
 }
 
 bool has_member(const group_status& group, const std::string& node) {
-  return std::any_of(group.members.begin(), group.members.end(), [&](const auto& x) { return x.node == node; });
+  return std::ranges::any_of(group.members, [&](const auto& x) { return x.node == node; });
 }
 
 failure check_duration(const char* field, std::chrono::seconds x, std::chrono::seconds most) {
@@ -40,7 +40,7 @@ failure check_terms(const edge_terms& x) {
     return {ec::invalid, "/labels", "at most " + std::to_string(max_edge_labels) + " are allowed"};
   for (const auto& [name, value] : x.labels)
     if (name.empty() || std::max(name.size(), value.size()) > task_limits::label_bytes ||
-        name.rfind(gate_nodes_prefix, 0) == 0)
+        name.starts_with(gate_nodes_prefix))
       return {ec::invalid, "/labels/" + name.substr(0, max_node_name),
               "a label needs a name of 1 to 256 bytes that is not reserved, and a value of at most 256 bytes"};
   return check_duration("/offline", x.offline, max_offline);
@@ -91,7 +91,7 @@ void forget_fleet_member(const document_page& tokens, const std::string& node, s
     edge_token_document token;
     if (!decode(*one.value, token) || !token.fleet)
       continue;
-    const auto member = std::find(token.used_by.begin(), token.used_by.end(), node);
+    const auto member = std::ranges::find(token.used_by, node);
     if (member == token.used_by.end())
       continue;
     token.used_by.erase(member);

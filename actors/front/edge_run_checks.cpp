@@ -135,7 +135,7 @@ caf::expected<import_command> checked_run(const std::string& node, task_record t
   result.task = {spec, std::make_shared<const std::string>(std::move(task.payload))};
   if (auto fault = check_submission(result.task, {spec->task_type}, {"/"})) // the node has its own snapshot roots
     return make_error(fault);
-  if (types.count(spec->task_type) == 0) { // each new type would stay in the counters and metrics
+  if (!types.contains(spec->task_type)) { // each new type would stay in the counters and metrics
     spec->context["task_type"] = front_bytes(spec->task_type, task_limits::type_bytes);
     spec->task_type = unknown_run_type;
   }

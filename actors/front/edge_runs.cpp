@@ -96,7 +96,7 @@ caf::result<edge_receipt> store_edge_run(gateway_context& gateway, task_intake& 
   if (!task)
     gateway.when_current(
       consistency::current, [upload] { continue_own_run(upload); }, promise);
-  else if (gateway.types.count(task->spec.task_type) == 0)
+  else if (!gateway.types.contains(task->spec.task_type))
     gateway.with_declared_types([upload] { store_run_task(upload); }, promise);
   else
     store_run_task(upload);

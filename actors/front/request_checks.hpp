@@ -111,9 +111,8 @@ inline constexpr bool is_between_servers =
             put_edge_document_request, edge_run_request, edge_watch_request, edge_slots_request>;
 
 template <class Request>
-std::enable_if_t<has_only_lookups<Request> || is_bounded_by_handler<Request> || is_between_servers<Request>, failure>
-check_request(const Request&) {
-  return {};
-}
+concept unchecked_request = has_only_lookups<Request> || is_bounded_by_handler<Request> || is_between_servers<Request>;
+
+failure check_request(const unchecked_request auto&) { return {}; }
 
 } // namespace overwatch

@@ -101,11 +101,10 @@ failure check_step_extensions(const step_write& x) {
             "begin is valid only for a step of kind run that has an undo, or of kind and name rollback"};
   if (x.operation == step_operation::abandon && !is_timed)
     return {ec::invalid, "/op", "abandon is valid only for a step of kind sleep or wait"};
-  if (x.kind == step_kind::continuation && (x.name != name_of(x.kind) || x.result.rfind('{', 0) != 0))
+  if (x.kind == step_kind::continuation && (x.name != name_of(x.kind) || !x.result.starts_with('{')))
     return {ec::invalid, "/result",
             "a step of kind continue needs the name \"continue\" and a JSON object as its result"};
-  if (const auto& signal = x.signal.empty() ? x.name : x.signal;
-      x.kind == step_kind::wait && signal.find('\xFF') != std::string::npos)
+  if (const auto& signal = x.signal.empty() ? x.name : x.signal; x.kind == step_kind::wait && signal.contains('\xFF'))
     return {ec::invalid, "/signal", "is not UTF-8: give the signal another name"};
   return check_text("/note", x.note, step_limits::note_bytes);
 }

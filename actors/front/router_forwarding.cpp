@@ -51,7 +51,7 @@ void router_state::pass_to_worker(const std::string& worker, any_request x, mill
     self_->delegate(sessions_, std::move(x.content));
     return;
   }
-  if (node == options_.node || node.empty() || (!to && (peers_.count(node) > 0 || failover_terms_of(worker))))
+  if (node == options_.node || node.empty() || (!to && (peers_.contains(node) || failover_terms_of(worker))))
     return pass_to_own(control_partition, std::move(x.content));
   const auto promise = self_->make_response_promise();
   const auto done = deliver_to(promise);
@@ -90,7 +90,7 @@ void router_state::pass_to_worker(const std::string& worker, any_request x, mill
     op, std::make_shared<cluster_request>(cluster_request{control_partition}),
     [node, ask_here, refuse](const cluster_status& found) {
       const auto& members = found.partitions.front().members;
-      if (std::any_of(members.begin(), members.end(), [&](const auto& member) { return member.node == node; }))
+      if (std::ranges::any_of(members, [&](const auto& member) { return member.node == node; }))
         refuse(make_error(ec::unavailable, "node " + node + " is unreachable; try again, or register at another node"));
       else
         ask_here();

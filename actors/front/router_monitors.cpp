@@ -17,7 +17,7 @@ void router_state::propose_home(monitor_definition& x) const {
 caf::result<resources_state_reply> router_state::test_monitor(try_monitor_request& x) {
   const auto& what = x.definition;
   const auto node = what.node.empty() ? home_in(what.options).server : what.node;
-  const auto is_server = peers_.count(node) > 0;
+  const auto is_server = peers_.contains(node);
   const auto is_remote_service =
     what.kind == monitor_kind::service && !is_machine_target(name_of(what.kind), what.target);
   if (node.empty() || node == options_.node || (!is_server && is_remote_service))

@@ -19,7 +19,7 @@ struct receiver_test_round {
     all.servers.insert(all.servers.end(), results.begin(), results.end());
     if (--missing > 0)
       return;
-    std::sort(all.servers.begin(), all.servers.end(), [](const auto& x, const auto& y) { return x.node < y.node; });
+    std::ranges::sort(all.servers, [](const auto& x, const auto& y) { return x.node < y.node; });
     if (has_reply)
       promise.deliver(std::move(all));
     else

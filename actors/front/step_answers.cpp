@@ -23,7 +23,7 @@ namespace {
 
 // A worker's key gives no access to the node's machine or to KV keys, unless it names the task type.
 failure check_worker_child(const task_spec& x, const access_limits& limits, const std::set<std::string>& handled) {
-  if (limits.task_types.empty() && handled.count(x.task_type) > 0)
+  if (limits.task_types.empty() && handled.contains(x.task_type))
     return {ec::invalid, "/task_type",
             "tasks of type " + x.task_type + " run inside the nodes: to submit one, the worker's key must list it"};
   if (has_snapshot_scope(x))
@@ -100,7 +100,7 @@ void step_answers::store(write_steps_request x, page_promise promise) {
   propose(std::move(x), count, promise, [this, promise, cancelled](command_result& done) {
     std::vector<task_id> children;
     for (const auto& step : done.steps)
-      if (step.kind == step_kind::child && step.status == step_status::waiting && cancelled.count(step.name) > 0 &&
+      if (step.kind == step_kind::child && step.status == step_status::waiting && cancelled.contains(step.name) &&
           step.child.partition() != gateway_.options.partition)
         children.push_back(step.child);
     cancel_remote_children(done.id, std::move(children), {std::move(done.steps)}, promise);
@@ -147,9 +147,8 @@ caf::result<step_page> step_answers::write(write_steps_request& x) {
   if (x.steps.front().operation == step_operation::running)
     return gateway_.read<step_page>(gateway_.links.replica, x);
   auto promise = gateway_.self->make_response_promise<step_page>();
-  if (std::none_of(x.steps.begin(), x.steps.end(), [](const auto& step) {
-        return step.task.spec != nullptr || step.kind == step_kind::continuation;
-      })) {
+  if (std::ranges::none_of(
+        x.steps, [](const auto& step) { return step.task.spec != nullptr || step.kind == step_kind::continuation; })) {
     store(std::move(x), promise);
     return promise;
   }

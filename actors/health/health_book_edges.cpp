@@ -152,7 +152,7 @@ void health_book::apply_change(edge_book::node& node, const edge_status_change& 
     touched.emplace_back(state.resource_type, state.resource_id);
   }
   for (const auto& key : x.report.gone)
-    if (resources_.of_node(name).count(key) > 0)
+    if (resources_.of_node(name).contains(key))
       lose_on_edge(node, key, time);
   for (const auto& [type, id] : touched)
     for (const auto* alert : alerts_.of_resource(type, id))
@@ -311,8 +311,7 @@ void health_book::see_dropped(edge_book::node& node, timestamp now) {
 void health_book::see_conditions(const edge_record& x, timestamp now) {
   const auto open = alerts_.of_resource("node", x.node);
   auto see = [&](const char* metric, double value, double limit, health_status bad, const char* note) {
-    const auto known =
-      std::find_if(open.begin(), open.end(), [&](const auto* y) { return y->record.metric == metric; });
+    const auto known = std::ranges::find_if(open, [&](const auto* y) { return y->record.metric == metric; });
     const auto status = value >= limit ? bad : health_status::healthy;
     if (known == open.end() ? status == health_status::healthy
                             : (*known)->seen == status && (status != health_status::healthy || !(*known)->is_open()))

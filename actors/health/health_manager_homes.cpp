@@ -31,7 +31,7 @@ void health_manager_state::choose_home(put_monitor_request& x) {
     if (stored.server.empty() ? is_same_check : !book_->homes().is_home_gone(stored.server))
       home = stored;
   }
-  if (members_.count(home.server) > 0)
+  if (members_.contains(home.server))
     home.was_alone = members_.size() == 1;
   set_home(definition.options, home);
 }
@@ -63,7 +63,7 @@ void health_manager_state::review_homes() {
     const auto home = home_in(entry.what.definition->options);
     if (home.server.empty())
       continue;
-    const auto is_member = home.server == options_.node || members_.count(home.server) > 0;
+    const auto is_member = home.server == options_.node || members_.contains(home.server);
     const monitor_home wanted{is_member ? home.server : options_.node, members_.size() == 1};
     if (!is_member && (!home.was_alone || book_->homes().is_removed(home.server)))
       absent.insert(home.server);

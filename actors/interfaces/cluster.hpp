@@ -3,6 +3,7 @@
 #include "actors/interfaces/wire.hpp"
 
 #include <caf/allowed_unsafe_message_type.hpp>
+#include <cstdint> // before the next one, which lacks it
 #include <caf/atom.hpp>
 #include <caf/replies_to.hpp>
 #include <caf/typed_actor.hpp>

@@ -24,7 +24,7 @@ struct edge_offer {
   timestamp remembers_since{}; ///< the node may have run, and forgotten, attempts that were assigned before this time
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, edge_offer& x) {
+Inspector::result_type inspect(Inspector& f, edge_offer& x) {
   return in_envelope(f, {2, 1}, x.pool, x.capacity, x.task_types, x.epoch, x.any_work, x.remembers_since);
 }
 
@@ -36,7 +36,7 @@ struct edge_delivery {
   progress_batch progress{};
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, edge_delivery& x) {
+Inspector::result_type inspect(Inspector& f, edge_delivery& x) {
   return in_envelope(f, {}, x.node, x.output, x.progress);
 }
 
@@ -47,7 +47,7 @@ struct put_edge_document_request {
   std::optional<uint64_t> expected; ///< 0: it does not exist; none: any
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, put_edge_document_request& x) {
+Inspector::result_type inspect(Inspector& f, put_edge_document_request& x) {
   return in_envelope(f, {}, x.name, x.value, x.expected);
 }
 
@@ -56,7 +56,7 @@ struct edge_receipt {
   uint64_t version = 0; ///< of a document
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, edge_receipt& x) {
+Inspector::result_type inspect(Inspector& f, edge_receipt& x) {
   return in_envelope(f, {}, x.version);
 }
 
@@ -68,7 +68,7 @@ struct edge_run_request {
   std::vector<output_command> output;
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, edge_run_request& x) {
+Inspector::result_type inspect(Inspector& f, edge_run_request& x) {
   return in_envelope(f, {}, x.node, x.task, x.output);
 }
 
@@ -78,7 +78,7 @@ struct edge_slots {
   std::vector<schedule_slot> history; ///< newest first, at most `max_node_history`
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, edge_slots& x) {
+Inspector::result_type inspect(Inspector& f, edge_slots& x) {
   return f(x.schedule, x.history);
 }
 
@@ -88,7 +88,7 @@ struct edge_slots_request {
   std::vector<edge_slots> schedules;
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, edge_slots_request& x) {
+Inspector::result_type inspect(Inspector& f, edge_slots_request& x) {
   return in_envelope(f, {}, x.node, x.schedules);
 }
 

@@ -21,7 +21,7 @@ struct edge_repair_step {
   std::string text;
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, edge_repair_step& x) {
+Inspector::result_type inspect(Inspector& f, edge_repair_step& x) {
   return f(x.resource_type, x.resource_id, x.metric, x.alert, x.step, x.task, x.text);
 }
 
@@ -33,7 +33,7 @@ struct edge_status_change {
   std::vector<edge_repair_step> repairs{}; ///< applied after `report`
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, edge_status_change& x) {
+Inspector::result_type inspect(Inspector& f, edge_status_change& x) {
   return f(x.sequence, x.time, x.report, x.repairs);
 }
 
@@ -46,7 +46,7 @@ struct edge_watch_request {
   std::optional<watch_report> current{};     ///< only sent when no change waits in the outbox
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, edge_watch_request& x) {
+Inspector::result_type inspect(Inspector& f, edge_watch_request& x) {
   return in_envelope(f, {}, x.node, x.orders, x.changes, x.current);
 }
 

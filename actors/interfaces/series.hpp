@@ -15,7 +15,7 @@ struct series_parts_request {
   series_request query;
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, series_parts_request& x) {
+Inspector::result_type inspect(Inspector& f, series_parts_request& x) {
   return f(x.query);
 }
 
@@ -23,7 +23,7 @@ struct series_parts_reply {
   std::vector<series_part> parts;
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, series_parts_reply& x) {
+Inspector::result_type inspect(Inspector& f, series_parts_reply& x) {
   return f(x.parts);
 }
 
@@ -32,14 +32,14 @@ struct store_series_request {
   series_command changes;
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, store_series_request& x) {
+Inspector::result_type inspect(Inspector& f, store_series_request& x) {
   return f(x.changes);
 }
 
 /// The changes are committed.
 struct store_series_reply {};
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, store_series_reply&) {
+Inspector::result_type inspect(Inspector& f, store_series_reply&) {
   return f();
 }
 

@@ -76,7 +76,7 @@ applying_entry::~applying_entry() {
 void applying_entry::report() const {
   std::array<char, 512> text{};
   auto* end = text.data();
-  const auto add = [&](std::string_view words) { end = std::copy(words.begin(), words.end(), end); };
+  const auto add = [&](std::string_view words) { end = std::ranges::copy(words, end).out; };
   const auto add_entry = [&] {
     end = std::to_chars(end, text.data() + text.size(), partition_).ptr;
     add(":");

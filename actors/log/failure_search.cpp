@@ -42,9 +42,9 @@ failure_search::failure_search(const store_reader& db, partition_id partition, f
   const auto with_held_tasks = types_with_held_tasks(db, partition);
   const auto& wanted = request_.filter.task_types;
   for (auto& task_type : indexed_types(db, partition))
-    if ((wanted.empty() || std::find(wanted.begin(), wanted.end(), task_type) != wanted.end()) &&
+    if ((wanted.empty() || std::ranges::find(wanted, task_type) != wanted.end()) &&
         (request_.group.empty() || may_be_in_group(task_type, request_.group))) {
-      if (with_held_tasks.count(task_type) > 0)
+      if (with_held_tasks.contains(task_type))
         scans_.push_back({task_type, std::nullopt, true});
       if (!selects_held(request_.filter))
         scans_.push_back({std::move(task_type), std::nullopt});

@@ -17,7 +17,7 @@ struct disk_notice {
   bool full = false; ///< otherwise low
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, disk_notice& x) {
+Inspector::result_type inspect(Inspector& f, disk_notice& x) {
   return f(x.member, x.full);
 }
 
@@ -40,7 +40,7 @@ bool member_disks::receive(std::string_view bytes, log_time now) {
     return false;
   for (auto i = notices_.begin(); i != notices_.end();)
     i = i->second.until <= now ? notices_.erase(i) : std::next(i);
-  if (disk_notice x; decode(bytes.substr(1), x) && (notices_.size() < max_members || notices_.count(x.member) > 0))
+  if (disk_notice x; decode(bytes.substr(1), x) && (notices_.size() < max_members || notices_.contains(x.member)))
     notices_[x.member] = {x.full ? disk_state::full : disk_state::low, now + notice_lifetime};
   return true;
 }

@@ -34,7 +34,7 @@ void odd_id_search::read_by_time() {
   for (int read = 0; read < keys_per_answer && by_time_->valid(); ++read, by_time_->next())
     in_period_.push_back(keys::id_of(by_time_->key()));
   if (!by_time_->valid()) {
-    std::sort(in_period_.begin(), in_period_.end());
+    std::ranges::sort(in_period_);
     by_id_.reset();
     by_time_.reset();
   } else if (in_period_.size() >= max_ids) {
@@ -50,7 +50,7 @@ std::optional<task_id> odd_id_search::up_to(const task_id& id) {
     walk_down(*by_id_, keys::odd_time(partition_, id));
     return by_id_->valid() ? std::optional{keys::id_of(by_id_->key())} : std::nullopt;
   }
-  in_period_.erase(std::upper_bound(in_period_.begin(), in_period_.end(), id), in_period_.end());
+  in_period_.erase(std::ranges::upper_bound(in_period_, id), in_period_.end());
   return in_period_.empty() ? std::nullopt : std::optional{in_period_.back()};
 }
 

@@ -113,7 +113,7 @@ output_page read_newest(const store_reader& db, partition_id partition, const ou
     }
     chunk = chunk->sequence > x.after ? std::move(before) : std::nullopt;
   }
-  std::reverse(page.entries.begin(), page.entries.end());
+  std::ranges::reverse(page.entries);
   page.next = page.entries.empty() ? x.after : page.entries.back().sequence;
   return page;
 }
@@ -140,7 +140,7 @@ std::vector<log_entry> deletion_notices(const store_reader& db, partition_id par
     if (!x.oldest || contains_text(notice, x.contains))
       result.push_back(std::move(notice));
   }
-  std::sort(result.begin(), result.end(), [](const auto& a, const auto& b) { return a.sequence < b.sequence; });
+  std::ranges::sort(result, [](const auto& a, const auto& b) { return a.sequence < b.sequence; });
   return result;
 }
 
@@ -175,7 +175,7 @@ std::vector<uint32_t> attempts_without_output(const store_reader& db, partition_
   std::vector<uint32_t> result;
   for (uint32_t age = 0; age < std::clamp(newest, 1U, keys::logged_attempts); ++age) {
     auto is_whole = [&](const auto& x) { return x.attempt == newest - age && x.from_start; };
-    if (std::none_of(index.attempts.begin(), index.attempts.end(), is_whole))
+    if (std::ranges::none_of(index.attempts, is_whole))
       result.insert(result.begin(), newest - age);
   }
   return result;

@@ -19,7 +19,7 @@ bool visit_ready_groups(store_cursor& cursor, size_t group_bytes, size_t limit, 
     const auto position = position_in_ready_key(cursor.key());
     group = cursor.key().substr(0, group_bytes);
     cursor.next();
-    const auto has_more = cursor.valid() && cursor.key().substr(0, group.size()) == group;
+    const auto has_more = cursor.valid() && cursor.key().starts_with(group);
     each(position, has_more);
     if (has_more)
       cursor.seek(keys::after_prefix(group));

@@ -82,7 +82,7 @@ void watch_progress(replica_pointer self) {
       continue;
     group.progress.insert(before.extract(id));
     auto& progress =
-      group.progress.try_emplace(id, one.member.voter, group.stuck.all().count(id) > 0, now).first->second;
+      group.progress.try_emplace(id, one.member.voter, group.stuck.all().contains(id), now).first->second;
     if (const auto cause = watch_member(self, one, progress))
       stuck[id] = *cause;
   }

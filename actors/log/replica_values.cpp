@@ -59,7 +59,7 @@ void answer_value_waits(replica_pointer self, const applied_entry& entry) {
     return;
   const auto is_value = [](const step_record& x) { return x.kind == step_kind::value; };
   for (const auto& result : entry.results)
-    if (std::any_of(result.steps.begin(), result.steps.end(), is_value))
+    if (std::ranges::any_of(result.steps, is_value))
       check_value_waits(state, result.id);
   for (const auto& change : entry.changes)
     if (change.kind == change_kind::ended)

@@ -41,17 +41,15 @@ failure running_step_table::report(const write_steps_request& x, const partition
   const auto has_ended = [&](const entry& e) {
     return !is_valid(e, now) || !is_running(e, x.id, x.fence.attempt, state);
   };
-  entries.erase(std::remove_if(entries.begin(), entries.end(), has_ended), entries.end());
+  std::erase_if(entries, has_ended);
   for (const auto& step : x.steps) {
-    const auto known =
-      std::find_if(entries.begin(), entries.end(), [&](const entry& e) { return e.step.name == step.name; });
+    const auto known = std::ranges::find_if(entries, [&](const entry& e) { return e.step.name == step.name; });
     if (known != entries.end())
       known->reported_at = now;
     else if (entries.size() < step_limits::reported_names)
       entries.push_back({{step.name, now - step.execution}, x.fence.attempt, now});
   }
-  std::stable_sort(entries.begin(), entries.end(),
-                   [](const entry& a, const entry& b) { return a.step.since < b.step.since; });
+  std::ranges::stable_sort(entries, [](const entry& a, const entry& b) { return a.step.since < b.step.since; });
   return {};
 }
 

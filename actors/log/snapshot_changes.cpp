@@ -11,7 +11,7 @@ applied_entry snapshot_changes(partition_id partition, const partition_state& be
   result.index = after.applied();
   result.is_snapshot = true;
   for (const auto& [key, value] : before.settings())
-    if (after.settings().count(key) == 0)
+    if (!after.settings().contains(key))
       result.settings.emplace_back(key, std::string{});
   for (const auto& [key, value] : after.settings())
     if (const auto old = before.settings().find(key); old == before.settings().end() || old->second != value)
@@ -22,7 +22,7 @@ applied_entry snapshot_changes(partition_id partition, const partition_state& be
   for (const auto& [key, row] : after.documents().all())
     if (const auto* old = before.documents().find(key.first, key.second); old == nullptr || old->version != row.version)
       result.documents.push_back({key.first, key.second, row.version, row.value});
-  std::sort(result.documents.begin(), result.documents.end(), [](const document_change& a, const document_change& b) {
+  std::ranges::sort(result.documents, [](const document_change& a, const document_change& b) {
     return std::tie(a.kind, a.name) < std::tie(b.kind, b.name);
   });
   return result;

@@ -17,7 +17,7 @@ struct snapshot_notice {
   std::string reason; ///< empty: it has caught up
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, snapshot_notice& x) {
+Inspector::result_type inspect(Inspector& f, snapshot_notice& x) {
   return f(x.member, x.reason);
 }
 
@@ -50,7 +50,7 @@ bool snapshot_failures::receive(std::string_view bytes) {
     return true;
   if (x.reason.empty())
     reasons_.erase(x.member);
-  else if (reasons_.size() < max_members || reasons_.count(x.member) > 0)
+  else if (reasons_.size() < max_members || reasons_.contains(x.member))
     reasons_[x.member] = std::move(x.reason);
   return true;
 }

@@ -15,7 +15,7 @@ struct stuck_notice {
   stuck_members::causes causes;
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, stuck_notice& x) {
+Inspector::result_type inspect(Inspector& f, stuck_notice& x) {
   return f(x.causes);
 }
 

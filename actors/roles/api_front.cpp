@@ -60,8 +60,7 @@ class api_front_role final : public supervisor {
 
   void start_notifier() {
     auto is_running = [this](const caf::actor& x) { return runs(x); };
-    if (!setup_->start_notifier ||
-        (!notifying_.empty() && std::all_of(notifying_.begin(), notifying_.end(), is_running)))
+    if (!setup_->start_notifier || (!notifying_.empty() && std::ranges::all_of(notifying_, is_running)))
       return;
     for (auto& x : notifying_)
       dismiss(x);

@@ -293,7 +293,7 @@ class replica_host_role final : public supervisor {
   }
 
   bool leads_any() const {
-    return std::any_of(partitions_.begin(), partitions_.end(), [](const auto& x) { return x.leader.here; });
+    return std::ranges::any_of(partitions_, [](const auto& x) { return x.leader.here; });
   }
 
   void tick() override {
@@ -311,10 +311,10 @@ class replica_host_role final : public supervisor {
   void balance() {
     const auto& draining = partitions_.front().leader.draining;
     std::set<std::string> up;
-    if (draining.count(setup_->node) == 0)
+    if (!draining.contains(setup_->node))
       up.insert(setup_->node);
     for (const auto& [node, one] : peers_)
-      if (one.up && draining.count(node) == 0 && one.low_disk_until <= self_->clock().now())
+      if (one.up && !draining.contains(node) && one.low_disk_until <= self_->clock().now())
         up.insert(node);
     std::map<partition_id, std::string> leaders;
     for (partition_id number = 0; number < partitions_.size(); ++number) {
@@ -384,7 +384,7 @@ class replica_host_role final : public supervisor {
   // Leadership moves to other nodes first, so that no client waits for an election. A write that is still in progress
   // during the transfer would have an unknown outcome.
   void hand_over() {
-    if (leads_any() && std::any_of(peers_.begin(), peers_.end(), [](const auto& x) { return x.second.up; }))
+    if (leads_any() && std::ranges::any_of(peers_, [](const auto& x) { return x.second.up; }))
       settle(pause_before_transfer, [this] { transfer_leaderships(); });
     else
       serve_without_starts();

@@ -60,7 +60,7 @@ role_actor supervisor::run(caf::actor_system& system, std::shared_ptr<supervisor
 
 void supervisor::update() {
   auto is_stopping = [](const auto& x) { return x.second.stopping; };
-  if (!leaving_ && std::none_of(components_.begin(), components_.end(), is_stopping))
+  if (!leaving_ && std::ranges::none_of(components_, is_stopping))
     start_missing();
   if (std::exchange(changed_, false) && !closing_)
     publish();

@@ -27,7 +27,7 @@ failure check_rollout_task(const task_spec& x) {
 }
 
 bool is_selected(const rollout_definition& x, const std::string& name, const fleet_node& node) {
-  return (x.nodes.empty() || x.nodes.count(name) > 0) && (node.labels_unknown || has_labels(node, x));
+  return (x.nodes.empty() || x.nodes.contains(name)) && (node.labels_unknown || has_labels(node, x));
 }
 
 void note_absent_nodes(rollout_header& x, const fleet_view& fleet) {
@@ -40,8 +40,8 @@ void note_absent_nodes(rollout_header& x, const fleet_view& fleet) {
 rollout_status status_of_rollout(const rollout& x) {
   if (x.is_running())
     return rollout_status::running;
-  if (std::all_of(x.parts.begin(), x.parts.end(),
-                  [](const rollout_part& part) { return part.shown.status == rollout_node_status::completed; }))
+  if (std::ranges::all_of(x.parts,
+                          [](const rollout_part& part) { return part.shown.status == rollout_node_status::completed; }))
     return rollout_status::completed;
   return x.header.record.cancelled_by ? rollout_status::cancelled : rollout_status::failed;
 }
@@ -67,7 +67,7 @@ put_command rollout::store(rollout_part& x) const {
 }
 
 bool has_labels(const fleet_node& node, const rollout_definition& x) {
-  return std::includes(node.labels.begin(), node.labels.end(), x.labels.begin(), x.labels.end());
+  return std::ranges::includes(node.labels, x.labels);
 }
 
 bool is_repetition(const rollout_definition& x, const rollout& stored) {
@@ -78,7 +78,7 @@ bool is_repetition(const rollout_definition& x, const rollout& stored) {
   };
   const auto& nodes = stored.header.nodes;
   return terms_of(x) == terms_of(stored.header.record.definition) &&
-         (x.nodes.empty() || std::equal(x.nodes.begin(), x.nodes.end(), nodes.begin(), nodes.end()));
+         (x.nodes.empty() || std::ranges::equal(x.nodes, nodes));
 }
 
 caf::expected<rollout> make_rollout(create_rollout_request x, const fleet_view& fleet, timestamp now) {
@@ -97,7 +97,7 @@ caf::expected<rollout> make_rollout(create_rollout_request x, const fleet_view& 
     header.nodes.push_back(name);
   }
   for (const auto& name : definition.nodes)
-    if (!std::binary_search(header.nodes.begin(), header.nodes.end(), name))
+    if (!std::ranges::binary_search(header.nodes, name))
       return make_error(ec::invalid,
                         "no node is named \"" + std::string{front_bytes(name, task_limits::label_bytes)} + '"' +
                           (definition.labels.empty() ? "" : " and has these labels") + node_listing_hint,

@@ -37,7 +37,7 @@ struct rollout_header {
   bool result_due = false;         ///< it has finished, and its result must still raise or resolve its alert
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, rollout_header& x) {
+Inspector::result_type inspect(Inspector& f, rollout_header& x) {
   auto& record = x.record;
   auto& terms = record.definition;
   return f(record.id, terms.task, terms.labels, terms.parallel, terms.max_failures, terms.wait_offline,
@@ -61,7 +61,7 @@ struct rollout_part {
   bool cancel_requested = false;
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, rollout_part& x) {
+Inspector::result_type inspect(Inspector& f, rollout_part& x) {
   return f(x.shown, x.resumes, x.held, x.withdrawn, x.incarnation, x.restart_by, x.started_at, x.interrupted_at);
 }
 

@@ -10,8 +10,8 @@ namespace overwatch {
 
 // Holds sort after all rollouts, and a header sorts in front of its nodes.
 void rollout_book::load(const std::string& name, const std::string& value) {
-  if (name.rfind(rollout_hold_prefix, 0) == 0) {
-    if (held_.count(parse_task_id(name.substr(rollout_hold_prefix.size())).value_or(task_id{})) == 0)
+  if (name.starts_with(rollout_hold_prefix)) {
+    if (!held_.contains(parse_task_id(name.substr(rollout_hold_prefix.size())).value_or(task_id{})))
       garbage_.push_back(name);
     return;
   }
@@ -34,7 +34,7 @@ void rollout_book::load(const std::string& name, const std::string& value) {
     part.shown.last_line = "its stored record is unreadable, so the command may have run";
   }
   const auto& nodes = owner->header.nodes;
-  const auto position = std::lower_bound(nodes.begin(), nodes.end(), part.shown.node) - nodes.begin();
+  const auto position = std::ranges::lower_bound(nodes, part.shown.node) - nodes.begin();
   auto& stored = owner->parts.at(static_cast<size_t>(position)) = std::move(part);
   stored.stale = stored.held;
   if (stored.held)
@@ -56,14 +56,14 @@ std::vector<rollout_record> rollout_book::list(bool only_running) const {
   for (const auto& [id, x] : rollouts_)
     if (x.is_running() || !only_running)
       result.push_back(summary_of(x));
-  std::reverse(result.begin(), result.end());
+  std::ranges::reverse(result);
   return result;
 }
 
 failure rollout_book::check_capacity() const {
   const auto running =
     std::count_if(rollouts_.begin(), rollouts_.end(), [](const auto& x) { return x.second.is_running(); });
-  if (static_cast<size_t>(running) < max_running)
+  if (std::cmp_less(running, max_running))
     return {};
   return {ec::conflict,
           {},
@@ -128,7 +128,7 @@ void rollout_book::prune() {
     }
   if (!garbage_.empty() || (finished.size() <= max_finished && nodes <= max_finished_nodes))
     return;
-  const auto& oldest = **std::min_element(finished.begin(), finished.end(), [](const rollout* a, const rollout* b) {
+  const auto& oldest = **std::ranges::min_element(finished, [](const rollout* a, const rollout* b) {
     return a->header.record.finished_at < b->header.record.finished_at;
   });
   for (const auto& part : oldest.parts) {
@@ -141,22 +141,21 @@ void rollout_book::prune() {
 }
 
 rollout* rollout_book::find_unreported() {
-  const auto found = std::find_if(rollouts_.begin(), rollouts_.end(),
-                                  [](const auto& x) { return x.second.header.result_due && !x.second.is_running(); });
+  const auto found =
+    std::ranges::find_if(rollouts_, [](const auto& x) { return x.second.header.result_due && !x.second.is_running(); });
   return found == rollouts_.end() ? nullptr : &found->second;
 }
 
 bool rollout_book::is_idle() const {
   return garbage_.empty() &&
-         std::none_of(rollouts_.begin(), rollouts_.end(),
-                      [](const auto& x) { return x.second.is_running() || x.second.header.result_due; }) &&
-         std::none_of(held_.begin(), held_.end(), [](const auto& x) { return x.second.part->stale; });
+         std::ranges::none_of(rollouts_,
+                              [](const auto& x) { return x.second.is_running() || x.second.header.result_due; }) &&
+         std::ranges::none_of(held_, [](const auto& x) { return x.second.part->stale; });
 }
 
 bool rollout_book::awaits_restarts() const {
-  return std::any_of(rollouts_.begin(), rollouts_.end(), [](const auto& x) {
-    return x.second.is_running() && x.second.header.record.definition.wait_restart;
-  });
+  return std::ranges::any_of(
+    rollouts_, [](const auto& x) { return x.second.is_running() && x.second.header.record.definition.wait_restart; });
 }
 
 } // namespace overwatch

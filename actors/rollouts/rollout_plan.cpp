@@ -10,6 +10,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <ranges>
 #include <set>
 #include <utility>
 
@@ -28,8 +29,8 @@ put_command change_hold(const rollout_part& x, std::optional<std::string> value)
 
 // The handler's own entries are at the debug level or have an object as data.
 std::string last_printed_line(const std::vector<log_entry>& entries) {
-  const auto found = std::find_if(entries.rbegin(), entries.rend(), [](const log_entry& x) {
-    return x.level != log_level::debug && x.data.rfind('{', 0) != 0 &&
+  const auto found = std::ranges::find_if(std::views::reverse(entries), [](const log_entry& x) {
+    return x.level != log_level::debug && !x.data.starts_with('{') &&
            x.message.find_first_not_of(" \t") != std::string::npos;
   });
   return found == entries.rend() ? std::string{} : found->message;
@@ -116,7 +117,7 @@ private:
   using phases = std::initializer_list<node_phase>;
 
   static bool is_in(const rollout_part& x, phases wanted) {
-    return std::find(wanted.begin(), wanted.end(), x.shown.status) != wanted.end();
+    return std::ranges::find(wanted, x.shown.status) != wanted.end();
   }
 
   size_t count(phases wanted) const {
@@ -201,12 +202,12 @@ private:
   // False of a node that may only be reconnecting, as all do after a restart of their server.
   bool is_away(const rollout_part& x) const {
     const auto& absent = rollout_.header.absent;
-    return node_of(x).obstacle_lasts || std::binary_search(absent.begin(), absent.end(), x.shown.node);
+    return node_of(x).obstacle_lasts || std::ranges::binary_search(absent, x.shown.node);
   }
 
   void skip(rollout_part& x) {
     finish(x, cancelled_ || !is_away(x) ? node_phase::skipped : node_of(x).obstacle.value_or(node_phase::skipped),
-           fleet_.count(x.shown.node) > 0 ? "" : "the node was removed from the cluster");
+           fleet_.contains(x.shown.node) ? "" : "the node was removed from the cluster");
   }
 
   struct missing_servers {
@@ -224,7 +225,7 @@ private:
     for (const auto& [name, node] : fleet_) {
       if (node.is_edge)
         continue;
-      const auto at = std::lower_bound(nodes.begin(), nodes.end(), name);
+      const auto at = std::ranges::lower_bound(nodes, name);
       const auto* x =
         at != nodes.end() && *at == name ? &rollout_.parts[static_cast<size_t>(at - nodes.begin())] : nullptr;
       if (x != nullptr && is_in(*x, {node_phase::queued, node_phase::running, node_phase::restarting}))
@@ -268,8 +269,8 @@ private:
       }
       const auto others = node.is_edge ? 0 : missing.names.size() - missing.names.count(x.shown.node);
       if (others > 0 && std::min(others, missing.lasting) >= definition_.parallel) {
-        const auto other = std::find_if(missing.names.begin(), missing.names.end(),
-                                        [&](const std::string& name) { return name != x.shown.node; });
+        const auto other =
+          std::ranges::find_if(missing.names, [&](const std::string& name) { return name != x.shown.node; });
         finish(x, node_phase::skipped, "server " + *other + " is down or has not caught up");
         return;
       }
@@ -282,7 +283,7 @@ private:
     if (any_ready)
       return;
     for_each({node_phase::waiting}, [this](rollout_part& x) {
-      if (definition_.wait_offline ? fleet_.count(x.shown.node) == 0 : is_away(x))
+      if (definition_.wait_offline ? !fleet_.contains(x.shown.node) : is_away(x))
         skip(x);
     });
   }
@@ -292,7 +293,7 @@ private:
     auto spec = task_from_template(*pattern.spec, id, pattern.spec->origin, now_);
     spec->placement = {x.shown.node, {}};
     if (auto& names = spec->resources.exclusive; node_of(x).is_edge) // only servers share this lock
-      names.erase(std::remove(names.begin(), names.end(), maintenance_lock), names.end());
+      std::erase(names, maintenance_lock);
     spec->tags.push_back(rollout_tag(rollout_.header.record.id));
     if (spec->retry.max_attempts == 1)
       spec->further.set(starts_once, true);

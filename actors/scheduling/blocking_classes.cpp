@@ -45,7 +45,7 @@ void blocking_classes::follow(const applied_entry& x, time_point now) {
       continue;
     }
     classes_.erase(one.id);
-    if (recorded_.count(one.id) > 0)
+    if (recorded_.contains(one.id))
       unrecorded_.insert(one.id);
     else
       unrecorded_.erase(one.id);
@@ -56,7 +56,7 @@ void blocking_classes::follow(const applied_entry& x, time_point now) {
         if (pool->host->name == *node)
           await_types_of(*pool, now);
   auto is_gate = [](const document_change& y) { return y.kind == document_kind::gate; };
-  has_new_gates_ = has_new_gates_ || std::any_of(x.documents.begin(), x.documents.end(), is_gate);
+  has_new_gates_ = has_new_gates_ || std::ranges::any_of(x.documents, is_gate);
 }
 
 void blocking_classes::note_departure(const fleet::pool& x, time_point now) {
@@ -82,7 +82,7 @@ bool blocking_classes::cannot_run(uint64_t id, known_class& x, time_point now) {
   const auto is_awaited = x.deadline && now < *x.deadline;
   if (is_awaited)
     awaited_.emplace(*x.deadline, id);
-  if (is_awaited || recorded_.count(id) > 0)
+  if (is_awaited || recorded_.contains(id))
     unrecorded_.insert(id);
   return (x.deadline && !is_awaited) || nodes_.is_paused(task_type) || running_.finds_closed_gate(x.sample);
 }

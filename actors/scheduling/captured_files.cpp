@@ -118,18 +118,19 @@ void captured_files::check_later_changes(const task_id& id, uint64_t request, la
   if (!later.unchecked.empty() && later.lasting.size() < max_later_changes) {
     const auto other = later.unchecked.back();
     later.unchecked.pop_back();
-    links_.look_up(other, [=, this, restored = static_cast<const attempt&>(*x)](const caf::expected<task_record>& task) {
-      if (!task && describe(task.error()).code != ec::not_found) {
-        take_error(id, request, caf::sec::request_receiver_down);
-        return;
-      }
-      auto all = later;
-      if (!task || is_lasting_change(*task, restored))
-        all.lasting.insert(all.lasting.begin(), other);
-      else if (is_compensated(*task))
-        all.compensated.push_back(other);
-      check_later_changes(id, request, std::move(all));
-    });
+    links_.look_up(other,
+                   [=, this, restored = static_cast<const attempt&>(*x)](const caf::expected<task_record>& task) {
+                     if (!task && describe(task.error()).code != ec::not_found) {
+                       take_error(id, request, caf::sec::request_receiver_down);
+                       return;
+                     }
+                     auto all = later;
+                     if (!task || is_lasting_change(*task, restored))
+                       all.lasting.insert(all.lasting.begin(), other);
+                     else if (is_compensated(*task))
+                       all.compensated.push_back(other);
+                     check_later_changes(id, request, std::move(all));
+                   });
   } else if (!links_.is_there(x->node)) {
     x->request = 0;
   } else if (x->is_automatic && !x->lacks_paths) {

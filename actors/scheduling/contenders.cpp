@@ -38,7 +38,7 @@ bool contenders::waits_for_its_type(const queue& x) const {
            may_fit(*y.lanes);
   };
   return std::any_of(x.of_type->begin(), x.of_type->lower_bound({own.importance, own.rank}), has_better_rank) ||
-         std::any_of(awaiting_pages_.begin(), awaiting_pages_.end(), may_bring_rival);
+         std::ranges::any_of(awaiting_pages_, may_bring_rival);
 }
 
 // The tenant may have an older task for this slot, behind other tenants in another queue. `x` must not overtake it.

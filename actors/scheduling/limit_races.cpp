@@ -19,7 +19,7 @@ bool has_same_lane(const limit_races::entrant& x, const limit_races::entrant& y)
 // Serial limits come last, because their order is a promise.
 void limit_races::put_in_order(const std::vector<entrant>& all, command_batch& entry, timestamp now) {
   auto is_alike = [&](const entrant& x) { return has_same_lane(x, all.front()); };
-  if (shares_.empty() && std::all_of(all.begin(), all.end(), is_alike))
+  if (shares_.empty() && std::ranges::all_of(all, is_alike))
     return;
   std::map<std::tuple<bool, bool, uint64_t>, entrants> by_limit;
   for (const auto& x : all)
@@ -30,29 +30,28 @@ void limit_races::put_in_order(const std::vector<entrant>& all, command_batch& e
   auto may_take_locks = [&](const entrant* x) {
     auto is_owed = [&](const ready_limit& lock) {
       const auto& race = by_limit.at({lock.is_serial, lock.is_rate, lock.name});
-      return lock.is_serial && std::any_of(race.begin(), race.end(), [&](const entrant* y) {
+      return lock.is_serial && std::ranges::any_of(race, [&](const entrant* y) {
                return y->queue.importance < x->queue.importance && x->risen <= y->risen &&
                       !lets_aged_pass(lock, y->queue.importance, now);
              });
     };
-    return std::none_of(x->task.limits.begin(), x->task.limits.end(), is_owed);
+    return std::ranges::none_of(x->task.limits, is_owed);
   };
   std::vector<size_t> position(all.size());
-  std::transform(all.begin(), all.end(), position.begin(), [](const entrant& x) { return x.position; });
+  std::ranges::transform(all, position.begin(), [](const entrant& x) { return x.position; });
   auto position_of = [&](const entrant* x) -> size_t& { return position[static_cast<size_t>(x - all.data())]; };
   for (auto& [name, race] : by_limit) {
     const ready_limit limit{std::get<2>(name), std::get<0>(name), std::get<1>(name)};
     const auto& first = *race.front();
-    if (std::any_of(race.begin(), race.end(), [&](const entrant* x) { return !has_same_lane(*x, first); }))
+    if (std::ranges::any_of(race, [&](const entrant* x) { return !has_same_lane(*x, first); }))
       sort_by_turn(race, limit);
-    else if (shares_.count(limit.name) == 0)
+    else if (!shares_.contains(limit.name))
       continue;
     std::vector<size_t> taken;
     for (const auto* x : race)
       taken.push_back(position_of(x));
-    std::sort(taken.begin(), taken.end());
-    const auto yielding =
-      limit.is_serial ? race.end() : std::stable_partition(race.begin(), race.end(), may_take_locks);
+    std::ranges::sort(taken);
+    const auto yielding = limit.is_serial ? race.end() : std::ranges::stable_partition(race, may_take_locks).begin();
     auto merged = merge_priorities({race.begin(), yielding}, limit, now);
     const auto last = merge_priorities({yielding, race.end()}, limit, now);
     merged.insert(merged.end(), last.begin(), last.end());
@@ -72,13 +71,13 @@ void limit_races::put_in_order(const std::vector<entrant>& all, command_batch& e
 
 // A tenant's second task comes in the second round. Its oldest one has its turn, or every second time a contested one.
 void limit_races::sort_by_turn(entrants& all, const ready_limit& limit) {
-  std::sort(all.begin(), all.end(), [](const entrant* x, const entrant* y) {
+  std::ranges::sort(all, [](const entrant* x, const entrant* y) {
     return std::tie(x->queue.rank, x->task.arrival, x->task.id) < std::tie(y->queue.rank, y->task.arrival, y->task.id);
   });
   if (limit.is_serial)
     return;
-  std::stable_partition(all.begin(), all.end(),
-                        [&](const entrant* x) { return turns_.goes_early_under(x->candidate(), limit.name); });
+  std::ranges::stable_partition(all,
+                                [&](const entrant* x) { return turns_.goes_early_under(x->candidate(), limit.name); });
   using round_and_turn = std::pair<size_t, turn_time>;
   std::map<std::pair<priority, uint64_t>, round_and_turn> next; // by tenant
   std::map<const entrant*, round_and_turn> place;
@@ -88,7 +87,7 @@ void limit_races::sort_by_turn(entrants& all, const ready_limit& limit) {
     place[x] = own;
     ++own.first;
   }
-  std::stable_sort(all.begin(), all.end(), [&](const entrant* x, const entrant* y) {
+  std::ranges::stable_sort(all, [&](const entrant* x, const entrant* y) {
     return std::tie(x->queue.rank, place[x]) < std::tie(y->queue.rank, place[y]);
   });
   for (const auto* x : all)

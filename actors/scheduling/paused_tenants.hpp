@@ -13,7 +13,7 @@ namespace overwatch {
 class paused_tenants {
 public:
   void set(const std::string& fairness_key, bool paused);
-  bool has(const std::string& fairness_key) const { return keys_.count(fairness_key) > 0; }
+  bool has(const std::string& fairness_key) const { return keys_.contains(fairness_key); }
 
   /// The task may have entered the ready queue.
   void note(const task_spec& x) { has_ready_tasks_ = has_ready_tasks_ || has(x.fairness_key); }

@@ -2,8 +2,8 @@
 
 #include "messages/task.hpp"
 
-#include <cstdint>
 #include <algorithm>
+#include <cstdint>
 #include <memory>
 #include <string>
 #include <tuple>
@@ -55,7 +55,7 @@ struct ready_key {
 
   /// Null if the task has no limit with this name.
   const ready_limit* find_limit(uint64_t name) const {
-    const auto found = std::find_if(limits.begin(), limits.end(), [&](const auto& x) { return x.name == name; });
+    const auto found = std::ranges::find_if(limits, [&](const auto& x) { return x.name == name; });
     return found != limits.end() ? &*found : nullptr;
   }
 };

@@ -5,6 +5,7 @@
 #include "messages/snapshot_scope.hpp"
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 /// The part of `rollbacks` that orders the undos of a workflow.
@@ -48,7 +49,7 @@ void rollbacks::compensate(const workflow_record& workflow) {
   std::vector<task_id> members;
   for (const auto& member : workflow.tasks) {
     const auto has_begun = member.rollback == rollback_status::running; // by the previous leader, or by an operator
-    if (sequence_of_.count(member.id) > 0 || member.rollback == rollback_status::done ||
+    if (sequence_of_.contains(member.id) || member.rollback == rollback_status::done ||
         member.rollback == rollback_status::failed || (member.status != task_status::completed && !has_begun))
       continue;
     members.push_back(member.id);
@@ -113,7 +114,7 @@ void rollbacks::go_on(const sequence_key& key) {
   }
   if (is_deferred) {
     const auto can_start = [this](const auto& y) { return presence_for(y.second) == node_presence::there; };
-    if (const auto next = std::find_if(x.remaining.rbegin(), x.remaining.rend(), can_start); next != x.remaining.rend())
+    if (const auto next = std::ranges::find_if(std::views::reverse(x.remaining), can_start); next != x.remaining.rend())
       begin(key, next->first);
     return;
   }
@@ -179,7 +180,7 @@ std::optional<rollbacks::sequence_key> rollbacks::leave_sequence(const task_id& 
   auto& x = sequences_.at(of.mapped());
   x.failed |= !done;
   if (x.running.erase(id) == 0)
-    x.remaining.erase(std::find_if(x.remaining.rbegin(), x.remaining.rend(), [&id](const auto& y) {
+    x.remaining.erase(std::ranges::find_if(std::views::reverse(x.remaining), [&id](const auto& y) {
                         return y.second.id == id;
                       })->first);
   return std::move(of.mapped());
@@ -195,7 +196,7 @@ void rollbacks::look_after_running(const sequence_key& key, time_point now) {
   auto& x = i->second;
   const auto [at, current] = x.running.begin()->second;
   const auto* restore = files_.find(current.id);
-  if (compensated_now_.count(current.id) > 0 || (restore != nullptr && restore->request != 0))
+  if (compensated_now_.contains(current.id) || (restore != nullptr && restore->request != 0))
     holds_.undo_runs(current.id, now);
   const auto is_compensation = !current.compensating_type.empty();
   const auto presence = presence_for(current);
@@ -205,7 +206,7 @@ void rollbacks::look_after_running(const sequence_key& key, time_point now) {
     x.look_at = now + limit_;
     check_overdue(current.id);
   } else if (presence != node_presence::there && presence != node_presence::away &&
-             (is_compensation || blocked_.count(current.id) > 0)) {
+             (is_compensation || blocked_.contains(current.id))) {
     if (key.second.empty()) {
       defer(key, at, current);
     } else if (presence == node_presence::removed_server) { // it must not hold up those that may leave the server
@@ -244,7 +245,7 @@ void rollbacks::check_overdue(const task_id& member) {
   links_.look_up(member, [this, member, waited](const task_record* undone) {
     if (undone == nullptr || owed_undo_of(undone->spec))
       return;
-    if (blocked_.count(member) > 0)
+    if (blocked_.contains(member))
       report_overdue(member, "another task has held the scope of its snapshot" + waited);
     else if (const auto undo = undone->spec.further.get(compensated_by))
       links_.look_up(*undo, [this, member, waited](const task_record* task) {

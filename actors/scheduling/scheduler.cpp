@@ -192,7 +192,9 @@ leadership::links scheduler_state::make_links() {
   to.undos.hold = [this](const std::string& node, const task_id& workflow, bool is_held) {
     hold_node(node, hold_cause::undos, workflow, is_held);
   };
-  to.files.release = [=, this](const std::string& node, const release_snapshot& x) { self_->send(snapshotter_of(node), x); };
+  to.files.release = [=, this](const std::string& node, const release_snapshot& x) {
+    self_->send(snapshotter_of(node), x);
+  };
   to.files.list = [=, this](const std::string& node, const auto& then) {
     // When there is no answer, the next leader looks again.
     ask<stored_snapshots>(snapshotter_of(node), page_timeout, stored_snapshots_request{}, then);

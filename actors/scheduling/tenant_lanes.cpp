@@ -114,14 +114,13 @@ void tenant_lanes::for_each_lane(const std::function<bool(const window<ready_key
 // -- pages ---------------------------------------------------------------------
 
 bool tenant_lanes::awaits_page() const {
-  return by_turn_.empty() &&
-         ((!is_complete_ && !is_caught_up_) ||
-          std::any_of(lanes_.begin(), lanes_.end(), [](const auto& x) { return !x.second.caught_up; }));
+  return by_turn_.empty() && ((!is_complete_ && !is_caught_up_) ||
+                              std::ranges::any_of(lanes_, [](const auto& x) { return !x.second.caught_up; }));
 }
 
 bool tenant_lanes::is_low() const {
   return (!is_complete_ && !is_crowded()) ||
-         std::any_of(lanes_.begin(), lanes_.end(), [](const auto& x) { return x.second.is_low(); });
+         std::ranges::any_of(lanes_, [](const auto& x) { return x.second.is_low(); });
 }
 
 void tenant_lanes::add_parts(std::vector<ready_request::part>& to) {

@@ -20,7 +20,7 @@ struct output_size {
 };
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, output_size& x) {
+Inspector::result_type inspect(Inspector& f, output_size& x) {
   return f(x.lines, x.bytes);
 }
 
@@ -51,7 +51,7 @@ struct output_chunk {
 };
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, output_chunk& x) {
+Inspector::result_type inspect(Inspector& f, output_chunk& x) {
   return f(x.start, x.size, x.first_time, x.last_time, x.compressed, x.lines);
 }
 

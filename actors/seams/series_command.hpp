@@ -15,7 +15,7 @@ struct series_block {
   std::string points;
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, series_block& x) {
+Inspector::result_type inspect(Inspector& f, series_block& x) {
   return f(x.level, x.end_ms, x.points);
 }
 
@@ -27,7 +27,7 @@ struct series_update {
   std::vector<series_block> blocks;
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, series_update& x) {
+Inspector::result_type inspect(Inspector& f, series_update& x) {
   return f(x.name, x.version, x.head, x.blocks);
 }
 
@@ -51,7 +51,7 @@ struct series_command {
   }
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, series_command& x) {
+Inspector::result_type inspect(Inspector& f, series_command& x) {
   return f(x.updates, x.expired_ms);
 }
 

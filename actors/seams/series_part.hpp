@@ -17,7 +17,7 @@ struct series_part {
   series_reply series;
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, series_part& x) {
+Inspector::result_type inspect(Inspector& f, series_part& x) {
   return f(x.source, x.version, x.series);
 }
 

@@ -111,7 +111,7 @@ std::vector<std::string> directory_listing::sorted_names(size_t limit) {
   std::vector<std::string> names;
   while (const auto* entry = names.size() < limit ? next() : nullptr)
     names.emplace_back(entry->d_name);
-  std::sort(names.begin(), names.end());
+  std::ranges::sort(names);
   return names;
 }
 

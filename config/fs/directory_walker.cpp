@@ -51,7 +51,7 @@ void directory_walker::walk_entries(node& x, directory_listing& listing) {
   }
   if (listing.error() != 0)
     return;
-  std::sort(entries.begin(), entries.end());
+  std::ranges::sort(entries);
   for (const auto& [name, type] : entries)
     descend(name, type);
 }

@@ -13,24 +13,24 @@ namespace overwatch {
 
 /// True if `path` is `directory` or lies in it. Both are normalized.
 inline bool is_within(std::string_view path, std::string_view directory) {
-  return directory == "/" || (path.substr(0, directory.size()) == directory &&
-                              (path.size() == directory.size() || path[directory.size()] == '/'));
+  return directory == "/" ||
+         (path.starts_with(directory) && (path.size() == directory.size() || path[directory.size()] == '/'));
 }
 
 inline bool is_within_any(std::string_view path, const std::vector<std::string>& directories) {
-  return std::any_of(directories.begin(), directories.end(), [path](const auto& x) { return is_within(path, x); });
+  return std::ranges::any_of(directories, [path](const auto& x) { return is_within(path, x); });
 }
 
 /// True if a path of either list is within a path of the other one.
 inline bool have_common_files(const std::vector<std::string>& xs, const std::vector<std::string>& ys) {
-  return std::any_of(xs.begin(), xs.end(), [&ys](const auto& x) { return is_within_any(x, ys); }) ||
-         std::any_of(ys.begin(), ys.end(), [&xs](const auto& y) { return is_within_any(y, xs); });
+  return std::ranges::any_of(xs, [&ys](const auto& x) { return is_within_any(x, ys); }) ||
+         std::ranges::any_of(ys, [&xs](const auto& y) { return is_within_any(y, xs); });
 }
 
 /// Whether a component of `path` is `.` or `..`.
 inline bool has_dot_component(const std::string& path) {
   const auto closed = '/' + path + '/';
-  return closed.find("/./") != std::string::npos || closed.find("/../") != std::string::npos;
+  return closed.contains("/./") || closed.contains("/../");
 }
 
 /// The absolute path without symbolic links; empty if it does not exist.

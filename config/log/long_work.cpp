@@ -37,7 +37,7 @@ long_work::long_work(std::string what, uint64_t most_tasks, effect kind, clock::
 long_work::~long_work() {
   auto& table = all_long_work();
   const std::lock_guard lock{table.mutex};
-  table.entries.erase(std::find(table.entries.begin(), table.entries.end(), this));
+  table.entries.erase(std::ranges::find(table.entries, this));
   table.is_empty = table.entries.empty();
 }
 

@@ -40,8 +40,8 @@ std::string escaped_for_body(std::string_view value, body_encoding encoding) {
 } // namespace
 
 const std::string* find_receiver_header(const std::map<std::string, std::string>& headers, std::string_view name) {
-  const auto found = std::find_if(headers.begin(), headers.end(),
-                                  [name](const auto& x) { return strings::lower(x.first) == strings::lower(name); });
+  const auto found =
+    std::ranges::find_if(headers, [name](const auto& x) { return strings::lower(x.first) == strings::lower(name); });
   return found == headers.end() ? nullptr : &found->second;
 }
 
@@ -67,14 +67,14 @@ std::string body_template_error(std::string_view text, body_encoding encoding) {
            std::to_string(max_body_placeholders);
   std::map<std::string_view, std::string> samples;
   for (const auto& x : used) {
-    if (std::find(body_placeholders.begin(), body_placeholders.end(), x.name) == body_placeholders.end())
+    if (std::ranges::find(body_placeholders, x.name) == body_placeholders.end())
       return "has the unknown placeholder {{" +
              std::string{x.name.substr(0, std::min(x.name.find('"'), longest_name))} + "}}: use " +
              strings::join(body_placeholders, ", ", [](auto name) { return "{{" + std::string{name} + "}}"; });
     samples[x.name] = "x"; // valid only inside a JSON string, and not in an escape sequence
   }
   const auto filled = fill_body_template(text, encoding, samples);
-  if (filled.find("{{") != std::string::npos)
+  if (filled.contains("{{"))
     return "has {{ without }}: write a placeholder as {{title}}";
   if (boost::json::value parsed; encoding == body_encoding::json && parse_json(filled, {}, parsed))
     return "is not valid JSON: put each placeholder inside a string, as in {\"text\": \"{{text}}\"}, or set "
@@ -84,7 +84,7 @@ std::string body_template_error(std::string_view text, body_encoding encoding) {
 
 bool has_placeholder(std::string_view text, std::string_view name) {
   const auto used = find_body_placeholders(text);
-  return std::any_of(used.begin(), used.end(), [name](const auto& x) { return x.name == name; });
+  return std::ranges::any_of(used, [name](const auto& x) { return x.name == name; });
 }
 
 std::string fill_body_template(std::string_view text, body_encoding encoding,

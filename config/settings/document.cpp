@@ -4,6 +4,7 @@
 #include "config/text/encoding.hpp"
 #include "config/text/text_file.hpp"
 
+#include <cstdint> // before the next one, which lacks it
 #include <caf/atom.hpp>
 #include <caf/detail/parser/read_ini.hpp>
 #include <caf/parser_state.hpp>

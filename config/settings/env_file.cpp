@@ -62,7 +62,7 @@ private:
     const auto line = line_;
     const auto equals = current_line().find('=');
     auto name = trim_whitespace(current_line().substr(0, equals));
-    if (const std::string_view prefix = "export "; name.substr(0, prefix.size()) == prefix)
+    if (const std::string_view prefix = "export "; name.starts_with(prefix))
       name = trim_whitespace(name.substr(prefix.size()));
     if (equals == std::string_view::npos || name.empty() ||
         name.find_first_not_of(env_name_characters) != std::string_view::npos)

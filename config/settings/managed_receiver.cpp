@@ -19,7 +19,7 @@ constexpr std::string_view secret_reference_prefix = "secret:";
 constexpr std::string_view ca_text_option = "ca";
 constexpr std::string_view file_option_suffix = "-file";
 
-bool is_secret_reference(const std::string& value) { return value.rfind(secret_reference_prefix, 0) == 0; }
+bool is_secret_reference(const std::string& value) { return value.starts_with(secret_reference_prefix); }
 
 bool is_path_option(std::string_view name) {
   return name.size() > file_option_suffix.size() &&
@@ -71,7 +71,7 @@ public:
 
   managed_receiver run(const std::string& kind, const receiver_texts& options) {
     const auto kinds = receiver_kind_names();
-    if (std::find(kinds.begin(), kinds.end(), kind) == kinds.end())
+    if (std::ranges::find(kinds, kind) == kinds.end())
       refuse("kind", "must be one of " + strings::join(kinds, ", ", [](auto x) { return x; }));
     result_.values.kind = kind;
     if (receiver_uses("standard-severities", kind))
@@ -105,7 +105,7 @@ private:
                             "` to the value, or to secret:NAME for a file in notify.secrets-dir");
     if (is_secret_receiver_option(name) && is_secret_reference(value) && !resolve(name, value))
       return;
-    if (std::any_of(value.begin(), value.end(), is_control))
+    if (std::ranges::any_of(value, is_control))
       return refuse(name, "has a line break or another control character: remove it");
     if (option == nullptr)
       return take_ca(std::move(value));
@@ -132,9 +132,9 @@ private:
   void take_ca(std::string text) {
     if (!receiver_uses("ca-file", result_.values.kind))
       refuse("ca", "does not apply to a receiver of kind " + result_.values.kind);
-    else if (text.find("PRIVATE KEY-----") != std::string::npos)
+    else if (text.contains("PRIVATE KEY-----"))
       refuse("ca", "contains a private key: give only the certificates");
-    else if (text.find("-----BEGIN CERTIFICATE-----") == std::string::npos)
+    else if (!text.contains("-----BEGIN CERTIFICATE-----"))
       refuse("ca", "must be PEM text with -----BEGIN CERTIFICATE-----, not a path");
     else
       result_.ca = std::move(text);
@@ -175,7 +175,7 @@ private:
     check_receivers(all, result_.findings);
     for (auto& x : result_.findings) {
       x.name.erase(0, prefix.size());
-      if (x.message.rfind("is required", 0) == 0 && x.message.find(file_option_suffix) != std::string::npos)
+      if (x.message.starts_with("is required") && x.message.contains(file_option_suffix))
         x.message = "is required for a receiver of kind " + result_.values.kind;
     }
   }
@@ -187,7 +187,7 @@ private:
     const auto& allowed = policy_.apprise_schemes;
     if (url.find("://") != url.rfind("://"))
       refuse("url", "must be one Apprise URL, with :// only once");
-    else if (std::find(allowed.begin(), allowed.end(), scheme) == allowed.end())
+    else if (std::ranges::find(allowed, scheme) == allowed.end())
       refuse("url", "has the scheme " + scheme.substr(0, max_node_name) +
                       ", which managed receivers may not use: add it to notify.apprise-schemes in the configuration "
                       "file of each server");
@@ -202,7 +202,7 @@ private:
     const auto& allowed = policy_.allowed_hosts;
     if (const auto address = parse_ip(host); address && is_link_local_or_metadata(*address))
       refuse("url", "has the link-local or metadata address " + host + ", which managed receivers may not use");
-    else if (!allowed.empty() && std::none_of(allowed.begin(), allowed.end(), matches))
+    else if (!allowed.empty() && std::ranges::none_of(allowed, matches))
       refuse("url", "has the host " + host +
                       ", which managed receivers may not use: add it to notify.allowed-hosts in the configuration file "
                       "of each server");
@@ -249,7 +249,7 @@ receiver_policy receiver_policy_of(const settings& values) {
 }
 
 const check_finding* managed_receiver::error() const {
-  const auto found = std::find_if(findings.begin(), findings.end(), [](const auto& x) { return x.fatal; });
+  const auto found = std::ranges::find_if(findings, [](const auto& x) { return x.fatal; });
   return found == findings.end() ? nullptr : &*found;
 }
 

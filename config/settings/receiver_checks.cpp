@@ -68,8 +68,7 @@ bool is_telegram_chat(string_view text) {
   const auto colon = text.find(':');
   const auto chat = text.substr(0, colon);
   return (colon == string_view::npos || is_number(text.substr(colon + 1), 10)) &&
-         (chat.starts_with("@") ? chat.size() > 1
-                                          : is_number(chat.substr(chat.starts_with("-") ? 1 : 0), 19));
+         (chat.starts_with("@") ? chat.size() > 1 : is_number(chat.substr(chat.starts_with("-") ? 1 : 0), 19));
 }
 
 struct receiver_check {

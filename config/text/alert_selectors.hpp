@@ -30,10 +30,9 @@ inline std::vector<std::string> monitor_tags(const std::map<std::string, std::st
 /// `text` as one tag that is no pattern: `-` replaces separators, wildcards and control characters.
 inline std::string as_tag(std::string text) {
   const auto is_special = [](char c) {
-    return static_cast<unsigned char>(c) < ' ' || c == '*' || c == '?' ||
-           tag_separators.find(c) != std::string_view::npos;
+    return static_cast<unsigned char>(c) < ' ' || c == '*' || c == '?' || tag_separators.contains(c);
   };
-  std::replace_if(text.begin(), text.end(), is_special, '-');
+  std::ranges::replace_if(text, is_special, '-');
   return text;
 }
 
@@ -47,12 +46,12 @@ struct alert_source {
 /// A monitor's tag `my team` is the two tags `my` and `team`, so the pattern `my team` also matches those in a row.
 inline bool matches_tags(const std::string& pattern, const std::vector<std::string>& tags) {
   const auto fits_tag = [](const std::string& tag, const std::string& one) { return fits_filter(one, tag); };
-  if (std::any_of(tags.begin(), tags.end(), [&](const auto& tag) { return fits_tag(tag, pattern); }))
+  if (std::ranges::any_of(tags, [&](const auto& tag) { return fits_tag(tag, pattern); }))
     return true;
   if (pattern.find_first_of(tag_separators) == std::string::npos)
     return false;
   const auto words = tags_in(pattern);
-  return !words.empty() && std::search(tags.begin(), tags.end(), words.begin(), words.end(), fits_tag) != tags.end();
+  return !words.empty() && std::ranges::contains_subrange(tags, words, fits_tag);
 }
 
 /// `Receiver` has the lists of patterns `monitors`, `schedules` and `tags`. Without any, it selects everything.

@@ -109,8 +109,7 @@ std::string_view without_mark(std::string_view text) {
 }
 
 std::string why_not_utf8(std::string_view text) {
-  if (text.starts_with(little_endian_mark) || text.starts_with(big_endian_mark) ||
-      looks_like_utf16(text))
+  if (text.starts_with(little_endian_mark) || text.starts_with(big_endian_mark) || looks_like_utf16(text))
     return "this is UTF-16, and UTF-8 is expected";
   if (text.starts_with(gzip_mark))
     return "this is gzip data: decompress it first, or set Content-Encoding if it is a request body";

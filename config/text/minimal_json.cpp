@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <cstring>
+#include <utility>
 
 namespace overwatch {
 
@@ -60,7 +61,7 @@ private:
     if (first != 't' && first != 'f' && first != 'n')
       return skip_number();
     const std::string_view word = first == 't' ? "true" : first == 'f' ? "false" : "null";
-    return std::all_of(word.begin(), word.end(), [this](char letter) { return skip(letter); });
+    return std::ranges::all_of(word, [this](char letter) { return skip(letter); });
   }
 
   bool skip_digits(ptrdiff_t most) {
@@ -119,7 +120,7 @@ private:
 
   bool skip_rest_of_escape() {
     const auto letter = peek();
-    return std::string_view{"\"\\bfnrt"}.find(letter) != std::string_view::npos && skip(letter);
+    return std::string_view{"\"\\bfnrt"}.contains(letter) && skip(letter);
   }
 
   // The well-formed sequences of RFC 3629: none is overlong, a surrogate or beyond U+10FFFF.
@@ -129,7 +130,7 @@ private:
     int least = lead == 0xE0 ? 0xA0 : lead == 0xF0 ? 0x90 : 0x80;
     int most = lead == 0xED ? 0x9F : lead == 0xF4 ? 0x8F : 0xBF;
     for (int left = lead < 0xE0 ? 1 : lead < 0xF0 ? 2 : 3; left > 0; --left, ++at_) {
-      if (const auto byte = static_cast<uint8_t>(peek()); byte < least || byte > most)
+      if (const auto byte = static_cast<uint8_t>(peek()); std::cmp_less(byte, least) || std::cmp_greater(byte, most))
         return false;
       least = 0x80;
       most = 0xBF;

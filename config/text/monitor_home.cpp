@@ -20,7 +20,7 @@ std::string_view host_of_monitor_target(std::string_view target) {
   target = target.substr(0, target.find_first_of("/?#"));
   if (const auto at = target.rfind('@'); at != std::string_view::npos)
     target.remove_prefix(at + 1);
-  if (target.rfind('[', 0) == 0)
+  if (target.starts_with('['))
     return target.substr(1, target.find(']') - 1);
   return parse_ip(target) ? target : target.substr(0, target.find(':'));
 }

@@ -46,7 +46,7 @@ inline bool is_header_named(const std::string& name, const char* expected) {
 /// True for the few request headers that never carry credentials. Every other header is treated as a secret.
 inline bool is_public_header(const std::string& name) {
   constexpr std::array names{"Accept", "Accept-Language", "Cache-Control", "Content-Type", "Host", "User-Agent"};
-  return std::any_of(names.begin(), names.end(), [&name](const char* x) { return is_header_named(name, x); });
+  return std::ranges::any_of(names, [&name](const char* x) { return is_header_named(name, x); });
 }
 
 } // namespace overwatch

@@ -41,11 +41,11 @@ std::string pem_file_error(const std::string& path) {
   const std::string_view text = file.text;
   if (!file.error.empty())
     return file.error;
-  if (text.substr(0, 2) == "\x30\x82") // an ASN.1 sequence
+  if (text.starts_with("\x30\x82")) // an ASN.1 sequence
     return "is DER or PKCS #12: convert it to PEM with `openssl x509 -inform der` or `openssl pkcs12`";
-  if (text.find('\0') != std::string_view::npos && text.find(pem_begin) == std::string_view::npos)
+  if (text.contains('\0') && !text.contains(pem_begin))
     return "is UTF-16 or binary: save it as PEM in UTF-8";
-  if (text.find('\r') != std::string_view::npos && text.find('\n') == std::string_view::npos)
+  if (text.contains('\r') && !text.contains('\n'))
     return "has CR line endings: save it with LF or CRLF";
   return pem_framing_error(text);
 }

@@ -8,7 +8,7 @@ namespace overwatch::vehicles {
 
 std::optional<average_kind> average_named(std::string_view name) {
   constexpr std::array<std::string_view, 4> names{"AVG", "TAVG", "RAVG", "EWMAF"};
-  const auto* found = std::find(names.begin(), names.end(), name);
+  const auto* found = std::ranges::find(names, name);
   return found == names.end() ? std::nullopt : std::optional{static_cast<average_kind>(found - names.begin())};
 }
 

@@ -30,7 +30,7 @@ using pid_cells = std::vector<pid_cell>;
 
 char pid_separator_of(std::string_view text) {
   constexpr std::string_view candidates = ",;\t|";
-  return *std::max_element(candidates.begin(), candidates.end(), [&](char a, char b) {
+  return *std::ranges::max_element(candidates, [&](char a, char b) {
     return std::count(text.begin(), text.end(), a) < std::count(text.begin(), text.end(), b);
   });
 }
@@ -54,7 +54,7 @@ pid_cells read_pid_row(std::string_view text, char separator, size_t& at) {
         quoted += text[end];
       }
       const auto next = std::min(text.find_first_not_of(' ', end), text.size());
-      if (text[end - 1] == '"' && (next == text.size() || ends.find(text[next]) != std::string::npos)) {
+      if (text[end - 1] == '"' && (next == text.size() || ends.contains(text[next]))) {
         cell = {std::move(quoted), at + 1};
         at = next;
       }
@@ -158,7 +158,7 @@ std::string read_pid_source(pid_source& source) {
   auto file = read_file_bytes(source.path, pid_set::max_file_bytes);
   if (file.error.empty() && !make_utf8(file.text).empty())
     file.text = utf8_of_latin1(without_mark(file.text));
-  if (file.text.find('\0') != std::string::npos)
+  if (file.text.contains('\0'))
     file.error = "is not a text file: save it as CSV in UTF-8";
   normalize_line_endings(file.text);
   source.text = std::move(file.text);
@@ -171,7 +171,7 @@ std::vector<std::string> csv_files_in(const std::filesystem::path& directory) {
   for (std::filesystem::directory_iterator i{directory, failed}, end; !failed && i != end; i.increment(failed))
     if (std::error_code ignored; pid_words(i->path().extension().string(), "") == "csv" && i->is_regular_file(ignored))
       result.push_back(i->path().string());
-  std::sort(result.begin(), result.end());
+  std::ranges::sort(result);
   result.resize(std::min(result.size(), max_sibling_files));
   return result;
 }
@@ -195,7 +195,7 @@ public:
     for (auto& pid : result_.pids)
       for (auto& input : pid.inputs)
         input.index = places[input.index];
-    std::sort(warnings_.begin(), warnings_.end());
+    std::ranges::sort(warnings_);
     for (auto& [file, position, message] : warnings_)
       result_.warnings.push_back(location(file, position) + ": " + message);
     return std::move(result_);
@@ -233,7 +233,7 @@ private:
     pid_columns columns;
     for (size_t at = 0; at < text.size() && result.size() <= pid_set::max_rows;) {
       const auto cells = read_pid_row(text, separator, at);
-      if (cells.front().text.compare(0, 1, "#") == 0 || columns.take_titles(cells))
+      if (cells.front().text.starts_with("#") || columns.take_titles(cells))
         continue;
       pid_row row;
       row.file = file;
@@ -294,7 +294,7 @@ private:
         return same(column::request) && same(column::formula) && same(column::header);
       };
       if (!name.empty() && found.size() < 2 && pid_name_of(row.cells[column::name].text) == name &&
-          std::none_of(found.begin(), found.end(), is_same))
+          std::ranges::none_of(found, is_same))
         found.push_back(&row);
     }
     return found;
@@ -325,7 +325,7 @@ private:
     pid.unit = text(column::unit) == "°C" || text(column::unit) == "degC" ? "C" : text(column::unit);
     const auto is_number =
       !pid.unit.empty() && pid.unit != "-" && pid.unit.find_first_not_of("-.0123456789") == std::string::npos;
-    if (is_number || pid.unit.size() > max_pid_unit_bytes || pid.unit.find('\n') != std::string::npos)
+    if (is_number || pid.unit.size() > max_pid_unit_bytes || pid.unit.contains('\n'))
       return skip(row, column::unit,
                   "write a unit such as kW; if the columns have shifted, quote the values that contain a separator");
     if (pid.formula.needed_bytes() == 0)

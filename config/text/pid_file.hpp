@@ -16,9 +16,7 @@ namespace overwatch::vehicles {
 /// Starts the name of every user-defined value, so that none can replace a standard one such as `battery_voltage`.
 inline constexpr std::string_view custom_value_prefix = "pid_";
 
-inline bool is_custom_value(std::string_view name) {
-  return name.substr(0, custom_value_prefix.size()) == custom_value_prefix;
-}
+inline bool is_custom_value(std::string_view name) { return name.starts_with(custom_value_prefix); }
 
 struct custom_pid {
   /// The source of a value that the formula refers to.

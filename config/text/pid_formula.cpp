@@ -106,8 +106,8 @@ constexpr formula_function formula_functions[] = {
 };
 
 const formula_function* find_formula_function(std::string_view name) {
-  const auto* found = std::find_if(std::begin(formula_functions), std::end(formula_functions),
-                                   [&](const formula_function& x) { return x.name == name; });
+  const auto* found =
+    std::ranges::find_if(formula_functions, [&](const formula_function& x) { return x.name == name; });
   return found == std::end(formula_functions) ? nullptr : found;
 }
 
@@ -176,7 +176,7 @@ private:
     return at_ < text_.size() ? text_[at_] : '\0';
   }
 
-  bool is_next(std::string_view characters) { return characters.find(peek()) != std::string_view::npos; }
+  bool is_next(std::string_view characters) { return characters.contains(peek()); }
 
   bool accept(char c) {
     const auto matches = peek() == c;

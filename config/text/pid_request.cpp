@@ -19,7 +19,7 @@ std::string plain_hex_digits(std::string_view text) {
   for (const unsigned char c : text)
     if (std::isspace(c) == 0)
       result += static_cast<char>(std::toupper(c));
-  return result.compare(0, 2, "0X") == 0 ? result.substr(2) : result;
+  return result.starts_with("0X") ? result.substr(2) : result;
 }
 
 bool are_hex_digits(std::string_view text) {
@@ -31,13 +31,13 @@ bool is_diagnostic_header(const std::string& digits) {
                                            "1?DA??F?", "1?DB??F?", "17FC00??", // 29-bit CAN: ISO 15765-2, Volkswagen
                                            "68??F?",   "6C??F?",   "C4??F?",   "C0??F?",
                                            "C1??F?",   "C2??F?",   "8???F?"}; // J1850 and the K-line
-  return are_hex_digits(digits) && std::any_of(std::begin(patterns), std::end(patterns),
-                                               [&](std::string_view x) { return fits_wildcards(x, digits); });
+  return are_hex_digits(digits) &&
+         std::ranges::any_of(patterns, [&](std::string_view x) { return fits_wildcards(x, digits); });
 }
 
 // `7E4` looks like a number to a spreadsheet, which saves it as 7.00E+04 or 70000.
 std::string spreadsheet_hint(const std::string& digits) {
-  const auto is_number = digits.find("E+") != std::string::npos || fits_wildcards("7*0", digits);
+  const auto is_number = digits.contains("E+") || fits_wildcards("7*0", digits);
   return is_number ? "; if a spreadsheet turned it into a number, format the column as text" : "";
 }
 
@@ -47,7 +47,7 @@ bool is_read_service(uint8_t service) {
   // Values, freeze frames, codes, tests and vehicle information; identification, codes and data of KWP2000 and UDS.
   constexpr std::array<uint8_t, 14> reading{0x01, 0x02, 0x03, 0x05, 0x06, 0x07, 0x09,
                                             0x0A, 0x17, 0x18, 0x19, 0x1A, 0x21, 0x22};
-  return std::find(reading.begin(), reading.end(), service) != reading.end();
+  return std::ranges::find(reading, service) != reading.end();
 }
 
 uint32_t ecu_header::expected_response() const {

@@ -49,7 +49,7 @@ std::string take_conninfo_value(std::string_view& text) {
   const auto ends = quoted ? std::string_view{"'"} : conninfo_blanks;
   std::string out;
   size_t i = quoted ? 1 : 0;
-  for (; i < text.size() && ends.find(text[i]) == std::string_view::npos; ++i) {
+  for (; i < text.size() && !ends.contains(text[i]); ++i) {
     if (text[i] == '\\' && i + 1 < text.size())
       ++i;
     out += text[i];

@@ -23,7 +23,7 @@ std::string write_run_note(const run_note& x) {
   }
   if (!x.error.empty())
     text.append(before_run_error).append(x.error);
-  std::replace(text.begin(), text.end(), '\n', ' ');
+  std::ranges::replace(text, '\n', ' ');
   return x.output.empty() ? text : text + '\n' + x.output;
 }
 
@@ -31,7 +31,7 @@ std::optional<run_note> read_run_note(std::string_view text) {
   auto line = text.substr(0, text.find('\n'));
   auto head = line.substr(0, line.find(before_run_error));
   auto status = head.substr(0, head.find(before_run_seconds));
-  if (std::find(run_statuses.begin(), run_statuses.end(), status) == run_statuses.end())
+  if (std::ranges::find(run_statuses, status) == run_statuses.end())
     return std::nullopt;
   run_note result{std::string{status}};
   if (status.size() < head.size()) {

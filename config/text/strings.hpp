@@ -69,13 +69,13 @@ inline std::string lower(std::string_view text) {
 }
 
 inline bool equals_ignoring_case(std::string_view x, std::string_view y) {
-  return std::equal(x.begin(), x.end(), y.begin(), y.end(), [](char a, char b) { return lower(a) == lower(b); });
+  return std::ranges::equal(x, y, [](char a, char b) { return lower(a) == lower(b); });
 }
 
 /// Whether `text` is not empty and has only ASCII letters, digits and the characters in `others`.
 inline bool is_alphanumeric_or(std::string_view text, std::string_view others) {
-  return !text.empty() && std::all_of(text.begin(), text.end(), [others](char c) {
-    return (lower(c) >= 'a' && lower(c) <= 'z') || (c >= '0' && c <= '9') || others.find(c) != std::string_view::npos;
+  return !text.empty() && std::ranges::all_of(text, [others](char c) {
+    return (lower(c) >= 'a' && lower(c) <= 'z') || (c >= '0' && c <= '9') || others.contains(c);
   });
 }
 
@@ -99,7 +99,7 @@ inline std::string upper(std::string_view text) {
 /// The Levenshtein distance: bytes to insert, delete or change. Takes time proportional to the product of the lengths.
 inline size_t edit_distance(std::string_view x, std::string_view y) {
   std::vector<size_t> row(y.size() + 1);
-  std::iota(row.begin(), row.end(), size_t{0});
+  std::ranges::iota(row, size_t{0});
   for (const char c : x) {
     auto diagonal = row[0]++;
     for (size_t j = 0; j < y.size(); ++j) {

@@ -37,7 +37,7 @@ file_text read_text_file(const std::string& path, size_t max_bytes) {
   auto file = read_file_bytes(path, max_bytes);
   make_utf8(file.text); // its message quotes the content, so what it rejects is diagnosed below
   normalize_line_endings(file.text);
-  if (file.text.find('\0') != std::string::npos)
+  if (file.text.contains('\0'))
     return {{}, "has NUL bytes, so it is binary, damaged UTF-16 or UTF-16 without a byte order mark: save it as UTF-8"};
   if (const auto offset = find_invalid_utf8(file.text))
     return {{},
@@ -58,7 +58,7 @@ file_text read_secret_file(const std::string& path) {
 
 std::string quoted_secret_path(const std::string& path) {
   std::error_code ignored;
-  const bool is_path = path.rfind('/', 0) == 0 || path.rfind('.', 0) == 0 || std::filesystem::exists(path, ignored);
+  const bool is_path = path.starts_with('/') || path.starts_with('.') || std::filesystem::exists(path, ignored);
   return is_path ? '"' + path + '"' : "(not shown: it may be the secret instead of a file name)";
 }
 
@@ -87,7 +87,7 @@ std::string_view trim_whitespace(std::string_view text) {
   for (size_t before = 0; before != text.size();) {
     before = text.size();
     for (const auto blank : whitespace_characters) {
-      if (text.substr(0, blank.size()) == blank)
+      if (text.starts_with(blank))
         text.remove_prefix(blank.size());
       if (text.size() >= blank.size() && text.substr(text.size() - blank.size()) == blank)
         text.remove_suffix(blank.size());

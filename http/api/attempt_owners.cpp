@@ -34,7 +34,7 @@ void attempt_owners::check(service& s, const client_ptr& client, const caller& w
   if (manages_all_workers(who))
     return then(std::nullopt);
   std::tuple entry{who.key ? who.key->hash : std::string{}, id, fence.attempt};
-  if (permitted_.count(entry) > 0)
+  if (permitted_.contains(entry))
     return then(std::nullopt);
   auto with_task = [this, who, attempt = fence.attempt, entry = std::move(entry),
                     then = std::move(then)](const caf::expected<task_record>& task) {

@@ -33,7 +33,7 @@ bool targets_fleet(service& s, const json::value& definition) {
 
 std::string unknown_command_warning(service& s, const json::value& definition) {
   const std::string command{command_of_definition(definition)};
-  if (command.empty() || s.options.configuration()->commands.count(command) > 0 || targets_fleet(s, definition))
+  if (command.empty() || s.options.configuration()->commands.contains(command) || targets_fleet(s, definition))
     return {};
   return "command \"" + command.substr(0, task_limits::name_bytes) +
          "\" is not configured on this node, so its tasks fail here: add it to the configuration and run `overwatch "
@@ -63,7 +63,7 @@ std::string eventless_firing_warning(service& s, const json::value& definition) 
   if (on == nullptr || !on->is_array() || on->get_array().empty())
     return {};
   rule_definition trial;
-  if (auto condition = std::string{member_text(&definition, "condition")}; condition.find("event") != std::string::npos)
+  if (auto condition = std::string{member_text(&definition, "condition")}; condition.contains("event"))
     trial.condition = std::move(condition);
   trial.make = std::string{member_text(&definition, "make")};
   if (const auto* task = member_of(&definition, "task"); task != nullptr && trial.make.empty())

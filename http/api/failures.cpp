@@ -161,9 +161,9 @@ response list_failures(service& s, const request& x) {
     const auto has_recovered = [&](const failure_group& one) {
       return held[one.id] == 0 && (*runs)[one.id] == one.count;
     };
-    groups.erase(std::remove_if(groups.begin(), groups.end(), has_recovered), groups.end());
+    std::erase_if(groups, has_recovered);
   }
-  std::sort(groups.begin(), groups.end(), [](const failure_group& a, const failure_group& b) {
+  std::ranges::sort(groups, [](const failure_group& a, const failure_group& b) {
     return std::tie(b.count, b.newest.front().time, b.id) < std::tie(a.count, a.newest.front().time, a.id);
   });
   uint64_t total = 0;

@@ -35,7 +35,7 @@ response switch_tenant(service& s, const std::string& key, bool paused) {
   if (!reply)
     return error_response(reply.error());
   const auto& all = reply->tenants;
-  const auto own = std::find_if(all.begin(), all.end(), [&](const paused_tenant& y) { return y.fairness_key == key; });
+  const auto own = std::ranges::find_if(all, [&](const paused_tenant& y) { return y.fairness_key == key; });
   response out;
   append_tenant(out.body, key, own != all.end() ? std::optional{own->since} : std::nullopt);
   return out;

@@ -114,7 +114,7 @@ response hold_limit_of_task(service& s, const request& x, const task_id& id) {
   if (!may_act_for(x.who, task->state.worker))
     return error_response(not_own_attempt(id));
   const auto names = limit_names_of(task->spec);
-  const auto name = body.name.empty() ? names.begin() : std::find(names.begin(), names.end(), body.name);
+  const auto name = body.name.empty() ? names.begin() : std::ranges::find(names, body.name);
   if (name == names.end())
     return error_response(
       make_error(ec::invalid,

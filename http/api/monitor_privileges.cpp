@@ -24,12 +24,12 @@ auto check_of_monitor(const monitor_definition& x) {
 std::string part_for_admins(const monitor_definition& x, const std::optional<monitor_definition>& stored) {
   if (stored && check_of_monitor(*stored) == check_of_monitor(x))
     return {};
-  if (x.kind == monitor_kind::service && x.target.rfind(unix_socket_scheme, 0) == 0)
+  if (x.kind == monitor_kind::service && x.target.starts_with(unix_socket_scheme))
     return "a Unix socket";
-  if (x.kind == monitor_kind::service && x.options.count("send") > 0)
+  if (x.kind == monitor_kind::service && x.options.contains("send"))
     return "the option send";
   for (const std::string name : {"sha256", "absent-text"})
-    if (x.kind == monitor_kind::file && x.options.count(name) > 0)
+    if (x.kind == monitor_kind::file && x.options.contains(name))
       return "the option " + name;
   return {};
 }

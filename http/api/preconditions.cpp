@@ -21,7 +21,7 @@ std::optional<bool> lists_entity_tag(std::string_view list, const std::optional<
     list.remove_prefix(std::min(list.find_first_not_of(", \t"), list.size()));
     if (list.empty())
       return found;
-    const bool is_weak = list.substr(0, 2) == "W/";
+    const bool is_weak = list.starts_with("W/");
     list.remove_prefix(is_weak ? 2 : 0);
     const auto end = list.find('"', 1);
     if (end == std::string_view::npos || list.front() != '"')

@@ -17,7 +17,7 @@ lag_reply ask_for_lag(service& s) {
 }
 
 const member_lag* find_lag(const lag_reply& lag, const group_status& group, const group_member& member) {
-  const auto found = std::find_if(lag.members.begin(), lag.members.end(), [&](const member_lag& x) {
+  const auto found = std::ranges::find_if(lag.members, [&](const member_lag& x) {
     return x.partition == group.partition && x.member == member.id && x.leader == group.leader;
   });
   return found == lag.members.end() ? nullptr : &*found;

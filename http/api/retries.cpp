@@ -100,7 +100,7 @@ std::vector<std::vector<bulk_task>> in_dependency_order(std::vector<bulk_task> t
   std::vector<std::vector<bulk_task>> rounds;
   while (!round.empty()) {
     rounds.emplace_back();
-    std::sort(round.begin(), round.end());
+    std::ranges::sort(round);
     for (auto i : std::exchange(round, {})) {
       rounds.back().push_back(std::move(tasks[i]));
       for (auto child : children[i])

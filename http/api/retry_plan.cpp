@@ -4,6 +4,7 @@
 #include <array>
 #include <charconv>
 #include <iterator>
+#include <ranges>
 #include <utility>
 
 namespace overwatch::http {
@@ -79,15 +80,13 @@ retry_plan::batch retry_plan::take(bool force, milliseconds spread) {
   result.matched = oldest_.size();
   auto& tasks = result.tasks;
   tasks.reserve(oldest_.size());
-  for (auto i = oldest_.rbegin(); i != oldest_.rend(); ++i) // so the newest task of a chain of retries stays
-    tasks.push_back(std::move(i->second));
+  for (auto& [position, task] : std::views::reverse(oldest_)) // so the newest task of a chain of retries stays
+    tasks.push_back(std::move(task));
   result.skipped = force ? 0 : remove_retried(tasks);
-  std::reverse(tasks.begin(), tasks.end());
-  const auto superseded = std::remove_if(tasks.begin(), tasks.end(), [this](const bulk_task& x) {
+  std::ranges::reverse(tasks);
+  result.superseded = std::erase_if(tasks, [this](const bulk_task& x) {
     return !x.unique_key.empty() && x.position.second != newest_.at(x.unique_key).second;
   });
-  result.superseded = static_cast<uint64_t>(tasks.end() - superseded);
-  tasks.erase(superseded, tasks.end());
 
   auto next = cursor_.value_or(retry_cursor{{}, newest_creation_ + std::chrono::microseconds{1}});
   if (const auto count = static_cast<int64_t>(tasks.size() + left_for_later_); !cursor_ && count > 0)

@@ -1,9 +1,12 @@
+
 #include "http/api/described_bodies.hpp"
 #include "http/api/door_limits.hpp"
 #include "http/api/shared_parameters.hpp"
 #include "http/api/trace_context.hpp"
 #include "http/json/task_json.hpp"
 #include "http/json/task_reader.hpp"
+
+#include <algorithm>
 
 /// Rollouts: create, list, get, cancel and resume.
 namespace overwatch::http {
@@ -99,7 +102,7 @@ response list_rollouts(service& s, const request& x) {
     return error_response(reply.error());
   auto& page = reply->rollouts;
   if (before)
-    page.erase(page.begin(), std::find_if(page.begin(), page.end(), [&](const auto& y) { return y.id < *before; }));
+    page.erase(page.begin(), std::ranges::find_if(page, [&](const auto& y) { return y.id < *before; }));
   const auto has_more = page.size() > static_cast<size_t>(limit);
   page.resize(std::min(page.size(), static_cast<size_t>(limit)));
   response out;

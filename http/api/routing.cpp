@@ -52,7 +52,7 @@ alert_source alert_source_of(const schedule_record& x) {
 }
 
 bool raises_alerts(const alert_source& x) {
-  return !x.is_schedule || std::find(x.tags.begin(), x.tags.end(), no_alert_tag) == x.tags.end();
+  return !x.is_schedule || std::ranges::find(x.tags, no_alert_tag) == x.tags.end();
 }
 
 std::vector<const routed_receiver*> receivers_of_source(const std::vector<routed_receiver>& all,
@@ -104,7 +104,7 @@ json::array unmatched_selectors(const std::vector<routed_receiver>& all, const s
       for (const auto& pattern : receiver.*patterns) {
         routed_receiver alone;
         alone.*patterns = {pattern};
-        if (std::none_of(sources.begin(), sources.end(), [&](const auto& x) { return selects_source(alone, x); }))
+        if (std::ranges::none_of(sources, [&](const auto& x) { return selects_source(alone, x); }))
           result.push_back(json::object{{"receiver", receiver.record.name}, {"option", option}, {"pattern", pattern}});
       }
   return result;

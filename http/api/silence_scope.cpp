@@ -67,7 +67,7 @@ std::optional<silence_scope> silence_scope::read(service& s) {
 
 bool silence_scope::applies(const silence& what, const subject& x) {
   const possible_alert patterns{what.monitor, what.resource_type, what.resource_id, what.metric, {}};
-  return std::any_of(x.alerts.begin(), x.alerts.end(), [&](const auto& alert) {
+  return std::ranges::any_of(x.alerts, [&](const auto& alert) {
     return x.is_on_any_node ? silence_fits(patterns, alert) : silence_fits(what, alert);
   });
 }

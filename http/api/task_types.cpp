@@ -18,7 +18,7 @@ std::string pause_setting(const std::string& task_type) { return "paused_types."
 
 object_writer write_task_type(std::string& out, const std::string& task_type, const settings_reply& settings) {
   object_writer json{out};
-  json.text("task_type", task_type).boolean("paused", settings.values.count(pause_setting(task_type)) > 0);
+  json.text("task_type", task_type).boolean("paused", settings.values.contains(pause_setting(task_type)));
   return json;
 }
 

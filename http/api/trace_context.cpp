@@ -22,7 +22,7 @@ bool is_valid_traceparent(std::string_view text) {
 }
 
 bool is_printable_ascii(std::string_view text) {
-  return std::all_of(text.begin(), text.end(), [](char c) { return c == '\t' || (c >= ' ' && c <= '~'); });
+  return std::ranges::all_of(text, [](char c) { return c == '\t' || (c >= ' ' && c <= '~'); });
 }
 
 std::string_view shortened_tracestate(std::string_view text) {
@@ -37,7 +37,7 @@ std::string_view shortened_tracestate(std::string_view text) {
 void add_trace_context(const trace_headers& headers, submission& task) {
   const auto& context = task.spec->context;
   if (!is_valid_traceparent(headers.traceparent) || !is_printable_ascii(headers.traceparent) ||
-      context.count("traceparent") > 0 || context.size() + 2 > task_limits::list_entries)
+      context.contains("traceparent") || context.size() + 2 > task_limits::list_entries)
     return;
   auto spec = std::make_shared<task_spec>(*task.spec);
   spec->context.emplace("traceparent", headers.traceparent);

@@ -32,10 +32,10 @@ health_status unknown_metrics::mark(std::vector<resource_state>& resources) cons
   const auto before = worst_of(resources);
   for (auto& x : resources) {
     const auto has_value = [&x](const std::string& name) {
-      return std::any_of(x.readings.begin(), x.readings.end(),
-                         [&name](const metric_reading& one) { return one.metric == name && one.value; });
+      return std::ranges::any_of(x.readings,
+                                 [&name](const metric_reading& one) { return one.metric == name && one.value; });
     };
-    if (x.status == health_status::healthy && !std::all_of(names_.begin(), names_.end(), has_value)) {
+    if (x.status == health_status::healthy && !std::ranges::all_of(names_, has_value)) {
       x.status = health_status::no_data;
       x.problem = warning_;
     }

@@ -26,7 +26,7 @@ struct json_substitutes {
 unsigned escaped_code_unit(std::string_view text) {
   constexpr size_t size = 6;
   unsigned unit = 0;
-  if (text.size() < size || text.substr(0, 2) != "\\u")
+  if (text.size() < size || !text.starts_with("\\u"))
     return 0;
   return std::from_chars(text.data() + 2, text.data() + size, unit, 16).ptr == text.data() + size ? unit : 0;
 }
@@ -52,7 +52,7 @@ void repair_json_string(std::string_view& text, std::string_view substitute, std
 
 size_t size_of_nonfinite(std::string_view text) {
   for (const std::string_view word : {"NaN", "Infinity", "-Infinity"})
-    if (text.substr(0, word.size()) == word)
+    if (text.starts_with(word))
       return word.size();
   return 0;
 }

@@ -9,7 +9,7 @@ namespace overwatch::http {
 /// The key under which a rate limit counts a client. IPv6 clients share it by /64, because one host may own all of it.
 inline std::string shared_address(const std::string& text) {
   auto ip = parse_ip(text);
-  if (!ip || text.find('.') != std::string::npos)
+  if (!ip || text.contains('.'))
     return text;
   return {ip->begin(), ip->begin() + 8};
 }

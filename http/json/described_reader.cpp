@@ -109,7 +109,7 @@ std::vector<std::string> known_members(std::initializer_list<described_target> t
     for (const auto& row : target.table.rows)
       names.emplace_back(row.name);
   for (size_t i = 0; i < own.count; ++i)
-    if (const auto name = own.name(own.rules, i); std::find(names.begin(), names.end(), name) == names.end())
+    if (const auto name = own.name(own.rules, i); std::ranges::find(names, name) == names.end())
       names.emplace_back(name);
   return names;
 }
@@ -136,7 +136,7 @@ bool check_alternatives(const input& in, const fields::any_table& table) {
 void check_described_members(const input& in, const described_target& target, bool is_complete) {
   const auto& table = target.table;
   const auto given = [&](const fields::row& row) { return is_given(in, row); };
-  if (target.open_optional != nullptr && std::none_of(table.rows.begin(), table.rows.end(), given))
+  if (target.open_optional != nullptr && std::ranges::none_of(table.rows, given))
     return;
   const auto* value = target.open();
   const auto faults = is_complete && check_alternatives(in, table) ? table.broken_rules(value) : fields::faults{};

@@ -19,7 +19,7 @@ void refuse_unquoted(const input& in, const std::string& expected) {
 void read_receiver_option(const input& in, const std::string& name, std::string& out) {
   const auto* list = in.value.if_array();
   const auto is_list = receiver_option_entries(name, {}).has_value();
-  if (list != nullptr && is_list && std::all_of(list->begin(), list->end(), [](auto& x) { return if_text(x); })) {
+  if (list != nullptr && is_list && std::ranges::all_of(*list, [](auto& x) { return if_text(x); })) {
     std::vector<std::string> entries;
     for (const auto& entry : *list)
       entries.emplace_back(*if_text(entry));
@@ -94,7 +94,7 @@ std::string receiver_options_json() {
 
 std::string receiver_differences_json(const receiver_files_reply& x) {
   auto servers = x.servers;
-  std::sort(servers.begin(), servers.end(), [](const auto& a, const auto& b) { return a.node < b.node; });
+  std::ranges::sort(servers, [](const auto& a, const auto& b) { return a.node < b.node; });
   std::set<std::string> settings;
   json::array names;
   for (const auto& server : servers) {
@@ -110,7 +110,7 @@ std::string receiver_differences_json(const receiver_files_reply& x) {
     for (const auto& server : servers)
       if (const auto found = server.fingerprints.find(setting); found == server.fingerprints.end()) {
         missing.push_back(server.node);
-      } else if (const auto same = std::find(values.begin(), values.end(), found->second); same != values.end()) {
+      } else if (const auto same = std::ranges::find(values, found->second); same != values.end()) {
         groups[static_cast<size_t>(same - values.begin())].push_back(server.node);
       } else {
         values.push_back(found->second);

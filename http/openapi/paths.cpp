@@ -100,9 +100,7 @@ json::object message_object(const described_message& x) {
 }
 
 void add_shared_errors(json::object& responses, const operation& x) {
-  const auto has = [](const std::vector<int>& all, int status) {
-    return std::find(all.begin(), all.end(), status) != all.end();
-  };
+  const auto has = [](const std::vector<int>& all, int status) { return std::ranges::find(all, status) != all.end(); };
   for (const auto& [status, response, is_usual] : shared_errors) {
     const auto is_impossible = has(x.impossible_errors, status) || (x.has_heady_errors && status == 422);
     const std::string name{x.has_heady_errors ? "HeadyRefusal" : response};

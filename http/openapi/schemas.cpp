@@ -30,7 +30,7 @@ std::vector<std::string_view> names_in_keyword(const json::object& schema, std::
 }
 
 void add_once(json::array& list, const json::value& x) {
-  if (std::find(list.begin(), list.end(), x) == list.end())
+  if (std::ranges::find(list, x) == list.end())
     list.push_back(x);
 }
 

@@ -94,7 +94,7 @@ bool silence_affects(const silence& x, const monitor_record& monitor) {
            fits_filter(x.node, resource.node);
   };
   return fits_filter(x.monitor, monitor.name) &&
-         (silences_whole_monitors(x) || std::any_of(monitor.resources.begin(), monitor.resources.end(), fits));
+         (silences_whole_monitors(x) || std::ranges::any_of(monitor.resources, fits));
 }
 
 bool is_same_maintenance(const public_maintenance& x, const public_maintenance& y) {
@@ -102,15 +102,14 @@ bool is_same_maintenance(const public_maintenance& x, const public_maintenance& 
     return a.days == b.days && a.from == b.from && a.to == b.to;
   };
   return x.starts_at == y.starts_at && x.ends_at == y.ends_at && x.message == y.message && x.active == y.active &&
-         x.time_zone == y.time_zone &&
-         std::equal(x.hours.begin(), x.hours.end(), y.hours.begin(), y.hours.end(), is_same_window);
+         x.time_zone == y.time_zone && std::ranges::equal(x.hours, y.hours, is_same_window);
 }
 
 // The web UI saves one silence for each monitor of a maintenance. They become one entry.
 void add_public_maintenance(public_status& out, const silence_record& record,
                             const std::vector<monitor_record>& published) {
   const auto& x = record.what;
-  if (x.reason.rfind(public_reason_prefix, 0) != 0 || (x.ends_at && *x.ends_at <= out.updated_at))
+  if (!x.reason.starts_with(public_reason_prefix) || (x.ends_at && *x.ends_at <= out.updated_at))
     return;
   auto message = x.reason.substr(public_reason_prefix.size());
   message.erase(0, message.find_first_not_of(' '));
@@ -125,8 +124,8 @@ void add_public_maintenance(public_status& out, const silence_record& record,
   }
   if (entry.services.empty())
     return;
-  const auto same = std::find_if(out.maintenance.begin(), out.maintenance.end(),
-                                 [&](const auto& other) { return is_same_maintenance(other, entry); });
+  const auto same =
+    std::ranges::find_if(out.maintenance, [&](const auto& other) { return is_same_maintenance(other, entry); });
   if (same == out.maintenance.end()) {
     out.maintenance.push_back(std::move(entry));
     return;
@@ -170,9 +169,8 @@ private:
 } // namespace
 
 std::vector<monitor_record> published_monitors(std::vector<monitor_record> all) {
-  all.erase(std::remove_if(all.begin(), all.end(), [](const auto& x) { return display_name_of(x).empty(); }),
-            all.end());
-  std::stable_sort(all.begin(), all.end(), [](const auto& x, const auto& y) {
+  std::erase_if(all, [](const auto& x) { return display_name_of(x).empty(); });
+  std::ranges::stable_sort(all, [](const auto& x, const auto& y) {
     return std::pair{display_group_of(x), display_name_of(x)} < std::pair{display_group_of(y), display_name_of(y)};
   });
   return all;
@@ -189,8 +187,7 @@ public_status public_status_of(const std::vector<monitor_record>& published, con
     out.services.push_back(public_service_of(x, alerts[x.name], now));
   for (const auto& x : silences)
     add_public_maintenance(out, x, published);
-  std::stable_sort(out.maintenance.begin(), out.maintenance.end(),
-                   [](const auto& x, const auto& y) { return x.starts_at < y.starts_at; });
+  std::ranges::stable_sort(out.maintenance, [](const auto& x, const auto& y) { return x.starts_at < y.starts_at; });
   return out;
 }
 

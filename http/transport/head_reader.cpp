@@ -20,7 +20,7 @@ response malformed_head(std::string message, int status = 400) {
 // RFC 9110, 5.6.2.
 bool is_token_character(char c) {
   return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' ||
-         std::string_view{"!#$%&'*+.^_`|~"}.find(c) != std::string_view::npos;
+         std::string_view{"!#$%&'*+.^_`|~"}.contains(c);
 }
 
 bool is_forbidden_in_head(char c) { return (static_cast<unsigned char>(c) < ' ' && c != '\t') || c == 0x7F; }
@@ -46,7 +46,7 @@ std::string_view take_authority(std::string_view& target) {
       continue;
     auto authority = target.substr(scheme.size());
     authority = authority.substr(0, authority.find_first_of("/?"));
-    if (authority.empty() || authority.find('@') != std::string_view::npos)
+    if (authority.empty() || authority.contains('@'))
       return {};
     target.remove_prefix(scheme.size() + authority.size());
     return authority;
@@ -120,7 +120,7 @@ parsed_head::parsed_head(std::string_view received, const connection_ends& ends)
 std::optional<response> parsed_head::parse(std::string_view received) {
   const bool too_long = received.size() > max_head_bytes;
   auto refuse_length = [](int status) { return malformed_head("the request line and headers exceed 16 KiB", status); };
-  if (too_long && received.find('\n') == std::string_view::npos)
+  if (too_long && !received.contains('\n'))
     return refuse_length(414);
   text_.reserve(received.size());
   std::string_view authority;
@@ -140,17 +140,16 @@ std::optional<response> parsed_head::add_request_line(std::string_view line, std
   line = without_whitespace(line);
   auto first = line.find(' ');
   auto last = line.rfind(' ');
-  if (first == last || std::any_of(line.begin(), line.end(), is_forbidden_in_head))
+  if (first == last || std::ranges::any_of(line, is_forbidden_in_head))
     return malformed_head("expected a request line such as GET /health HTTP/1.1");
   auto method = line.substr(0, first);
   auto target = without_whitespace(line.substr(first, last - first));
   auto version = line.substr(last + 1);
   if (version != "HTTP/1.1" && version != "HTTP/1.0")
-    return malformed_head("the HTTP version must be HTTP/1.1 or HTTP/1.0", version.rfind("HTTP/", 0) == 0 ? 505 : 400);
+    return malformed_head("the HTTP version must be HTTP/1.1 or HTTP/1.0", version.starts_with("HTTP/") ? 505 : 400);
   authority = take_authority(target);
   bool is_path = !target.empty() && target.front() == '/';
-  if (target.find(' ') != std::string_view::npos ||
-      (!is_path && authority.empty() && !(target == "*" && method == "OPTIONS")))
+  if (target.contains(' ') || (!is_path && authority.empty() && !(target == "*" && method == "OPTIONS")))
     return malformed_head("the request target must be a percent-encoded path or an http(s) URL");
   text_.append(method).append(is_path || authority.empty() ? " " : " /").append(target);
   text_.append(" ").append(version).append("\r\n");
@@ -161,10 +160,10 @@ std::optional<response> parsed_head::add_header(std::string_view line, std::stri
   if (line.front() == ' ' || line.front() == '\t')
     return malformed_head("a header is folded over several lines; send it on one line");
   auto name = line.substr(0, line.find(':'));
-  if (name.empty() || name.size() == line.size() || !std::all_of(name.begin(), name.end(), is_token_character))
+  if (name.empty() || name.size() == line.size() || !std::ranges::all_of(name, is_token_character))
     return malformed_head("a header must be a name, directly followed by a colon, and a value");
   auto value = without_whitespace(line.substr(name.size() + 1));
-  if (std::any_of(value.begin(), value.end(), is_forbidden_in_head))
+  if (std::ranges::any_of(value, is_forbidden_in_head))
     return malformed_head("the header " + std::string{name} + " contains a control character");
   if (!authority.empty() && says(name, "Host")) // RFC 9112, 3.2.2
     value = std::exchange(authority, {});

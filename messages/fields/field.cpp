@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdio>
 #include <cstdlib>
+#include <print>
 
 namespace overwatch::fields {
 
@@ -12,8 +13,8 @@ bool are_equal_values(const value_access& access, const any_table* parts, const 
   if (access.type == value_type::map)
     return *static_cast<const text_map*>(x) == *static_cast<const text_map*>(y);
   if (access.type == value_type::object)
-    return std::all_of(parts->rows.begin(), parts->rows.end(),
-                       [&](const row& part) { return part.has_equal(part.member.in(x), part.member.in(y)); });
+    return std::ranges::all_of(parts->rows,
+                               [&](const row& part) { return part.has_equal(part.member.in(x), part.member.in(y)); });
   if (access.type == value_type::list) {
     auto is_equal = access.size(x) == access.size(y);
     for (size_t i = 0; is_equal && i < access.size(x); ++i)
@@ -81,7 +82,7 @@ any_table::any_table(std::string_view table_name, std::vector<row> all, const vo
   : name{table_name}, rows{std::move(all)} {
   for (auto& x : rows) {
     if (*x.member.owner != owner) {
-      std::fprintf(stderr, "the field %s is in the table of another type\n", std::string{x.name}.c_str());
+      std::println(stderr, "the field {} is in the table of another type", x.name);
       std::abort();
     }
     x.usual = x.member.in(defaults);
@@ -89,7 +90,7 @@ any_table::any_table(std::string_view table_name, std::vector<row> all, const vo
 }
 
 const row* any_table::find(std::string_view field) const {
-  const auto found = std::find_if(rows.begin(), rows.end(), [&](const row& x) { return x.name == field; });
+  const auto found = std::ranges::find_if(rows, [&](const row& x) { return x.name == field; });
   return found == rows.end() ? nullptr : &*found;
 }
 

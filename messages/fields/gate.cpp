@@ -1,6 +1,9 @@
+
 #include "messages/fields/tables.hpp"
 
 #include "messages/front_bytes.hpp"
+
+#include <algorithm>
 
 namespace overwatch::fields {
 
@@ -30,7 +33,7 @@ row threshold_field(std::string_view text) {
 
 void check_gate_condition(const metric_condition& x, faults& out) {
   const auto& names = health_metric_names;
-  if (!is_resource_metric(x.metric) && std::find(names.begin(), names.end(), x.metric) == names.end()) {
+  if (!is_resource_metric(x.metric) && std::ranges::find(names, x.metric) == names.end()) {
     std::string known;
     for (const auto name : names)
       known.append(known.empty() ? "" : ", ").append(name);

@@ -36,13 +36,13 @@ commands_named_by(const CLI::App& app, const std::vector<std::string>& arguments
 bool lacks_all_positionals(const CLI::App& command) {
   const auto positionals = command.get_options([](const CLI::Option* x) { return x->get_positional(); });
   return !positionals.empty() && positionals.front()->get_required() &&
-         std::all_of(positionals.begin(), positionals.end(), [](const auto* x) { return x->count() == 0; });
+         std::ranges::all_of(positionals, [](const auto* x) { return x->count() == 0; });
 }
 
 // Lower is nearer: an abbreviation or one word of the name, then the number of typing errors.
 std::optional<size_t> name_distance(std::string typed, const std::string& name) {
   constexpr size_t shortest_abbreviation = 3;
-  if (typed.size() >= shortest_abbreviation && ('-' + name).find('-' + typed) != std::string::npos)
+  if (typed.size() >= shortest_abbreviation && ('-' + name).contains('-' + typed))
     return 0;
   auto distance = strings::edit_distance(typed, name);
   for (size_t i = 1; i < typed.size(); ++i) { // swapped neighbours are one error

@@ -303,7 +303,7 @@ private:
       const auto number = i->first;
       const auto& x = (i++)->second;
       if (now - x.heard_at > longest_silence ||
-          (unauthenticated_.count(number) > 0 && now - x.opened_at > longest_login))
+          (unauthenticated_.contains(number) && now - x.opened_at > longest_login))
         fail(number, "the peer does not respond");
       else if (now - x.wrote_at > keepalive - port_tick)
         write_frame(number, {});

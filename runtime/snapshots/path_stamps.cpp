@@ -23,8 +23,7 @@ path_stamps stamps_of(const manifest& x) {
   path_stamps result;
   for (uint32_t i = 0; i < x.entries.size(); ++i) {
     const auto& entry = x.entries[i];
-    const auto is_empty_log =
-      entry.kind == captured_kind::file && entry.size == 0 && entry.name.ends_with("-wal");
+    const auto is_empty_log = entry.kind == captured_kind::file && entry.size == 0 && entry.name.ends_with("-wal");
     if (entry.kind != captured_kind::absent && !is_empty_log) // a reader of an SQLite database creates one
       result.emplace(x.path_of(i), stamp_of_entry(entry));
   }

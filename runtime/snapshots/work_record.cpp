@@ -18,9 +18,7 @@ void erase_paths(path_set& from, const path_set& paths) {
 }
 
 // A `SELECT` or a `git status` changes these parts of a database or a repository.
-bool is_written_by_readers(const std::string& path) {
-  return path.ends_with("-shm") || path.ends_with("/.git/index");
-}
+bool is_written_by_readers(const std::string& path) { return path.ends_with("-shm") || path.ends_with("/.git/index"); }
 
 // The codec has no sets.
 template <class Inspector>

@@ -50,9 +50,7 @@ struct rocks_database {
   std::shared_ptr<const void> pin() const { return current_pin_.load(); }
 
   /// Gives later readers a new pin. The result expires when those that have the old one have ended. Thread-safe.
-  std::weak_ptr<const void> renew_pin() {
-    return current_pin_.exchange(std::make_shared<char>());
-  }
+  std::weak_ptr<const void> renew_pin() { return current_pin_.exchange(std::make_shared<char>()); }
 
   std::unique_ptr<rocksdb::DB> db;
   std::vector<rocksdb::ColumnFamilyHandle*> handles; ///< `default` first

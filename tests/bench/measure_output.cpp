@@ -23,7 +23,7 @@ double submit_p99_us(const bench_options& options, const support::node_process& 
 }
 
 double median_round(std::array<double, output_rounds> values) {
-  std::sort(values.begin(), values.end());
+  std::ranges::sort(values);
   return values[output_rounds / 2];
 }
 

@@ -28,7 +28,7 @@ std::string megabyte_of_tasks() {
   std::string lines;
   for (size_t i = 0; i < large_tasks_per_mb; ++i) {
     std::string text(large_payload_bytes, ' ');
-    std::generate(text.begin(), text.end(), [&] { return static_cast<char>('a' + random() % 26); });
+    std::ranges::generate(text, [&] { return static_cast<char>('a' + random() % 26); });
     lines += R"({"name":"later","task_type":"noop","scheduled_at":"+24h","payload":{"text":")" + text + "\"}}\n";
   }
   return lines;
@@ -55,7 +55,7 @@ double received_megabytes(pid_t process) {
   double bytes = 0;
   for (std::string line; std::getline(lines, line);)
     if (const auto at = line.find(counter);
-        at != std::string::npos && line.find("pid=" + std::to_string(process) + ',') != std::string::npos)
+        at != std::string::npos && line.contains("pid=" + std::to_string(process) + ','))
       bytes += std::stod(line.substr(at + counter.size()));
   return bytes / 1e6;
 }

@@ -22,7 +22,7 @@ std::string mixed_batch(std::mt19937& random) {
   std::string lines;
   for (size_t i = 0; i < batch_tasks; ++i) {
     std::string text(i == 0 ? 500'000 : i <= 10 ? 32'000 : payload_bytes, ' ');
-    std::generate(text.begin(), text.end(), [&] { return static_cast<char>('a' + random() % 26); });
+    std::ranges::generate(text, [&] { return static_cast<char>('a' + random() % 26); });
     lines += R"({"name":"soak","task_type":"noop","payload":{"text":")" + text + "\"}}\n";
   }
   return lines;

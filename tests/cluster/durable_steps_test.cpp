@@ -253,8 +253,7 @@ TEST_F(AttachedStepsTest, ARaceKeepsItsWinnerAndTheOtherSignals) {
 }
 
 std::string without_spaces(std::string text) {
-  text.erase(std::remove_if(text.begin(), text.end(), [](unsigned char c) { return std::isspace(c) != 0; }),
-             text.end());
+  std::erase_if(text, [](unsigned char c) { return std::isspace(c) != 0; });
   return text;
 }
 

@@ -24,7 +24,7 @@ std::string source_text(const std::string& path) { return support::file_content(
 
 std::string with_separator(std::string_view name, char separator) {
   std::string text{name};
-  std::replace(text.begin(), text.end(), '_', separator);
+  std::ranges::replace(text, '_', separator);
   return text;
 }
 
@@ -55,11 +55,11 @@ TEST(TaskFieldsTest, EveryExtensionFieldHasOneRowAndANumberOfItsOwn) {
   for (const auto* folder : {"/messages", "/actors"})
     for (const auto& file : std::filesystem::recursive_directory_iterator{std::string{SOURCE_DIRECTORY} + folder})
       if (const auto text = file.is_regular_file() ? support::file_content(file.path()) : "";
-          text.find("constexpr further_field<") != std::string::npos)
+          text.contains("constexpr further_field<"))
         for (std::sregex_iterator i{text.begin(), text.end(), declaration}; i != std::sregex_iterator{}; ++i)
           declared.insert(static_cast<uint32_t>(std::stoul(i->str(1))));
   EXPECT_EQ(in_table, declared);
-  EXPECT_EQ(std::adjacent_find(declared.begin(), declared.end()), declared.end()) << "a number is used twice";
+  EXPECT_EQ(std::ranges::adjacent_find(declared), declared.end()) << "a number is used twice";
 }
 
 using TaskFieldsOnANodeTest = node_fixture;

@@ -65,7 +65,7 @@ protected:
     return text;
   }
 
-  static bool has(const std::string& text, const std::string& part) { return text.find(part) != std::string::npos; }
+  static bool has(const std::string& text, const std::string& part) { return text.contains(part); }
 
   void TearDown() override {
     if (HasFailure() && nodes_)

@@ -233,7 +233,7 @@ TEST_F(TypedRequestsTest, AFailedConnectionNamesEachAddressAndItsCause) {
     std::string message;
     support::eventually([&] {
       message = failure_of_call([&] { program.request(status_request{}); }).message;
-      return message.find("no attempt") == std::string::npos;
+      return !message.contains("no attempt");
     });
     EXPECT_THAT(message, HasSubstr(nowhere + ": Connection refused"));
     EXPECT_THAT(message, HasSubstr(address() + ": the port is open, but the " + cause));

@@ -17,7 +17,7 @@ protected:
     time += 1s;
     edge_hello hello;
     hello.incarnation = incarnation;
-    hello.returns = epochs.count(incarnation) > 0;
+    hello.returns = epochs.contains(incarnation);
     hello.epoch = hello.returns ? epochs[incarnation] : stored_epoch;
     auto verdict = check_rivals(node, hello, time);
     if (verdict == rival_verdict::record)

@@ -10,7 +10,7 @@ struct older_message {
   std::string name;
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, older_message& x) {
+Inspector::result_type inspect(Inspector& f, older_message& x) {
   return in_envelope(f, {}, x.name);
 }
 
@@ -20,7 +20,7 @@ struct newer_message {
   uint8_t oldest_reader = 1;
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, newer_message& x) {
+Inspector::result_type inspect(Inspector& f, newer_message& x) {
   return in_envelope(f, {2, x.oldest_reader}, x.name, x.count);
 }
 

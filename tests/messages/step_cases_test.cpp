@@ -95,8 +95,8 @@ private:
 
   step_record write(const step_write& x) {
     const auto kind = x.kind == step_kind::undo ? step_kind::run : x.kind;
-    const auto known = std::find_if(records_.begin(), records_.end(),
-                                    [&](const step_record& y) { return y.kind == kind && y.name == x.name; });
+    const auto known =
+      std::ranges::find_if(records_, [&](const step_record& y) { return y.kind == kind && y.name == x.name; });
     auto& record = known != records_.end() ? *known : add({});
     record.kind = kind;
     record.name = x.name;

@@ -28,7 +28,7 @@ struct PreVoteTest : testing::Test {
   void cut(member_id id, std::set<member_id> from) {
     cluster.is_lost = [id, from = std::move(from)](member_id to, const log_message& x) {
       auto sender = envelope_of(x).from;
-      return (to == id && from.count(sender) > 0) || (sender == id && from.count(to) > 0);
+      return (to == id && from.contains(sender)) || (sender == id && from.contains(to));
     };
   }
 

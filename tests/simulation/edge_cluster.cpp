@@ -129,7 +129,7 @@ private:
     pass(5s);
     auto behind = make_task({thief_.name(), {}});
     ask<submit_reply>(submit_request{{behind}});
-    pass_until([&] { return runs_.count(behind.spec->id) > 0; }, "the tasks of an offline node block others", 2s);
+    pass_until([&] { return runs_.contains(behind.spec->id); }, "the tasks of an offline node block others", 2s);
     if (random().one_in(2)) {
       away_->cut_power(0);
       away_->start();
@@ -268,14 +268,12 @@ private:
     pass_until(
       [this] {
         const auto history = ask<schedule_record>(schedule_request{pulse_}).history;
-        return std::any_of(history.begin(), history.end(),
-                           [](const auto& x) { return x.note == "the node's outbox is full"; });
+        return std::ranges::any_of(history, [](const auto& x) { return x.note == "the node's outbox is full"; });
       },
       "the runs that a full outbox skips are not reported");
     ask<schedule_record>(remove_schedule_request{pulse_});
-    pass_until(
-      [this] { return std::all_of(pulses_.begin(), pulses_.end(), [this](const auto& id) { return has_ended(id); }); },
-      "a full outbox has dropped an outcome");
+    pass_until([this] { return std::ranges::all_of(pulses_, [this](const auto& id) { return has_ended(id); }); },
+               "a full outbox has dropped an outcome");
     steady_.disk().fill(true);
     auto cleanup = make_task({steady_.name(), {}});
     ask<submit_reply>(submit_request{{cleanup}});
@@ -318,7 +316,7 @@ private:
 
   void began(host_id where, const task_spec& spec, const fencing_token& fence) {
     const auto& node = world_.net.living(where)->node();
-    auto edge = std::find_if(edges_.begin(), edges_.end(), [&](const auto* x) { return x->name() == node; });
+    auto edge = std::ranges::find_if(edges_, [&](const auto* x) { return x->name() == node; });
     if (edge == edges_.end())
       return;
     if (spec.placement.empty() || !allows(spec.placement, node, labels_of(*edge)))
@@ -330,7 +328,7 @@ private:
       repairs_.insert(spec.id);
     if (spec.origin.kind == origin_kind::schedule) // a run may resolve its schedule's alert
       world_.health->sent_good(spec.origin.id);
-    const auto is_pulse = spec.origin.id.rfind("pulse", 0) == 0;
+    const auto is_pulse = spec.origin.id.starts_with("pulse");
     if (is_pulse)
       pulses_.insert(spec.id);
     if (spec.origin.kind != origin_kind::schedule || is_pulse)
@@ -372,8 +370,8 @@ private:
     pass_until(
       [this] {
         const auto& submitted = world_.checker.tasks();
-        return std::all_of(submitted.begin(), submitted.end(), [this](const auto& id) { return has_ended(id); }) &&
-               std::all_of(runs_.begin(), runs_.end(), [this](const auto& x) { return has_ended(x.first); });
+        return std::ranges::all_of(submitted, [this](const auto& id) { return has_ended(id); }) &&
+               std::ranges::all_of(runs_, [this](const auto& x) { return has_ended(x.first); });
       },
       "a task does not end, or its outcome was lost");
     for (const auto& [id, attempts] : decltype(runs_){runs_})
@@ -392,7 +390,7 @@ private:
       auto loses_it = [&end = x.end](milliseconds cut) {
         return cut >= end->second && cut - end->second < outcome_in_memory;
       };
-      if (!x.end || std::any_of(cuts.begin(), cuts.end(), loses_it)) {
+      if (!x.end || std::ranges::any_of(cuts, loses_it)) {
         doubtful += x.end ? 1 : 0;
         continue;
       }
@@ -502,7 +500,7 @@ private:
       x.resources.exclusive = names;
     });
     ask<submit_reply>(submit_request{{task}});
-    pass_until([&] { return runs_.count(task.spec->id) > 0; }, "a task does not start");
+    pass_until([&] { return runs_.contains(task.spec->id); }, "a task does not start");
     return task.spec->id;
   }
 
@@ -530,8 +528,7 @@ private:
     pass_until(
       [this] {
         const auto all = ask<edges_reply>(edges_request{}).nodes;
-        return all.size() == edges_.size() &&
-               std::all_of(all.begin(), all.end(), [](const auto& x) { return x.online; });
+        return all.size() == edges_.size() && std::ranges::all_of(all, [](const auto& x) { return x.online; });
       },
       "an edge node does not connect");
   }

@@ -76,7 +76,7 @@ void edge_network::dial(host& from, caf::actor_id sender, const edge_dial& x) {
   added.node = from.node();
   added.ends[node_side] = {from.id(), x.connection, sender, world_.time.now()};
   const auto* server = world_.net.living(x.address.substr(0, x.address.find(':')));
-  if (server != nullptr && listeners_.count(server->id()) > 0 && offline.count(added.node) == 0)
+  if (server != nullptr && listeners_.contains(server->id()) && !offline.contains(added.node))
     added.ends[server_side] = {server->id(), ++accepted_, listeners_[server->id()], world_.time.now(), true, true};
   else
     added.ends[server_side].open = false;
@@ -151,7 +151,7 @@ void edge_network::step(connection& through, size_t side) {
     own.ready = false;
     caf::anon_send(receiver, edge_frame{own.number, std::move(own.input.front())});
     own.input.pop_front();
-    if (side == node_side && flapping.count(through.node) > 0)
+    if (side == node_side && flapping.contains(through.node))
       sever(through, cut::reset);
   }
 }
@@ -187,8 +187,8 @@ void edge_network::heal() {
 }
 
 bool edge_network::has_session(const std::string& node) const {
-  return std::any_of(connections_.begin(), connections_.end(),
-                     [&](const connection& x) { return x.node == node && x.admitted && x.ends[server_side].open; });
+  return std::ranges::any_of(
+    connections_, [&](const connection& x) { return x.node == node && x.admitted && x.ends[server_side].open; });
 }
 
 } // namespace overwatch::simulation

@@ -45,7 +45,7 @@ void health_checker::repair_began(const std::string& node, const std::string& id
   ++repairs;
   if (id == monitored::silenced)
     all_.fail("a repair ran during a silence");
-  else if (confirmed_.count(id) == 0 || saw_failure_.count({node, id}) == 0)
+  else if (!confirmed_.contains(id) || !saw_failure_.contains({node, id}))
     all_.fail("the repair of " + id + " ran on " + node + ", which saw no confirmed failure");
 }
 

@@ -22,7 +22,7 @@ public:
   explicit health_checker(task_checker& all) : all_{all} {}
 
   void set_broken(const std::string& id, bool broken);
-  bool is_broken(const std::string& id) const { return broken_.count(id) > 0; }
+  bool is_broken(const std::string& id) const { return broken_.contains(id); }
 
   /// A node checked a service. `failures`: in a row on that node, including this check.
   void checked(const std::string& node, const std::string& id, uint32_t failures);

@@ -1,8 +1,11 @@
+
 #include "tests/simulation/node_cluster.hpp"
 
 #include "messages/heartbeat.hpp"
 #include "tests/simulation/simulated_monitoring.hpp"
 #include "tests/support/virtual_time.hpp"
+
+#include <algorithm>
 
 /// A run in which monitored things fail and recover while the cluster does.
 namespace overwatch::simulation {
@@ -137,7 +140,7 @@ void node_cluster::block_all_slots() {
 void node_cluster::await_notifications(const std::vector<std::pair<std::string, std::string>>& expected) {
   auto is_missing = [this](const auto& x) { return !world_.health->knows_of_failure(x.first, x.second); };
   for (auto end = world_.time.now() + until_notified;; advance()) {
-    auto missing = std::find_if(expected.begin(), expected.end(), is_missing);
+    auto missing = std::ranges::find_if(expected, is_missing);
     if (missing == expected.end())
       return;
     if (world_.time.now() > end)

@@ -91,7 +91,7 @@ public:
       return;
     }
     for (const auto& steps : script_) {
-      if (std::all_of(steps.begin(), steps.end(), [this](const auto& x) { return finished_.count(x.name) > 0; }))
+      if (std::ranges::all_of(steps, [this](const auto& x) { return finished_.count(x.name) > 0; }))
         continue;
       if (steps.front().kind == step_kind::run)
         checker_->ran(request_.id, steps.front().name, request_.fence.attempt);

@@ -38,9 +38,9 @@ void drop_placements(propose_request& x) {
 void spoil_rollout(propose_request& x, mutation fault) {
   for (auto& one : x.commands) {
     auto* put = std::get_if<put_command>(&one);
-    if (put == nullptr || put->name.find('/') == std::string::npos)
+    if (put == nullptr || !put->name.contains('/'))
       continue;
-    if (fault == mutation::forget_rollout_nodes && put->name.rfind(rollout_hold_prefix, 0) != 0)
+    if (fault == mutation::forget_rollout_nodes && !put->name.starts_with(rollout_hold_prefix))
       put->value.reset();
     if (fault == mutation::keep_rollout_tasks && put->value == withdrawn_hold)
       put->value = active_hold;

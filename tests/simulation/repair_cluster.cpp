@@ -2,6 +2,7 @@
 
 #include "tests/simulation/three_nodes.hpp"
 
+#include <algorithm>
 #include <map>
 #include <optional>
 
@@ -275,8 +276,7 @@ private:
     if (replica == nullptr || leader() == nullptr)
       return false;
     const auto members = leader()->replica_of(0)->log->log().configuration().members;
-    return std::any_of(members.begin(), members.end(),
-                       [&](const log_member& x) { return x.voter && x.id == replica->options.self; });
+    return std::ranges::any_of(members, [&](const log_member& x) { return x.voter && x.id == replica->options.self; });
   }
 
   /// By node, as `GET /cluster` shows them on a node other than the victim.
@@ -296,7 +296,7 @@ private:
   }
 
   bool is_reported(const simulated_node& node, const std::string& words) {
-    return problems()[node.name()].find(words) != std::string::npos;
+    return problems()[node.name()].contains(words);
   }
 
   void require(bool condition, const char* otherwise) {

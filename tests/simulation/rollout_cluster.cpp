@@ -117,7 +117,7 @@ private:
       request<rollout_record>(control_rollout_request{id_, rollout_action::resume, {}});
     }
     for (const auto& x : current().nodes)
-      if (restarted.count(x.node) == 0)
+      if (!restarted.contains(x.node))
         throw broken_rule{x.node + " was not restarted, yet it completed: " + x.last_line};
   }
 
@@ -212,7 +212,7 @@ private:
     await("a rollout does not end", [this] { return current().status != rollout_status::running; });
     auto result = current();
     for (const auto& x : result.nodes)
-      if ((x.status == rollout_node_status::completed) != (succeeded_.count(x.node) > 0))
+      if ((x.status == rollout_node_status::completed) != (succeeded_.contains(x.node)))
         throw broken_rule{"the rollout wrongly reports " + x.node + " as " + std::string{name_of(x.status)}};
     return result;
   }
@@ -229,7 +229,7 @@ private:
     await("an edge node does not connect", [this] {
       const auto all = request<edges_reply>(edges_request{}).nodes;
       const auto is_offline = [](const edge_record& x) { return !x.online; };
-      return all.size() == shops_.size() && std::none_of(all.begin(), all.end(), is_offline);
+      return all.size() == shops_.size() && std::ranges::none_of(all, is_offline);
     });
   }
 

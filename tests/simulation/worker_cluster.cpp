@@ -315,13 +315,12 @@ private:
   }
 
   bool is_formed() const {
-    return nodes_.is_formed() &&
-           std::all_of(programs_.begin(), programs_.end(), [](const auto& x) { return x->has_registered(); });
+    return nodes_.is_formed() && std::ranges::all_of(programs_, [](const auto& x) { return x->has_registered(); });
   }
 
   bool all_completed() const {
     const auto& tasks = world_.checker.tasks();
-    return !tasks.empty() && std::all_of(tasks.begin(), tasks.end(), [this](const task_id& id) {
+    return !tasks.empty() && std::ranges::all_of(tasks, [this](const task_id& id) {
       auto task = nodes_.find(id);
       return task && task->state.status == task_status::completed;
     });

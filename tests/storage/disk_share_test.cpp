@@ -56,7 +56,7 @@ protected:
     write_batch batch;
     for (; added > 0; --added, ++newest_) {
       std::vector<uint64_t> words(task_bytes / sizeof(uint64_t));
-      std::generate(words.begin(), words.end(), std::ref(random_));
+      std::ranges::generate(words, std::ref(random_));
       std::string payload(task_bytes, '\0');
       std::memcpy(payload.data(), words.data(), task_bytes);
       batch.put(key_space::state, key_of(newest_), std::move(payload));

@@ -146,7 +146,7 @@ private:
     fs::copy_file(data_ + "/FORMAT", target / "FORMAT");
     for (const auto& file : fs::directory_iterator{data_ + "/rocks"}) {
       std::error_code failed;
-      if (file.path().filename().string().rfind("RESERVE", 0) != 0)
+      if (!file.path().filename().string().starts_with("RESERVE"))
         fs::copy_file(file.path(), target / "rocks" / file.path().filename(), failed);
       ASSERT_TRUE(!failed || !fs::exists(file.path())) << failed.message();
     }

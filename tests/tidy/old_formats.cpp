@@ -33,7 +33,7 @@ findings old_formats(const files& tree) {
     if (!is_cpp(file) || is_below(file.path, "actors/state") || is_below(file.path, "tests"))
       continue;
     for (size_t i = 0; i < file.lines.size(); ++i)
-      if (std::smatch x; file.lines[i].find("format") != std::string::npos && std::regex_search(file.lines[i], x, use))
+      if (std::smatch x; file.lines[i].contains("format") && std::regex_search(file.lines[i], x, use))
         result.push_back(
           {file.path, i + 1, x.str() + ": no node leads or serves in a format before 16; assume that format"});
   }

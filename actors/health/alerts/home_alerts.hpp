@@ -30,8 +30,8 @@ public:
   /// Replaces the homes that are no members of the cluster.
   void set_absent(std::set<std::string> homes);
 
-  bool is_removed(const std::string& server) const { return removed_.count(server) > 0; }
-  bool is_home_gone(const std::string& home) const { return is_removed(home) || absent_.count(home) > 0; }
+  bool is_removed(const std::string& server) const { return removed_.contains(server); }
+  bool is_home_gone(const std::string& home) const { return is_removed(home) || absent_.contains(home); }
 
   /// Brings the alerts up to date. Does nothing before `set_absent`, which must follow the loading of all monitors and
   /// nodes. It is cheap without a change.

@@ -16,7 +16,7 @@ bool rule_alerts::set(const std::string& name, const std::string* document) {
 }
 
 void rule_alerts::report(alert_book& alerts, timestamp now) const {
-  const auto has_ended = [this](const alert_record& x) { return is_rule_alert(x) && lost_.count(x.resource_id) == 0; };
+  const auto has_ended = [this](const alert_record& x) { return is_rule_alert(x) && !lost_.contains(x.resource_id); };
   forget_problems(alerts, has_ended, "the rule was saved again or removed", now);
   for (const auto& [name, count] : lost_)
     report_problem(alerts, rule_resource_type, name, {},

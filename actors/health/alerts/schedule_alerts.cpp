@@ -9,6 +9,7 @@
 #include "messages/edge.hpp"
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 namespace overwatch {
@@ -76,7 +77,7 @@ void drop_problems_of_nodes(std::vector<schedule_slot>& history) {
     const auto run = x.task.is_nil() ? std::nullopt : read_run_note(x.note);
     return x.how == slot_outcome::skipped || (run && run->status == name_of(task_status::failed));
   };
-  history.erase(std::remove_if(history.begin(), history.end(), is_of_node), history.end());
+  std::erase_if(history, is_of_node);
 }
 
 const kept_alert* alert_of_schedule(const alert_book& alerts, const std::string& name, const std::string& node) {
@@ -112,8 +113,8 @@ bool raise_for_schedule(const std::string& name, const std::string& node, const 
   record.message = std::move(message);
   record.reading.time = x.slot;
   record.reading.note = x.output;
-  auto line = std::find_if(record.story.rbegin(), record.story.rend(),
-                           [](const auto& entry) { return entry.step == alert_step::raised; });
+  auto line = std::ranges::find_if(std::views::reverse(record.story),
+                                   [](const auto& entry) { return entry.step == alert_step::raised; });
   if (line != record.story.rend())
     line->task = x.task;
   return true;
@@ -122,8 +123,8 @@ bool raise_for_schedule(const std::string& name, const std::string& node, const 
 } // namespace
 
 task_id run_of(const alert_record& x) {
-  auto line =
-    std::find_if(x.story.rbegin(), x.story.rend(), [](const auto& entry) { return entry.step == alert_step::raised; });
+  auto line = std::ranges::find_if(std::views::reverse(x.story),
+                                   [](const auto& entry) { return entry.step == alert_step::raised; });
   return line == x.story.rend() ? task_id{} : line->task;
 }
 
@@ -146,7 +147,7 @@ bool schedule_alerts::set(const std::string& name, const std::string* document) 
   known.is_per_node = record.definition.task.spec->further.get(on_each_node).value_or(false);
   if (known.is_per_node)
     drop_problems_of_nodes(record.history);
-  else if (nodes_.count(name) > 0) // the edge node that fires it knows which run overruns
+  else if (nodes_.contains(name)) // the edge node that fires it knows which run overruns
     record.history.clear();
   auto verdict = verdict_of(record);
   known.problem_slot = verdict.problem ? std::optional{verdict.problem->slot} : std::nullopt;
@@ -175,8 +176,7 @@ bool schedule_alerts::set_node(const std::string& name, const std::string& node,
     return false;
   schedule_record record;
   record.history = std::move(stored.history);
-  const auto last = std::find_if(record.history.begin(), record.history.end(),
-                                 [](const auto& x) { return !x.task.is_nil() && !x.by_hand; });
+  const auto last = std::ranges::find_if(record.history, [](const auto& x) { return !x.task.is_nil() && !x.by_hand; });
   record.last_task = last == record.history.end() ? task_id{} : last->task;
   auto verdict = verdict_of(record);
   if (verdict.problem || verdict.succeeded)
@@ -195,18 +195,18 @@ void schedule_alerts::entry::follow_runs(const schedule_record& x) {
   overlapping.clear();
   if (may_overlap || !is_meant_to_wait) {
     auto is_oldest = [&](const schedule_slot& slot) { return slot.task == before.front().task; };
-    if (!before.empty() && std::none_of(x.history.begin(), x.history.end(), is_oldest))
+    if (!before.empty() && std::ranges::none_of(x.history, is_oldest))
       unstarted.push_back(before.front()); // it has waited for longer than the history reaches back
-    for (auto slot = x.history.rbegin(); slot != x.history.rend(); ++slot) {
-      newest_slot = std::max(newest_slot, slot->time);
-      if (may_overlap && !slot->task.is_nil() && !slot->by_hand)
-        overlapping[slot->time] |= !slot->note.empty();
-      if (slot->task.is_nil() || !slot->note.empty())
+    for (const auto& slot : std::views::reverse(x.history)) {
+      newest_slot = std::max(newest_slot, slot.time);
+      if (may_overlap && !slot.task.is_nil() && !slot.by_hand)
+        overlapping[slot.time] |= !slot.note.empty();
+      if (slot.task.is_nil() || !slot.note.empty())
         continue;
-      if (const auto run = started_before.find(slot->task); run != started_before.end())
+      if (const auto run = started_before.find(slot.task); run != started_before.end())
         started.insert(*run);
       else
-        unstarted.push_back(*slot);
+        unstarted.push_back(slot);
     }
   }
   if (before.empty() || unstarted.empty() || before.front().task != unstarted.front().task)
@@ -288,7 +288,7 @@ void schedule_alerts::update(const std::string& name, alert_book& alerts, timest
   auto end = [&](const std::string& why) {
     node_news_.erase(name);
     const auto all = alerts.of_resource(std::string{schedule_resource_type}, name);
-    if (std::any_of(all.begin(), all.end(), [](const auto* x) { return x->is_open() && is_schedule_alert(x->record); }))
+    if (std::ranges::any_of(all, [](const auto* x) { return x->is_open() && is_schedule_alert(x->record); }))
       alerts.forget(std::string{schedule_resource_type}, name, why, now);
   };
   auto found = schedules_.find(name);
@@ -297,7 +297,7 @@ void schedule_alerts::update(const std::string& name, alert_book& alerts, timest
     return;
   }
   auto& known = found->second;
-  if (std::find(known.tags.begin(), known.tags.end(), no_alert_tag) != known.tags.end()) {
+  if (std::ranges::find(known.tags, no_alert_tag) != known.tags.end()) {
     known.to_raise.reset();
     end("the schedule's alerts were turned off");
     return;
@@ -327,7 +327,7 @@ void schedule_alerts::update_nodes(const std::string& name, entry& known, alert_
     return;
   for (auto& [node, news] : all.mapped()) {
     if (!known.is_per_node) { // it has one node, and one alert
-      if (const auto its = nodes_.find(name); its == nodes_.end() || its->second.count(node) == 0)
+      if (const auto its = nodes_.find(name); its == nodes_.end() || !its->second.contains(node))
         continue;
       if (news.to_raise || news.to_resolve)
         known.to_resolve = news.to_resolve;

@@ -21,9 +21,8 @@ bool decodes_as(std::string_view value) {
 } // namespace
 
 bool unreadable_documents::can_decode(document_kind kind, std::string_view name, std::string_view value) {
-  if (kind == document_kind::rollout && name.rfind(rollout_hold_prefix, 0) != 0)
-    return name.find('/') == std::string_view::npos ? decodes_as<rollout_header>(value)
-                                                    : decodes_as<rollout_part>(value);
+  if (kind == document_kind::rollout && !name.starts_with(rollout_hold_prefix))
+    return !name.contains('/') ? decodes_as<rollout_header>(value) : decodes_as<rollout_part>(value);
   return (kind != document_kind::gate || decodes_as<gate_record>(value)) &&
          (kind != document_kind::rule || decodes_as<rule_record>(value)) &&
          (kind != document_kind::access || decodes_as<access_key>(value));
@@ -37,7 +36,7 @@ bool unreadable_documents::set(document_kind kind, const std::string& name, bool
 
 void unreadable_documents::report(alert_book& alerts, timestamp now) const {
   const auto has_ended = [this](const alert_record& x) {
-    return is_document_alert(x) && names_.count(x.resource_id) == 0;
+    return is_document_alert(x) && !names_.contains(x.resource_id);
   };
   forget_problems(alerts, has_ended, "the document was replaced or removed", now);
   for (const auto& name : names_)

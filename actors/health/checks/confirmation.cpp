@@ -36,12 +36,12 @@ milliseconds recovery_delay(const monitor_definition& x) {
 }
 
 bool rechecks_early(const monitor_definition& x) {
-  return x.repair.task.spec && !is_pushed(x) && x.options.count(failures_option) == 0;
+  return x.repair.task.spec && !is_pushed(x) && !x.options.contains(failures_option);
 }
 
 failure check_confirmation_options(const monitor_definition& x) {
   for (const std::string name : {failures_option, successes_option})
-    if (x.options.count(name) > 0 && !configured_count(x, name))
+    if (x.options.contains(name) && !configured_count(x, name))
       return {ec::invalid, "/options/" + name,
               "option " + name + ": \"" + x.options.at(name) + "\" must be an integer from 1 to " +
                 std::to_string(max_failures_option)};

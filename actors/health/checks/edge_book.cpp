@@ -124,7 +124,7 @@ std::vector<resource_state> edge_book::withheld_from(const node& x, timestamp no
 
 bool edge_book::is_withheld(const node& x, const std::string& resource_type, const std::string& resource_id) const {
   const auto all = withheld_from(x, {});
-  return std::any_of(all.begin(), all.end(), [&](const resource_state& one) {
+  return std::ranges::any_of(all, [&](const resource_state& one) {
     return one.resource_type == resource_type && one.resource_id == resource_id;
   });
 }
@@ -136,7 +136,7 @@ monitor_record edge_book::silences_for(const node& x, const std::vector<const st
   auto& options = result.definition.options;
   auto add = [&](const silence& what) {
     auto is_covered = [&](const std::string* monitor) { return fits_filter(what.monitor, *monitor); };
-    if (!fits_filter(what.node, x.record.node) || std::none_of(repaired.begin(), repaired.end(), is_covered))
+    if (!fits_filter(what.node, x.record.node) || std::ranges::none_of(repaired, is_covered))
       return;
     auto bare = what;
     bare.reason.clear();
@@ -145,7 +145,7 @@ monitor_record edge_book::silences_for(const node& x, const std::vector<const st
   };
   if (!repaired.empty()) {
     silences_.for_each(add);
-    std::for_each(x.acknowledged.begin(), x.acknowledged.end(), add);
+    std::ranges::for_each(x.acknowledged, add);
   }
   return result;
 }

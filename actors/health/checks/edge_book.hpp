@@ -24,7 +24,7 @@ struct edge_progress {
   std::vector<resource_state> resources; ///< only in the document: the next leader cannot ask an offline node
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, edge_progress& x) {
+Inspector::result_type inspect(Inspector& f, edge_progress& x) {
   return f(x.joined_at, x.sequence, x.changed_at, x.dropped, x.dropped_at, x.resources);
 }
 

@@ -19,7 +19,7 @@ bool is_valid_reading(const metric_reading& x) {
   const std::array numbers{x.value, x.limits.warning, x.limits.critical, x.limits.clear};
   return is_edge_metric(x.metric) && is_valid_status(x.status) &&
          (x.limits.side == comparison::above || x.limits.side == comparison::below) &&
-         std::all_of(numbers.begin(), numbers.end(), [](const auto& one) { return std::isfinite(one.value_or(0)); });
+         std::ranges::all_of(numbers, [](const auto& one) { return std::isfinite(one.value_or(0)); });
 }
 
 } // namespace
@@ -27,14 +27,14 @@ bool is_valid_reading(const metric_reading& x) {
 // A node may be named like a URL scheme. The id `dns:example.org` is not one of the node `dns`.
 bool belongs_to_edge(const std::string& node, const std::string& resource_type, const std::string& resource_id) {
   if (resource_id.size() > max_edge_id_bytes || !resource_id.starts_with(node) ||
-      std::find(monitor_kind_names.begin(), monitor_kind_names.end(), resource_type) == monitor_kind_names.end())
+      std::ranges::find(monitor_kind_names, resource_type) == monitor_kind_names.end())
     return false;
   auto rest = std::string_view{resource_id}.substr(node.size());
   if (resource_type == name_of(monitor_kind::system) && (rest.empty() || rest.starts_with(" (")))
     return true;
   if (resource_type == name_of(monitor_kind::service)) {
     constexpr std::array schemes{":http://", ":https://", ":tcp://", ":tls://", ":dns:", ":ping:", ":unix:"};
-    return std::any_of(schemes.begin(), schemes.end(), [rest](const char* x) { return rest.starts_with(x); });
+    return std::ranges::any_of(schemes, [rest](const char* x) { return rest.starts_with(x); });
   }
   return rest.starts_with(":") && !rest.starts_with("://");
 }

@@ -26,7 +26,7 @@ std::optional<double> heartbeat_runs::take(const ping_request& x, run_limit limi
 }
 
 void heartbeat_runs::start(const std::string& id, run_limit limit, timestamp now) {
-  const auto known = std::find_if(open_.begin(), open_.end(), [&id](const auto& x) { return x.id == id; });
+  const auto known = std::ranges::find_if(open_, [&id](const auto& x) { return x.id == id; });
   if (known != open_.end()) {
     known->last_start = now;
     return;
@@ -38,7 +38,7 @@ void heartbeat_runs::start(const std::string& id, run_limit limit, timestamp now
 
 std::optional<double> heartbeat_runs::end(const std::string& id, run_limit limit, timestamp now) {
   auto find = [this](const std::string& wanted) {
-    return std::find_if(open_.begin(), open_.end(), [&wanted](const auto& x) { return x.id == wanted; });
+    return std::ranges::find_if(open_, [&wanted](const auto& x) { return x.id == wanted; });
   };
   auto own = find(id);
   if (own == open_.end()) // its start may have had no id
@@ -53,7 +53,7 @@ std::optional<double> heartbeat_runs::end(const std::string& id, run_limit limit
   auto is_over = [&](const open_run& x) {
     return id.empty() || x.deadline(limit.value_or(unlimited_run_expiry)) <= began;
   };
-  open_.erase(std::remove_if(open_.begin(), open_.end(), is_over), open_.end());
+  std::erase_if(open_, is_over);
   return duration_s;
 }
 

@@ -40,7 +40,7 @@ public:
 
   /// Stored inside the documents of pushed resources, so these fields cannot change.
   template <class Inspector>
-  friend typename Inspector::result_type inspect(Inspector& f, heartbeat_runs& x) {
+  friend Inspector::result_type inspect(Inspector& f, heartbeat_runs& x) {
     return f(x.open_, x.pings_);
   }
 
@@ -54,7 +54,7 @@ private:
     timestamp deadline(milliseconds limit) const { return resumed_at.value_or(first_start) + limit; }
 
     template <class Inspector>
-    friend typename Inspector::result_type inspect(Inspector& f, open_run& x) {
+    friend Inspector::result_type inspect(Inspector& f, open_run& x) {
       return f(x.id, x.first_start, x.last_start, x.resumed_at);
     }
   };

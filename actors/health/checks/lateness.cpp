@@ -11,7 +11,7 @@ namespace {
 
 // Probes report a timeout as a problem, like any other failure.
 bool may_depend_on_time(const probe_finding& x) {
-  return !x.unchanged && (!x.problem.empty() || std::any_of(x.values.begin(), x.values.end(), [](const auto& value) {
+  return !x.unchanged && (!x.problem.empty() || std::ranges::any_of(x.values, [](const auto& value) {
     return value.metric == "latency_ms";
   }));
 }

@@ -15,17 +15,17 @@ failure newer_check_feature(const monitor_definition& x) {
   if (x.kind == monitor_kind::file)
     return {ec::unavailable, "/kind", "the kind file"};
   for (const std::string option : {successes_option, "send", "expect", proxy_option})
-    if (x.options.count(option) > 0)
+    if (x.options.contains(option))
       return {ec::unavailable, "/options/" + option, "the option " + option};
   if (x.kind != monitor_kind::service)
     return {};
-  if (x.target.rfind(unix_socket_scheme, 0) == 0)
+  if (x.target.starts_with(unix_socket_scheme))
     return {ec::unavailable, "/target", "a check of a Unix socket"};
-  if (x.options.count("metric.body_bytes") == 0 &&
-      std::any_of(x.limits.begin(), x.limits.end(), [](const auto& rule) { return rule.metric == "body_bytes"; }))
+  if (!x.options.contains("metric.body_bytes") &&
+      std::ranges::any_of(x.limits, [](const auto& rule) { return rule.metric == "body_bytes"; }))
     return {ec::unavailable, "/limits/body_bytes", "the metric body_bytes"};
   for (const auto& [name, path] : x.options)
-    if (name.rfind("metric.", 0) == 0 && path == ".")
+    if (name.starts_with("metric.") && path == ".")
       return {ec::unavailable, "/options/" + name, "the length of an array"};
   return {};
 }

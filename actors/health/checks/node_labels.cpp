@@ -7,7 +7,7 @@
 
 namespace overwatch {
 
-bool has_node_labels(const monitor_definition& x) { return x.options.count(node_labels_option) > 0; }
+bool has_node_labels(const monitor_definition& x) { return x.options.contains(node_labels_option); }
 
 label_map node_labels_of(const monitor_definition& x) {
   auto option = x.options.find(node_labels_option);
@@ -42,7 +42,7 @@ failure check_node_labels(const monitor_definition& x) {
 }
 
 bool matches_labels(const label_map& wanted, const label_map& of_node) {
-  return !wanted.empty() && std::includes(of_node.begin(), of_node.end(), wanted.begin(), wanted.end());
+  return !wanted.empty() && std::ranges::includes(of_node, wanted);
 }
 
 } // namespace overwatch

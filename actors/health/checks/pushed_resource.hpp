@@ -88,11 +88,11 @@ public:
   const resource_state& identity() const { return judged_.identity(); }
   timestamp heard() const { return heard_; }
   size_t metric_count() const { return metrics_.size(); }
-  bool has_metric(const std::string& name) const { return metrics_.count(name) > 0; }
+  bool has_metric(const std::string& name) const { return metrics_.contains(name); }
 
   /// The stored document, so it can only grow at its end.
   template <class Inspector>
-  friend typename Inspector::result_type inspect(Inspector& f, pushed_resource& x) {
+  friend Inspector::result_type inspect(Inspector& f, pushed_resource& x) {
     return f(x.judged_, x.metrics_, x.heard_, x.started_, x.missed_, x.paused_, x.runs_, x.has_reported_);
   }
 
@@ -102,7 +102,7 @@ private:
     timestamp newest;
 
     template <class Inspector>
-    friend typename Inspector::result_type inspect(Inspector& f, metric& x) {
+    friend Inspector::result_type inspect(Inspector& f, metric& x) {
       return f(x.limits, x.newest);
     }
   };

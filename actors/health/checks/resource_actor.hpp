@@ -24,7 +24,7 @@ namespace overwatch {
 template <class Resource>
 struct resource_report {
   std::shared_ptr<const Resource> state; ///< after the order
-  typename Resource::outcome outcome;
+  Resource::outcome outcome;
 };
 
 template <class Resource>
@@ -39,11 +39,11 @@ struct resource_actor_state {
 };
 
 template <class Resource>
-typename resource_actor<Resource>::behavior_type
+resource_actor<Resource>::behavior_type
 run_resource(typename resource_actor<Resource>::template stateful_pointer<resource_actor_state<Resource>> self,
              std::shared_ptr<const Resource> initial) {
   self->state.current = std::move(initial);
-  return {[self](typename Resource::order& x) {
+  return {[self](Resource::order& x) {
     auto next = std::make_shared<Resource>(*self->state.current);
     auto outcome = next->apply(x);
     self->state.current = next;
@@ -81,13 +81,13 @@ public:
   }
 
   template <class Self>
-  void send(Self* self, child& x, typename Resource::order order) {
+  void send(Self* self, child& x, Resource::order order) {
     awaited_.emplace(x.actor.id(), &x);
     self->send(x.actor, std::move(order));
   }
 
   template <class Self>
-  void send_to_all(Self* self, const typename Resource::order& order) {
+  void send_to_all(Self* self, const Resource::order& order) {
     for (auto& [key, x] : children_)
       send(self, x, order);
   }

@@ -43,7 +43,7 @@ bool is_unit_pattern(const monitor_definition& x) {
 // For two patterns, only the text in front of the wildcards is compared.
 bool covers_unit(const monitor_definition& x, const monitor_definition& y) {
   return is_unit_pattern(x) &&
-         (is_unit_pattern(y) ? y.target.rfind(x.target.substr(0, x.target.find_first_of("*?[")), 0) == 0
+         (is_unit_pattern(y) ? y.target.starts_with(x.target.substr(0, x.target.find_first_of("*?[")))
                              : fits(x.target, y.target));
 }
 
@@ -99,7 +99,7 @@ uint64_t target_key(const std::string& name, const monitor_definition& x) {
   if (may_cover_others(x))
     return key_of_patterns(x.kind);
   auto id = resource_id_pattern(x);
-  id.erase(std::remove(id.begin(), id.end(), '/'), id.end()); // a path may have superfluous ones
+  std::erase(id, '/'); // a path may have superfluous ones
   return digest_of_texts(name_of(x.kind), id);
 }
 
@@ -121,14 +121,14 @@ std::vector<std::string> monitors_near(const monitor_book& book, const monitor_d
 
 monitor_definition with_resource_suffix(const monitor_book& book, const std::string& name,
                                         monitor_definition definition) {
-  auto has_suffix = [](const monitor_definition& x) { return x.options.count(resource_suffix_option) > 0; };
+  auto has_suffix = [](const monitor_definition& x) { return x.options.contains(resource_suffix_option); };
   auto collides_with = [&](const std::string& other_name, const std::shared_ptr<const monitor_definition>& other) {
     return other && other_name != name && !has_suffix(*other) && shares_resource_ids(definition, *other);
   };
   auto collides = [&] {
     const auto others = monitors_near(book, definition);
-    return std::any_of(others.begin(), others.end(),
-                       [&](const auto& x) { return collides_with(x, book.all().at(x).what.definition); }) ||
+    return std::ranges::any_of(others,
+                               [&](const auto& x) { return collides_with(x, book.all().at(x).what.definition); }) ||
            std::any_of(book.proposals().begin(), book.proposals().end(),
                        [&](const auto& x) { return collides_with(x.first, x.second.lock()); });
   };

@@ -18,7 +18,7 @@ struct saved_counts {
   std::map<std::string, judged_resource> resources;
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, saved_counts& x) {
+Inspector::result_type inspect(Inspector& f, saved_counts& x) {
   return f(x.monitor, x.definition, x.expires_at, x.resources);
 }
 
@@ -27,14 +27,13 @@ struct saved_failures {
   std::vector<saved_counts> monitors;
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, saved_failures& x) {
+Inspector::result_type inspect(Inspector& f, saved_failures& x) {
   return f(x.at.now, x.at.steady, x.monitors);
 }
 
 bool have_same_counts(const counting_resources& a, const counting_resources& b) {
-  return std::equal(a.begin(), a.end(), b.begin(), b.end(), [](const auto& x, const auto& y) {
-    return x.first == y.first && x.second->counts_like(*y.second);
-  });
+  return std::ranges::equal(
+    a, b, [](const auto& x, const auto& y) { return x.first == y.first && x.second->counts_like(*y.second); });
 }
 
 } // namespace

@@ -58,15 +58,14 @@ bool alert_routing::selects_monitor_on(const receiver_rule& to, const std::strin
   };
   const auto& pinned = monitors_->on_node(node);
   const auto& spread = monitors_->on_many_nodes();
-  return std::any_of(pinned.begin(), pinned.end(), is_missed) ||
-         std::any_of(spread.begin(), spread.end(), is_missed_there);
+  return std::ranges::any_of(pinned, is_missed) || std::ranges::any_of(spread, is_missed_there);
 }
 
 bool alert_routing::hears_of_receivers(const receiver_rule& to) const {
   auto selects_node = [this](const receiver_rule& x) {
     return selects_monitor(x, std::string{name_of(monitor_kind::node)});
   };
-  return selects_node(to) || std::none_of(receivers_->begin(), receivers_->end(), [&](const auto& other) {
+  return selects_node(to) || std::ranges::none_of(*receivers_, [&](const auto& other) {
            return selects_node(other) && !other.is_paused &&
                   !alerts_->has_open(std::string{receiver_resource_type}, other.name);
          });

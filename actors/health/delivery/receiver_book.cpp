@@ -44,7 +44,7 @@ std::vector<std::string> changed_receiver_fields(const receiver_document& before
   auto all = shown_receiver_options(after.options);
   all.insert(before.options.begin(), before.options.end());
   for (const auto& [name, shown] : all) {
-    const auto sends_secret = shown == hidden_receiver_secret && sent.count(name) > 0 && sent.at(name) != shown;
+    const auto sends_secret = shown == hidden_receiver_secret && sent.contains(name) && sent.at(name) != shown;
     if (sends_secret || receiver_option_in(before.options, name) != receiver_option_in(after.options, name))
       result.push_back(name);
   }
@@ -52,7 +52,7 @@ std::vector<std::string> changed_receiver_fields(const receiver_document& before
 }
 
 bool has_same_destination(const receiver_document& x, const receiver_document& y) {
-  return x.kind == y.kind && std::all_of(destination_options.begin(), destination_options.end(), [&](const char* name) {
+  return x.kind == y.kind && std::ranges::all_of(destination_options, [&](const char* name) {
            return receiver_option_in(x.options, name) == receiver_option_in(y.options, name);
          });
 }
@@ -70,7 +70,7 @@ const receiver_document* receiver_book::find(const std::string& name) const {
 }
 
 bool receiver_book::is_configured(const std::string& name) const {
-  return std::any_of(terms_.configured.begin(), terms_.configured.end(), [&](const auto& x) { return x.name == name; });
+  return std::ranges::any_of(terms_.configured, [&](const auto& x) { return x.name == name; });
 }
 
 failure receiver_book::check_name(const put_receiver_request& x, size_t pending) const {

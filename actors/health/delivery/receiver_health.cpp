@@ -78,7 +78,7 @@ void receiver_health::look(alert_book& alerts, timestamp now) {
   std::map<std::string, task_id> stalled;
   for (const auto& id : alerts.active()) {
     const auto& x = *alerts.find(id);
-    if (x.is_open() && is_receiver_alert(x.record) && receivers_.count(x.record.resource_id) == 0)
+    if (x.is_open() && is_receiver_alert(x.record) && !receivers_.contains(x.record.resource_id))
       removed.insert(x.record.resource_id);
     for (const auto& to : x.memory.receivers)
       if (const auto known = receivers_.find(to.receiver);

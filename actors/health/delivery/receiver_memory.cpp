@@ -22,7 +22,7 @@ bool receiver_memory::may_be_firing() const {
 
 // A new leader may learn of the ends of several tasks in any order.
 void receiver_memory::finish(const task_id& task, bool completed, const std::string& why, timestamp now) {
-  const auto found = std::find_if(pending.begin(), pending.end(), [&](const auto& x) { return x.task == task; });
+  const auto found = std::ranges::find_if(pending, [&](const auto& x) { return x.task == task; });
   if (found == pending.end())
     return;
   if (completed) {

@@ -21,7 +21,7 @@ struct alert_word {
   timestamp time;      ///< when the notification was created
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, alert_word& x) {
+Inspector::result_type inspect(Inspector& f, alert_word& x) {
   return f(x.receiver, x.severity, x.flapping, x.called, x.time);
 }
 
@@ -31,7 +31,7 @@ struct pending_word {
   alert_word word;
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, pending_word& x) {
+Inspector::result_type inspect(Inspector& f, pending_word& x) {
   return f(x.task, x.word);
 }
 
@@ -65,7 +65,7 @@ struct receiver_memory {
   void move_times(std::chrono::microseconds by);
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, receiver_memory& x) {
+Inspector::result_type inspect(Inspector& f, receiver_memory& x) {
   return f(x.receiver, x.accepted, x.accepted_at, x.pending, x.rejections, x.first_rejected_at, x.last_rejected_at,
            x.error, x.is_muted, x.free_since, x.is_inherited, x.destination);
 }

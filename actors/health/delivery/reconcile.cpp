@@ -91,7 +91,7 @@ public:
   bool is_owed(const kept_alert& x) const {
     const auto& owed = x.memory.owed;
     const auto& record = x.record;
-    return std::find(owed.begin(), owed.end(), to_->name) != owed.end() && facts_->is_selected(*to_, record) &&
+    return std::ranges::find(owed, to_->name) != owed.end() && facts_->is_selected(*to_, record) &&
            is_severe_enough(record.severity, *to_) &&
            record.resolved_at.value_or(record.changed_at) - record.started_at >= to_->after;
   }
@@ -261,9 +261,8 @@ timestamp backlog_end(const std::vector<const delivery_verdict*>& verdicts) {
 
 // An alert that the receiver has only ever rejected waits for its retry, in case its content is the reason.
 std::vector<notice_entry> ripe_entries(const std::vector<const delivery_verdict*>& verdicts, timestamp now) {
-  const auto is_retry_due = std::any_of(verdicts.begin(), verdicts.end(), [now](const auto* x) {
-    return x->wish && x->state == delivery_state::retrying && x->wish->due <= now;
-  });
+  const auto is_retry_due = std::ranges::any_of(
+    verdicts, [now](const auto* x) { return x->wish && x->state == delivery_state::retrying && x->wish->due <= now; });
   std::vector<notice_entry> result;
   for (const auto* x : verdicts)
     if (x->wish && x->wish->ripe <= now &&
@@ -278,7 +277,7 @@ notice_groups group_entries(const receiver_rule& to, const std::vector<notice_en
   auto is_fixed = [&](const notice_entry& x) { return to.tracks_groups && x.memory->may_be_firing(); };
   auto own_group = [&](const notice_entry& x) -> std::string_view {
     const auto& merged = x.alert->memory.merged_for;
-    const auto was_merged = is_fixed(x) && std::find(merged.begin(), merged.end(), to.name) != merged.end();
+    const auto was_merged = is_fixed(x) && std::ranges::find(merged, to.name) != merged.end();
     return was_merged ? group_of_many : x.alert->memory.group;
   };
   auto is_news = [now](const notice_entry& x) { return x.is_news(now); };
@@ -288,7 +287,7 @@ notice_groups group_entries(const receiver_rule& to, const std::vector<notice_en
       mergeable.insert(own_group(x));
   notice_groups result;
   for (const auto& x : entries) {
-    const auto merges = !is_fixed(x) && mergeable.size() > 1 && mergeable.count(own_group(x)) > 0;
+    const auto merges = !is_fixed(x) && mergeable.size() > 1 && mergeable.contains(own_group(x));
     result[std::string{merges ? group_of_many : own_group(x)}].push_back(x);
   }
   for (auto i = result.begin(); i != result.end();)
@@ -302,8 +301,7 @@ notice_groups group_entries(const receiver_rule& to, const std::vector<notice_en
 void keep_endings_listed(std::vector<notice_entry>& members, size_t most_listed, timestamp now) {
   if (members.size() <= most_listed)
     return;
-  const auto others =
-    std::stable_partition(members.begin(), members.end(), [](const auto& x) { return x.is_ending(); });
+  const auto others = std::ranges::stable_partition(members, [](const auto& x) { return x.is_ending(); }).begin();
   if (std::any_of(others, members.end(), [now](const auto& x) { return x.is_news(now); })) {
     members.erase(members.begin(), others);
     return;
@@ -325,7 +323,7 @@ void plan_notifications(const receiver_rule& to, const std::vector<const deliver
     return;
   for (auto& [group, members] : group_entries(to, ripe_entries(verdicts, now), now)) {
     auto rank = [&](const notice_entry& x) { return std::tuple{x.wish.due > now, x.wish.why, x.alert->record.id}; };
-    std::sort(members.begin(), members.end(), [&](const auto& x, const auto& y) { return rank(x) < rank(y); });
+    std::ranges::sort(members, [&](const auto& x, const auto& y) { return rank(x) < rank(y); });
     keep_endings_listed(members, to.most_listed, now);
     members.resize(std::min(members.size(), to.most_alerts));  // the others follow in the next pass
     if (members.size() > budget && !out.notifications.empty()) // each part would open an incident of its own
@@ -334,8 +332,7 @@ void plan_notifications(const receiver_rule& to, const std::vector<const deliver
     budget -= members.size();
     if (members.empty())
       return;
-    std::stable_sort(members.begin(), members.end(),
-                     [](const auto& x, const auto& y) { return x.wish.why < y.wish.why; });
+    std::ranges::stable_sort(members, [](const auto& x, const auto& y) { return x.wish.why < y.wish.why; });
     planned_notification next{&to, group, notice_reason_texts.at(static_cast<size_t>(members.front().wish.why)), {}};
     for (const auto& x : members)
       next.alerts.push_back(x.alert->record.id);
@@ -349,7 +346,7 @@ void abandon_old_resolutions(const receiver_rule& to, std::vector<const delivery
   auto is_kept = [now](const delivery_verdict* x) {
     return x->alert->is_open() || !x->memory->needs_retry() || now - x->memory->first_rejected_at < keep_telling_for;
   };
-  const auto old = std::stable_partition(verdicts.begin(), verdicts.end(), is_kept);
+  const auto old = std::ranges::stable_partition(verdicts, is_kept).begin();
   if (old == verdicts.end())
     return;
   const auto newest = std::prev(verdicts.end());
@@ -427,7 +424,7 @@ delivery_plan reconcile(const delivery_facts& facts, size_t most_alerts) {
     if (auto mute = common_mute(*x, cached_mutes(mutes, facts, *x), evaluations); mute != x->record.held_by)
       plan.held_by.emplace_back(x->record.id, std::move(mute));
     if (!x->memory.owed.empty() && !x->is_open() &&
-        std::none_of(evaluations.begin(), evaluations.end(), [x](const auto& one) { return one.is_owed(*x); }))
+        std::ranges::none_of(evaluations, [x](const auto& one) { return one.is_owed(*x); }))
       plan.forgiven.push_back(x->record.id);
   }
   return plan;

@@ -39,10 +39,10 @@ void output_table::add(const output_command& x, uint32_t newest_attempt, bool ha
   }
   if (!is_kept(x.attempt))
     return;
-  auto old = std::stable_partition(attempts.begin(), attempts.end(), [&](const auto& y) { return is_kept(y.attempt); });
+  auto old = std::ranges::stable_partition(attempts, [&](const auto& y) { return is_kept(y.attempt); }).begin();
   std::for_each(old, attempts.end(), [&](const auto& y) { erase(x.id, y); });
   attempts.erase(old, attempts.end());
-  auto own = std::find_if(attempts.begin(), attempts.end(), [&](const auto& y) { return y.attempt == x.attempt; });
+  auto own = std::ranges::find_if(attempts, [&](const auto& y) { return y.attempt == x.attempt; });
   if (own == attempts.end()) {
     const auto& start = x.chunk.start;
     own = attempts.insert(own, {x.attempt, start.lines == 0, std::min(start.lines, max_local_line), start, {}, {}});

@@ -26,12 +26,12 @@ struct attempt_output {
 };
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, attempt_output::group& x) {
+Inspector::result_type inspect(Inspector& f, attempt_output::group& x) {
   return f(x.line, x.offset);
 }
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, attempt_output& x) {
+Inspector::result_type inspect(Inspector& f, attempt_output& x) {
   return f(x.attempt, x.from_start, x.last_line, x.written, x.first, x.tail);
 }
 
@@ -41,7 +41,7 @@ struct output_index {
 };
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, output_index& x) {
+Inspector::result_type inspect(Inspector& f, output_index& x) {
   return f(x.attempts);
 }
 

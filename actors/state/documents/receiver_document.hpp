@@ -22,7 +22,7 @@ struct receiver_document {
   std::string by;
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, receiver_document& x) {
+Inspector::result_type inspect(Inspector& f, receiver_document& x) {
   return f(x.kind, x.options, x.pause, x.revision, x.destination, x.changed_at, x.by);
 }
 

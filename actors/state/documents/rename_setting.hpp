@@ -23,7 +23,7 @@ struct server_rename {
   timestamp at;     ///< a later attempt under the former name ran on another server
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, server_rename& x) {
+Inspector::result_type inspect(Inspector& f, server_rename& x) {
   return f(x.name, x.at);
 }
 

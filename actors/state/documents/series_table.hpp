@@ -30,7 +30,7 @@ struct series_head {
   std::string value;
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, series_head& x) {
+Inspector::result_type inspect(Inspector& f, series_head& x) {
   return f(x.version, x.index, x.value);
 }
 

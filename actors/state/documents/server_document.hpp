@@ -20,7 +20,7 @@ struct server_document {
   std::string version;
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, server_document& x) {
+Inspector::result_type inspect(Inspector& f, server_document& x) {
   return f(x.labels, x.instance, x.started_at, x.version);
 }
 

@@ -57,7 +57,7 @@ struct lock_keeper {
 };
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, lock_keeper& x) {
+Inspector::result_type inspect(Inspector& f, lock_keeper& x) {
   return f(x.since);
 }
 
@@ -332,7 +332,7 @@ const std::string* admission_control::closed_gate(const task_entry& x) const {
       continue;
     const auto& approvals = x.state.approvals;
     auto approved = gate->second.definition.kind == gate_kind::approval &&
-                    std::any_of(approvals.begin(), approvals.end(), [&](const approval& y) { return y.gate == name; });
+                    std::ranges::any_of(approvals, [&](const approval& y) { return y.gate == name; });
     if (!approved)
       return &name;
   }
@@ -342,7 +342,7 @@ const std::string* admission_control::closed_gate(const task_entry& x) const {
 // The parked tasks of a resumed tenant return over several log entries. A later task of a serial limit waits for them.
 wait_reason admission_control::blocked_by_tenant(const task_entry& x) {
   const auto& spec = *x.spec;
-  if (paused_tenants_.count(spec.fairness_key) > 0)
+  if (paused_tenants_.contains(spec.fairness_key))
     return {wait_cause::tenant, spec.fairness_key};
   if (spec.fairness_key.empty() || !has_ordered_name(spec))
     return {};
@@ -352,7 +352,7 @@ wait_reason admission_control::blocked_by_tenant(const task_entry& x) {
   const auto own = shared_limits_of(spec);
   task_state place;
   place.queued_at = x.state.queued_at.value_or(context_.now());
-  if (std::none_of(own.begin(), own.end(), [](const auto& limit) { return limit.is_serial(); }) ||
+  if (std::ranges::none_of(own, [](const auto& limit) { return limit.is_serial(); }) ||
       !parked_order_.has_before(reason.text(), parked_rank(spec, place), spec.id))
     return {};
   resuming_tenants_.insert(spec.fairness_key);
@@ -587,7 +587,7 @@ void admission_control::settle(applied_entry& out) {
   };
   auto has_paused_tenant = [&](const task_id& id) {
     const auto* task = paused_tenants_.empty() ? nullptr : tasks_.lookup(id); // an older line can name a deleted one
-    return task != nullptr && paused_tenants_.count(task->spec->fairness_key) > 0;
+    return task != nullptr && paused_tenants_.contains(task->spec->fairness_key);
   };
   auto park_for_tenant = [&](const task_id& id) { admit_and_report(*tasks_.lookup(id), task_status::queued, out); };
   size_t parked_for_tenants = 0;
@@ -602,7 +602,7 @@ void admission_control::settle(applied_entry& out) {
   renumber_gated(out);
   queues_.watches().end_entry(out);
   for (const auto& tenant : std::exchange(resuming_tenants_, {}))
-    if (paused_tenants_.count(tenant) == 0)
+    if (!paused_tenants_.contains(tenant))
       free_reason({wait_cause::tenant, tenant}, out);
 }
 
@@ -621,11 +621,11 @@ limit_page admission_control::list_limits(const limits_request& x) const {
   }
   for (const auto* spec : tasks_.running())
     for (const auto& limit : shared_limits_of(*spec)) {
-      if (limit.reason < first || limit.reason.compare(0, x.prefix.size(), x.prefix) != 0)
+      if (limit.reason < first || !limit.reason.starts_with(x.prefix))
         continue;
       add_stated_number(record_of(limit.reason), {limit.limit, limit.per, 0, 1});
     }
-  for (auto i = kept_locks_.lower_bound(first); i != kept_locks_.end() && i->first.rfind(x.prefix, 0) == 0; ++i)
+  for (auto i = kept_locks_.lower_bound(first); i != kept_locks_.end() && i->first.starts_with(x.prefix); ++i)
     add_stated_number(record_of(i->first), {1, {}, 0, 1});
   limit_page page;
   page.more = found.size() > x.limit;
@@ -650,8 +650,8 @@ std::vector<std::string> admission_control::free_reasons() const {
   std::vector<std::string> result;
   for (const auto& [key, count] : parked_.all()) {
     const auto [cause, name] = wait_reason::from_text(key);
-    if ((cause != wait_cause::gate || gates_.count(name) == 0) &&
-        (cause != wait_cause::tenant || paused_tenants_.count(name) == 0))
+    if ((cause != wait_cause::gate || !gates_.contains(name)) &&
+        (cause != wait_cause::tenant || !paused_tenants_.contains(name)))
       result.push_back(key);
   }
   return result;

@@ -523,7 +523,7 @@ void task_lifecycle::restore_keys(task_entry& x, applied_entry& out) {
   std::vector<std::string> appeared;
   for (const auto& prefix : prefixes_of(*x.spec))
     for (auto [i, last] = documents_.with_prefix(document_kind::key, prefix); i != last; ++i)
-      if (!wanted.count(i->first.second))
+      if (!wanted.contains(i->first.second))
         appeared.push_back(i->first.second);
   for (const auto& key : appeared)
     documents_.put(document_kind::key, key, nullptr, ++context_.totals.last_version, context_.now(), out);

@@ -47,7 +47,7 @@ void task_lifecycle::inherit_dependencies(const task_spec& member, task_spec& ne
   follow_replaced(inherited);
   auto& own = next.depends_on;
   auto is_inherited = [&](const task_id& id) { return std::count(inherited.begin(), inherited.end(), id) > 0; };
-  own.erase(std::remove_if(own.begin(), own.end(), is_inherited), own.end());
+  std::erase_if(own, is_inherited);
   own.insert(own.end(), inherited.begin(), inherited.end());
   next.on_dependency_failure = member.on_dependency_failure;
 }
@@ -62,10 +62,10 @@ bool task_lifecycle::may_continue(const task_entry& replaced, const task_spec& n
     return false;
   if (const auto* all = steps_.summary(old.id); all != nullptr && all->open_children > 0 && context_.partitions > 1)
     return false;
-  return std::all_of(next.depends_on.begin(), next.depends_on.end(), [&](const task_id& id) {
+  return std::ranges::all_of(next.depends_on, [&](const task_id& id) {
     const auto* parent = context_.is_remote(id) ? nullptr : tasks_.lookup(id);
     return (parent != nullptr && is_terminal(parent->state.status)) ||
-           std::find(old.depends_on.begin(), old.depends_on.end(), id) != old.depends_on.end();
+           std::ranges::find(old.depends_on, id) != old.depends_on.end();
   });
 }
 

@@ -16,8 +16,7 @@ namespace {
 using limit_stage = limit_place::stage;
 
 size_t offered_before(const limit_group& group, const limit_turn& turn) {
-  return static_cast<size_t>(std::lower_bound(group.offered.begin(), group.offered.end(), turn) -
-                             group.offered.begin());
+  return static_cast<size_t>(std::ranges::lower_bound(group.offered, turn, std::less{}) - group.offered.begin());
 }
 
 } // namespace
@@ -60,7 +59,7 @@ void limit_queues::set_turns(seats& x, const limit_place& place) {
   auto line_has_lanes = place.has_lanes;
   for (size_t i = 0; i < x.all.size(); ++i) {
     auto& own = x.all[i];
-    own.turn.turn = i < turns.size() ? turns[i] : *std::min_element(turns.begin(), turns.end());
+    own.turn.turn = i < turns.size() ? turns[i] : *std::ranges::min_element(turns);
     own.turn.since = place.since;
     if (&own == x.line()) {
       own.has_lane = line_has_lanes;
@@ -426,11 +425,11 @@ bool limit_queues::passes_waking_group(const seat& x) {
                      : y.importance < own.importance && context_.format >= lock_order_format;
   };
   const auto is_rival = [&](const auto& other) { return other.first != x.group && has_claim(other.second); };
-  if (free == 0 || std::none_of(queue.groups.begin(), queue.groups.end(), is_rival))
+  if (free == 0 || std::ranges::none_of(queue.groups, is_rival))
     return false;
   const auto needs_this_limit = [&](const task_id& id, const std::string& parked_under) {
     const auto needed = other_limits_of(id, parked_under).all;
-    return std::any_of(needed.begin(), needed.end(), [&](const shared_limit& y) { return y.reason == x.reason; });
+    return std::ranges::any_of(needed, [&](const shared_limit& y) { return y.reason == x.reason; });
   };
   const auto freed_under = [&](const std::string& reason) {
     uint64_t result = 0;
@@ -445,10 +444,10 @@ bool limit_queues::passes_waking_group(const seat& x) {
     return result;
   };
   if (context_.format < lock_order_format || own.is_serial()) // the fronts keep the order under a lock
-    return woken_.count(x.reason) > 0 && freed_under(x.reason) > 0;
+    return woken_.contains(x.reason) && freed_under(x.reason) > 0;
   uint64_t claimed = 0;
-  return std::any_of(woken_.begin(), woken_.end(),
-                     [&](const std::string& reason) { return (claimed += freed_under(reason)) >= free; });
+  return std::ranges::any_of(woken_,
+                             [&](const std::string& reason) { return (claimed += freed_under(reason)) >= free; });
 }
 
 std::string limit_queues::overtaken_by(const task_spec& spec) {
@@ -501,11 +500,11 @@ void limit_queues::add_heads(const std::string& reason, std::set<head>& heads) {
   for (size_t importance = 0; importance < open.size(); ++importance) {
     auto& groups = open[importance];
     const auto end = groups.begin() + static_cast<ptrdiff_t>(std::min(groups.size(), max_woken_groups));
-    std::sort(groups.begin(), groups.end());
+    std::ranges::sort(groups);
     if (end != groups.end() && context_.format >= arrival_format)
       spread_over_tenants(*queue, groups);
     if (end != groups.end() && context_.format >= shared_offers_format) {
-      std::stable_partition(groups.begin(), groups.end(), [&](const auto& x) { // those with only surplus go last
+      std::ranges::stable_partition(groups, [&](const auto& x) { // those with only surplus go last
         const auto& group = queue->groups.at(x.second);
         return has_room(reason, x.second, group, *group.first, false);
       });

@@ -27,7 +27,7 @@ struct limit_turn {
 };
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, limit_turn& x) {
+Inspector::result_type inspect(Inspector& f, limit_turn& x) {
   return f(x.turn, x.since, x.id);
 }
 
@@ -46,7 +46,7 @@ struct limit_group {
 };
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, limit_group& x) {
+Inspector::result_type inspect(Inspector& f, limit_group& x) {
   return f(x.importance, x.limit, x.per, x.tasks, x.virtual_time, x.offered, x.first);
 }
 
@@ -58,7 +58,7 @@ struct limit_sharing {
 };
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, limit_sharing& x) {
+Inspector::result_type inspect(Inspector& f, limit_sharing& x) {
   return f(x.tenant, x.is_mixed, x.is_contested);
 }
 
@@ -74,7 +74,7 @@ struct limit_standing {
 };
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, limit_standing& x) {
+Inspector::result_type inspect(Inspector& f, limit_standing& x) {
   return f(x.away, x.first_away, x.watched_class, x.narrow_until, x.has_descendants);
 }
 
@@ -86,7 +86,7 @@ struct limit_queue {
 };
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, limit_queue& x) {
+Inspector::result_type inspect(Inspector& f, limit_queue& x) {
   if (Inspector::writes_state || !x.standings.empty())
     return f(x.groups, x.reserved_by, x.sharing, x.standings);
   if (x.sharing.empty()) // the bytes that replicas of earlier formats store
@@ -105,7 +105,7 @@ struct limit_tenant {
 };
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, limit_tenant& x) {
+Inspector::result_type inspect(Inspector& f, limit_tenant& x) {
   if (Inspector::writes_state || x.offers > 0 || x.used_turn > 0)
     return f(x.last_turn, x.tasks, x.with_lane, x.first, x.offers, x.used_turn);
   if (x.with_lane == 0) // as for `limit_queue`
@@ -134,7 +134,7 @@ struct limit_place {
 };
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, limit_place& x) {
+Inspector::result_type inspect(Inspector& f, limit_place& x) {
   const auto done = f(x.at, x.blocker, x.importance, x.since, x.turns);
   if (Inspector::writes_state || x.is_descendant)
     return f(x.was_refused, x.has_lanes, x.has_left_lanes, x.is_descendant);
@@ -155,7 +155,7 @@ struct line_rebuild {
 };
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, line_rebuild& x) {
+Inspector::result_type inspect(Inspector& f, line_rebuild& x) {
   return f(x.at, x.next);
 }
 

@@ -170,7 +170,7 @@ void limit_queues::leave_lanes(seats& x, limit_place& place) {
   const auto is_first = of_line.offered.empty() || !(of_line.offered.front() < line->turn);
   if (in_line == of_line.tasks || !is_first ||
       of_line.offered.size() + 1 < room_for_tenants(line->reason, line->group) ||
-      std::none_of(x.all.begin(), x.all.end(), has_other_tasks))
+      std::ranges::none_of(x.all, has_other_tasks))
     return;
   place.has_left_lanes = true;
   const auto rounds_ahead = std::max(place_in_order(line->turn.turn), of_line.virtual_time) - of_line.virtual_time;
@@ -273,7 +273,7 @@ size_t limit_queues::room_for_tenants(const std::string& reason, uint64_t group,
   if (spent == spent_surplus_.end() || spent->second.surplus < max_offered_while_narrow)
     return max_offered_while_narrow;
   const auto was_just_full = narrow_until == context_.steady_now() + narrow_time;
-  return (was_just_full || has_missed_round) && spent->second.groups.count(group) == 0 ? max_offered_while_narrow : 0;
+  return (was_just_full || has_missed_round) && !spent->second.groups.contains(group) ? max_offered_while_narrow : 0;
 }
 
 // Call it before the task is offered.
@@ -282,7 +282,7 @@ void limit_queues::spend_surplus(const seat& x) {
     return;
   const auto& groups = queues_.find(x.reason)->groups;
   const auto& own = groups.at(x.group);
-  if (!std::all_of(groups.begin(), groups.end(), [&](const auto& y) { return y.second.has_numbers_of(own); }))
+  if (!std::ranges::all_of(groups, [&](const auto& y) { return y.second.has_numbers_of(own); }))
     return;
   const auto is_surplus = !has_room(x.reason, x.group, own, x.turn, false);
   auto& spent = spent_surplus_[x.reason];
@@ -326,9 +326,8 @@ void limit_queues::find_contested(const std::string& reason, const hooks& to) {
   if (queue == nullptr)
     return;
   const auto& all = queue->sharing;
-  const auto has_several_tenants = std::any_of(all.begin(), all.end(), [&](const auto& x) {
-    return x.second.is_mixed || x.second.tenant != all.begin()->second.tenant;
-  });
+  const auto has_several_tenants = std::ranges::any_of(
+    all, [&](const auto& x) { return x.second.is_mixed || x.second.tenant != all.begin()->second.tenant; });
   for (const auto& [hash, sharing] : all) {
     const auto& group = queue->groups.at(hash);
     const auto is_shared =
@@ -379,8 +378,8 @@ void limit_queues::spread_over_tenants(const limit_queue& queue,
     if (!group.is_serial())
       place_of[hash] = {seen[tenant]++, stable_hash{}.add(context_.totals.applied).add(tenant).value()};
   }
-  std::stable_sort(groups.begin(), groups.end(),
-                   [&](const auto& x, const auto& y) { return std::pair{place_of[x.second]} < place_of[y.second]; });
+  std::ranges::stable_sort(
+    groups, [&](const auto& x, const auto& y) { return std::pair{place_of[x.second]} < place_of[y.second]; });
 }
 
 // A tenant with few types must not wait until chance wakes one of them. So the groups go first whose first tenant has
@@ -394,7 +393,7 @@ void limit_queues::put_neediest_first(const limit_queue& queue,
     const auto& group = queue.groups.at(hash);
     missed.push_back(missed_rounds(group, group.first));
   }
-  for (ptrdiff_t place = 0; place < static_cast<ptrdiff_t>(std::min(places, groups.size())); ++place) {
+  for (ptrdiff_t place = 0; std::cmp_less(place, std::min(places, groups.size())); ++place) {
     const auto neediest = std::max_element(missed.begin() + place, missed.end()) - missed.begin();
     std::rotate(missed.begin() + place, missed.begin() + neediest, missed.begin() + neediest + 1);
     std::rotate(groups.begin() + place, groups.begin() + neediest, groups.begin() + neediest + 1);

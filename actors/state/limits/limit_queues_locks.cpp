@@ -88,7 +88,7 @@ void limit_queues::set_away(const seats& x, const limit_turn& turn, bool is_away
 void limit_queues::update_line_at_locks(const seats& x) {
   const auto* line = x.line();
   if (context_.format < lock_order_format || line == nullptr ||
-      std::none_of(x.limits.begin(), x.limits.end(), [](const shared_limit& y) { return y.is_serial(); }))
+      std::ranges::none_of(x.limits, [](const shared_limit& y) { return y.is_serial(); }))
     return;
   const auto oldest = oldest_in(edit_group(*line));
   const auto before = std::exchange(lines_.edit(line->reason).standings[line->group].first_away, oldest);
@@ -118,8 +118,8 @@ limit_queues::other_limits limit_queues::other_limits_of(const task_id& id, cons
       read = {shared_limits_of(*task->spec), keeps_order(*task->spec)};
   }
   other_limits result{{}, read.keeps_order};
-  std::copy_if(read.all.begin(), read.all.end(), std::back_inserter(result.all),
-               [&](const shared_limit& x) { return x.reason != except; });
+  std::ranges::copy_if(read.all, std::back_inserter(result.all),
+                       [&](const shared_limit& x) { return x.reason != except; });
   return result;
 }
 
@@ -145,8 +145,8 @@ limit_queues::lock_fronts limit_queues::fronts_of(const std::string& reason, con
     const auto others = other_limits_of(id, reason);
     if (const auto time = time_to_step_aside(others); time && *time <= context_.now())
       return true;
-    return std::any_of(others.all.begin(), others.all.end(), [&](const shared_limit& x) {
-      return usage_.is_paused(x.reason) || (of_descendants && x.is_serial() && kept_.count(x.reason) > 0);
+    return std::ranges::any_of(others.all, [&](const shared_limit& x) {
+      return usage_.is_paused(x.reason) || (of_descendants && x.is_serial() && kept_.contains(x.reason));
     });
   };
   for (const auto& [hash, group] : queue.groups) {
@@ -202,7 +202,7 @@ void limit_queues::watch_fronts(const std::string& reason, bool of_descendants, 
              group.importance == queue->groups.at(front->group).importance &&
              (front->is_away || x.first != front->group);
     };
-    if (!front || std::none_of(queue->groups.begin(), queue->groups.end(), is_held_up))
+    if (!front || std::ranges::none_of(queue->groups, is_held_up))
       continue;
     const auto id = front->turn.id;
     auto watched = standing_of(*queue, front->group).watched_class;
@@ -254,7 +254,7 @@ bool limit_queues::waits_for_kept_lock(const std::string& reason, const lock_fro
     for (const auto& other : other_limits_of(front.turn.id, lock).all) {
       if (!other.is_serial())
         continue;
-      if (kept_.count(other.reason) > 0)
+      if (kept_.contains(other.reason))
         return true;
       if (is_descendant)
         continue;

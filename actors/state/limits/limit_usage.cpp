@@ -70,7 +70,7 @@ bool limit_usage::return_start(const shared_limit& x, timestamp started_at) {
   auto& bucket = rates_.edit(rate.key);
   auto& window = bucket.window;
   const auto until = started_at - context_.clock().offset + rate.per;
-  const auto own = std::find_if(window.begin(), window.end(), [until](const auto& y) { return y.until >= until; });
+  const auto own = std::ranges::find_if(window, [until](const auto& y) { return y.until >= until; });
   if (own == window.end() || own->until - until > std::chrono::microseconds{rate.per} / rate_bucket::slices)
     return false;
   if (--own->count == 0)

@@ -18,7 +18,7 @@ struct limit_override {
 };
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, limit_override& x) {
+Inspector::result_type inspect(Inspector& f, limit_override& x) {
   return f(x.limit, x.per, x.paused, x.held_until);
 }
 

@@ -43,7 +43,7 @@ private:
     std::map<std::string, std::string> next_keys; // by the prefix that is being walked
 
     template <class Inspector>
-    friend typename Inspector::result_type inspect(Inspector& f, walks& x) {
+    friend Inspector::result_type inspect(Inspector& f, walks& x) {
       return f(x.next_keys);
     }
   };

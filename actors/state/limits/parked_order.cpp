@@ -38,7 +38,7 @@ bool parked_order::has_before(const std::string& reason, uint64_t rank, const ta
 std::string parked_order::first_from(const std::string& first, const std::string& last) const {
   auto result = last;
   for (auto i = base_.scan(key_space::state, first, last); i->valid() && result == last; i->next())
-    if (std::string key{i->key()}; changes_.count(key) == 0)
+    if (std::string key{i->key()}; !changes_.contains(key))
       result = std::move(key);
   auto end = changes_.lower_bound(result);
   auto changed = std::find_if(changes_.lower_bound(first), end, [](const auto& x) { return x.second.parked; });

@@ -52,7 +52,7 @@ struct partition_totals {
 
 /// An uncorrected clock is omitted, so that replicas of earlier releases store the same bytes.
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, partition_totals& x) {
+Inspector::result_type inspect(Inspector& f, partition_totals& x) {
   auto done = f(x.applied, x.epoch, x.last_order, x.last_time, x.submitted, x.completed, x.failed, x.cancelled,
                 x.attempts, x.retries, x.violations, x.execution_seconds, x.counts, x.last_version, x.mirrored);
   return Inspector::reads_state && !x.clock ? done : f(x.clock);
@@ -106,7 +106,7 @@ struct partition_context {
   /// Appends `unwritten` and the changes of every `stored_table`.
   void flush(write_batch& batch, uint64_t number) {
     auto changes = std::exchange(unwritten.changes, {});
-    std::move(changes.begin(), changes.end(), std::back_inserter(batch.changes));
+    std::ranges::move(changes, std::back_inserter(batch.changes));
     for (auto* table : stored_tables)
       table->flush(batch, number);
   }

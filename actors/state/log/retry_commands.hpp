@@ -18,7 +18,7 @@ struct retry_command {
 };
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, retry_command& x) {
+Inspector::result_type inspect(Inspector& f, retry_command& x) {
   if (!Inspector::writes_state && x.delay.count() == 0) // the bytes that older nodes read
     return f(x.id, x.retry, x.options, x.known_retry, x.parents);
   return f(x.id, x.retry, x.options, x.known_retry, x.parents, x.delay);
@@ -32,7 +32,7 @@ struct retry_workflow_command {
 };
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, retry_workflow_command& x) {
+Inspector::result_type inspect(Inspector& f, retry_workflow_command& x) {
   return f(x.id, x.retry, x.options);
 }
 
@@ -47,7 +47,7 @@ struct compensate_command {
 };
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, compensate_command& x) {
+Inspector::result_type inspect(Inspector& f, compensate_command& x) {
   auto done = f(x.id);
   if (!Inspector::reads_state || x.leaves_node)
     return f(x.runs_on_node, x.leaves_node);

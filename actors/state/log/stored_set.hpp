@@ -30,7 +30,7 @@ public:
     // Without this bound, the store would step over every erased key up to the next one that it has itself.
     if (const auto& bound = has_inserted ? change->first : last; first < bound)
       for (auto stored = base_.scan(key_space::state, first, bound); stored->valid(); stored->next())
-        if (std::string key{stored->key()}; changes_.count(key) == 0)
+        if (std::string key{stored->key()}; !changes_.contains(key))
           return key;
     return has_inserted ? std::optional{change->first} : std::nullopt;
   }

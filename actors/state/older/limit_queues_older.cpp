@@ -24,8 +24,8 @@ void limit_queues::give_turns(const task_spec& spec, const seats& x, limit_place
   }
   for (size_t i = 0; i < x.limits.size(); ++i) {
     const auto& own = x.all[i];
-    const auto same = std::find_if(inherited.all.begin(), inherited.all.end(),
-                                   [&](const seat& y) { return y.reason == own.reason && y.group == own.group; });
+    const auto same = std::ranges::find_if(
+      inherited.all, [&](const seat& y) { return y.reason == own.reason && y.group == own.group; });
     const auto inherits = same != inherited.all.end();
     if (x.limits[i].is_serial() || (inherits && place_in_order(same->turn.turn) == 0))
       continue;
@@ -53,7 +53,7 @@ void limit_queues::renew_turns(const seats& x, limit_place& place) {
 // A group that offers a task has had its chance: that task has no worker, or the scheduler prefers it.
 bool limit_queues::passes_older_group(const seat& x, const limit_place& place) {
   const auto& groups = queues_.find(x.reason)->groups;
-  return std::any_of(groups.begin(), groups.end(), [&](const auto& other) {
+  return std::ranges::any_of(groups, [&](const auto& other) {
     const auto& group = other.second;
     return group.first && group.importance == place.importance && group.first->since < place.since &&
            !(x.turn < *group.first) && (group.offered.empty() || !(group.offered.front() < *group.first)) &&

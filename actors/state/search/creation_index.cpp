@@ -18,7 +18,7 @@ struct creation_index_record {
 };
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, creation_index_record& x) {
+Inspector::result_type inspect(Inspector& f, creation_index_record& x) {
   return f(x.applied, x.missing_from);
 }
 

@@ -21,7 +21,7 @@ struct failure_index_record {
 };
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, failure_index_record& x) {
+Inspector::result_type inspect(Inspector& f, failure_index_record& x) {
   return f(x.applied, x.missing_from);
 }
 

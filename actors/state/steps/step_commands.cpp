@@ -42,7 +42,7 @@ command_result step_commands::run(const write_steps_request& x, task_entry& task
   const auto is_exempt = [&](const step_write& step) {
     return !undone && outlasts_attempt(task, x.fence.attempt, step);
   };
-  if (no_access && (no_access.code == ec::not_found || !std::all_of(x.steps.begin(), x.steps.end(), is_exempt)))
+  if (no_access && (no_access.code == ec::not_found || !std::ranges::all_of(x.steps, is_exempt)))
     return refused(x.id, no_access);
   auto result = accepted(x.id, task.state.status);
   size_t bytes = 0;
@@ -67,7 +67,7 @@ command_result step_commands::run(const write_steps_request& x, task_entry& task
     }
     if (!fault)
       continue;
-    const auto awaits_force = fault.field.find(retry_needs_choice_field) != std::string::npos;
+    const auto awaits_force = fault.field.contains(retry_needs_choice_field);
     if (awaits_force) // also for a library that does not ask for it
       steps_.request_task_hold(x.id, x.fence.attempt);
     const auto subject = awaits_force && step.kind == step_kind::mark ? "" : "step \"" + step.name + "\": ";
@@ -155,7 +155,7 @@ void step_commands::mark_as_owing(task_entry& task) {
 void step_commands::report_step(task_entry& task, further_field<std::vector<std::string>> list,
                                 const std::string& name) {
   auto names = task.spec->further.get(list).value_or(std::vector<std::string>{});
-  if (names.size() >= step_limits::reported_names || std::find(names.begin(), names.end(), name) != names.end())
+  if (names.size() >= step_limits::reported_names || std::ranges::find(names, name) != names.end())
     return;
   names.push_back(name);
   tasks_.edit_spec(task).further.set(list, names);
@@ -253,7 +253,7 @@ bool step_commands::is_own_child(const task_spec& parent, const task_spec& child
   const auto submitter = child.further.get(parent_task);
   if (!submitter)
     return !earlier.empty() && child.further.get(retry_of);
-  return *submitter == parent.id || std::find(earlier.begin(), earlier.end(), *submitter) != earlier.end();
+  return *submitter == parent.id || std::ranges::find(earlier, *submitter) != earlier.end();
 }
 
 // An ancestor that does not wait for its child yet may do so later, when nothing could refuse that.

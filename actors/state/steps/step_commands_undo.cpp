@@ -105,8 +105,8 @@ submission step_commands::rollback_task_of(const task_spec& x, std::optional<tim
     spec->further.set(more_concurrency, *more);
   spec->placement = x.placement;
   spec->fairness_key = x.fairness_key;
-  std::copy_if(x.depends_on.begin(), x.depends_on.end(), std::back_inserter(spec->depends_on),
-               [this](const task_id& id) { return !context_.is_remote(id) && tasks_.lookup(id) != nullptr; });
+  std::ranges::copy_if(x.depends_on, std::back_inserter(spec->depends_on),
+                       [this](const task_id& id) { return !context_.is_remote(id) && tasks_.lookup(id) != nullptr; });
   spec->on_dependency_failure = dependency_policy::run;
   spec->origin = {origin_kind::task, to_string(x.id)};
   spec->created_at = context_.now();

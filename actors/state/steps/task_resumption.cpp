@@ -316,7 +316,7 @@ bool task_resumption::may_be_resumed(const task_entry& x) {
   const auto& fields = x.spec->further;
   if (x.state.status == task_status::completed) { // as the repair of a child
     const auto ancestors = fields.get(retry_ancestors).value_or(std::vector<task_id>{});
-    return std::any_of(ancestors.begin(), ancestors.end(), [this](const task_id& id) {
+    return std::ranges::any_of(ancestors, [this](const task_id& id) {
       const auto ancestor = tasks_.peek(id);
       return ancestor && ancestor->state.status != task_status::completed && ancestor->spec->further.get(parent_task);
     });

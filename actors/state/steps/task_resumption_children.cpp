@@ -75,7 +75,7 @@ child_history task_resumption::history_of_child(const task_spec& parent, const s
 // A task that has started over no longer has the payload that it was submitted with, and goes on with its own.
 command_result task_resumption::add_child(const submission& child, const child_history& earlier, applied_entry& out) {
   const auto& ids = earlier.runs.ids;
-  const auto found = std::find_if(ids.begin(), ids.end(), [this](const auto& id) { return tasks_.lookup(id); });
+  const auto found = std::ranges::find_if(ids, [this](const auto& id) { return tasks_.lookup(id); });
   auto* const first = found != ids.end() ? tasks_.lookup(*found) : nullptr;
   if (first == nullptr || first->spec->task_type != child.spec->task_type ||
       !(first->spec->further.get(parent_task) || first->spec->further.get(retry_of)))

@@ -24,9 +24,7 @@ inline constexpr std::string_view changed = "changed child ";
 /// Likewise: the map no longer has that child, and is about to add another one.
 inline constexpr std::string_view dropped = "dropped child ";
 
-inline bool has_prefix(std::string_view name, std::string_view prefix) {
-  return name.substr(0, prefix.size()) == prefix;
-}
+inline bool has_prefix(std::string_view name, std::string_view prefix) { return name.starts_with(prefix); }
 
 /// Whether the name has the form `NAME[INDEX]`, which a map gives its children.
 inline bool is_of_map(std::string_view name) {

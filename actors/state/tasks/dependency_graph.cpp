@@ -14,9 +14,9 @@ std::string sliced_parents_prefix(partition_id partition) { return keys::prefix(
 
 // Each replica then has the same ones, also after a restart.
 void sort_watchers(std::vector<task_id>& x) {
-  if (!std::is_sorted(x.begin(), x.end()))
-    std::sort(x.begin(), x.end());
-  x.erase(std::unique(x.begin(), x.end()), x.end());
+  if (!std::ranges::is_sorted(x))
+    std::ranges::sort(x);
+  x.erase(std::ranges::unique(x).begin(), x.end());
 }
 
 } // namespace
@@ -88,10 +88,8 @@ void dependency_graph::stop_watching(const task_id& other, const task_id& watche
   if (watched == children_.end())
     return;
   auto& watchers = watched->second;
-  auto gone = std::remove(watchers.begin(), watchers.end(), watcher);
-  if (gone == watchers.end())
+  if (std::erase(watchers, watcher) == 0)
     return;
-  watchers.erase(gone, watchers.end());
   changed_edges_.push_back({other, watcher, true});
   if (!watchers.empty())
     return;
@@ -151,13 +149,13 @@ task_entry* dependency_graph::child_waiting_for(const task_id& parent, const tas
   if (!x || is_terminal(x->state.status) || x->state.parents_left == 0)
     return nullptr;
   const auto& parents = x->spec->depends_on;
-  return std::find(parents.begin(), parents.end(), parent) == parents.end() ? nullptr : x;
+  return std::ranges::find(parents, parent) == parents.end() ? nullptr : x;
 }
 
 void dependency_graph::replace_parent(task_entry& child, const task_id& parent, const task_id& next) {
   count_child(*child.spec, false);
   auto& parents = tasks_.edit_spec(child).depends_on;
-  std::replace(parents.begin(), parents.end(), parent, next);
+  std::ranges::replace(parents, parent, next);
   count_child(*child.spec, true);
 }
 

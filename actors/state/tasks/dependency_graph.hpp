@@ -17,7 +17,7 @@ struct child_count {
 };
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, child_count& x) {
+Inspector::result_type inspect(Inspector& f, child_count& x) {
   return f(x.value);
 }
 
@@ -61,7 +61,7 @@ public:
   std::optional<slice> take_next_slice();
   bool has_slices() const { return !sliced_.empty(); }
 
-  bool has_watchers(const task_id& id) const { return children_.count(id) > 0; }
+  bool has_watchers(const task_id& id) const { return children_.contains(id); }
 
   /// Makes the child name, and keep from deletion, the task that has continued its parent.
   void replace_parent(task_entry& child, const task_id& parent, const task_id& next);
@@ -74,14 +74,14 @@ public:
   std::vector<parent_result> results_of_parents(const task_spec& spec);
 
   /// True while an unfinished task depends on this one.
-  bool is_needed(const task_id& id) { return children_of(id) > 0 || sliced_.count(id) > 0; }
+  bool is_needed(const task_id& id) { return children_of(id) > 0 || sliced_.contains(id); }
 
   /// Makes `is_needed` include the children that have waited since before `kept_parents_format`.
   void count_waiting_children();
 
   /// The watched tasks of other partitions.
   std::vector<task_id> remote_parents(const task_id& after, size_t limit) const;
-  bool watches_remote(const task_id& id) const { return remote_parents_.count(id) > 0; }
+  bool watches_remote(const task_id& id) const { return remote_parents_.contains(id); }
 
   void flush(write_batch& batch);
 

@@ -14,7 +14,7 @@ struct newest_version {
 };
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, newest_version& x) {
+Inspector::result_type inspect(Inspector& f, newest_version& x) {
   return f(x.number, x.id, x.tasks);
 }
 

@@ -22,7 +22,7 @@ struct ready_index_record {
 };
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, ready_index_record& x) {
+Inspector::result_type inspect(Inspector& f, ready_index_record& x) {
   return f(x.applied, x.counts);
 }
 
@@ -34,7 +34,7 @@ std::optional<ready_index_record> read_ready_record(const store_reader& db, part
 // and would give each task turns of its own. Sums of hashes would be equal for names such as "a1, b2" and "a2, b1".
 uint64_t contested_class_of(const task_spec& spec) {
   auto limits = shared_limits_of(spec);
-  std::sort(limits.begin(), limits.end(), [](const auto& x, const auto& y) { return x.reason < y.reason; });
+  std::ranges::sort(limits, [](const auto& x, const auto& y) { return x.reason < y.reason; });
   auto hash = stable_hash{}.add(constraint_class_of(spec));
   for (const auto& x : limits)
     if (!x.is_serial() || limits.size() == 1)
@@ -123,7 +123,7 @@ void ready_index::rebuild() {
 
 void ready_index::begin_flush(write_batch& batch) {
   auto changes = std::exchange(rebuilt_.changes, {});
-  std::move(changes.begin(), changes.end(), std::back_inserter(batch.changes));
+  std::ranges::move(changes, std::back_inserter(batch.changes));
 }
 
 void ready_index::replace(write_batch& batch, const entry& before, const entry& after) {

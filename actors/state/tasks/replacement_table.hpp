@@ -12,7 +12,7 @@ struct replacement_chain {
 };
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, replacement_chain& x) {
+Inspector::result_type inspect(Inspector& f, replacement_chain& x) {
   return f(x.newest, x.last_awaited);
 }
 

@@ -244,10 +244,8 @@ bool step_table::end_if_due(const task_id& id, uint32_t number) {
 
 void step_table::end_due_waits(const task_id& id) {
   auto& all = edit_summary(id);
-  auto ended =
-    std::remove_if(all.waits.begin(), all.waits.end(), [&](uint32_t number) { return end_if_due(id, number); });
-  all.woken = all.woken || ended != all.waits.end();
-  all.waits.erase(ended, all.waits.end());
+  if (std::erase_if(all.waits, [&](uint32_t number) { return end_if_due(id, number); }) > 0)
+    all.woken = true;
 }
 
 failure step_table::await(const task_id& id, uint32_t attempt, uint32_t number, uint32_t group) {
@@ -271,7 +269,7 @@ failure step_table::await(const task_id& id, uint32_t attempt, uint32_t number, 
   if (at(id, number).keeps_locks)
     all.locking_attempt = attempt;
   end_due_waits(id);
-  if (std::find(all.waits.begin(), all.waits.end(), number) != all.waits.end())
+  if (std::ranges::find(all.waits, number) != all.waits.end())
     return {};
   if (all.waits.size() >= step_limits::waits)
     return {ec::too_large, "/name",
@@ -287,7 +285,7 @@ void step_table::abandon(const task_id& id, uint32_t number) {
     end_step(record, step_status::cancelled, context_.now());
   record.is_final = true;
   auto& waits = edit_summary(id).waits;
-  waits.erase(std::remove(waits.begin(), waits.end(), number), waits.end());
+  std::erase(waits, number);
 }
 
 std::optional<suspension> step_table::suspension_of(const task_id& id, uint32_t attempt) {
@@ -297,8 +295,7 @@ std::optional<suspension> step_table::suspension_of(const task_id& id, uint32_t 
   suspension result;
   end_due_waits(id);
   const auto is_locking = [&](uint32_t number) { return at(id, number).keeps_locks; };
-  result.keeps_locks =
-    all->locking_attempt == attempt && (all->woken || std::any_of(all->waits.begin(), all->waits.end(), is_locking));
+  result.keeps_locks = all->locking_attempt == attempt && (all->woken || std::ranges::any_of(all->waits, is_locking));
   if (all->woken)
     return result;
   if (all->awaited_children > 0 || !all->groups.empty())
@@ -326,7 +323,7 @@ void step_table::await_child(const task_id& id, uint32_t attempt, uint32_t numbe
   }
   if (std::exchange(step.grouped_in, attempt) != attempt)
     step.groups.clear();
-  if (std::find(step.groups.begin(), step.groups.end(), group) != step.groups.end())
+  if (std::ranges::find(step.groups, group) != step.groups.end())
     return;
   if (step.groups.size() == step_limits::waits) { // an early wake-up is harmless, and keeps the list bounded
     all.woken = true;
@@ -398,7 +395,7 @@ bool step_table::wake_for_child(const task_id& id, const task_id& child) {
     const auto attempt = std::max(at(id, number).awaited_in, at(id, number).grouped_in);
     return attempt != 0 && attempt == summary(id)->attempt;
   };
-  if (waiting == nullptr || std::none_of(waiting->values.begin(), waiting->values.end(), is_awaited))
+  if (waiting == nullptr || std::ranges::none_of(waiting->values, is_awaited))
     return false;
   edit_summary(id).woken = true;
   return true;

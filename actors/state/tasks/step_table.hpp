@@ -29,7 +29,7 @@ struct stored_step {
   bool refusal_checked = false; ///< `record.refused` also accounts for the earlier tries that have left no record
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, stored_step& x) {
+Inspector::result_type inspect(Inspector& f, stored_step& x) {
   // A row without the members of a later format has the bytes that older replicas store, so digests agree.
   if (Inspector::writes_state || x.refusal_checked)
     return f(x.record, x.due, x.awaited_in, x.grouped_in, x.groups, x.earlier_doubt, x.keeps_locks, x.stands,
@@ -48,7 +48,7 @@ struct step_numbers {
   std::vector<uint32_t> values;
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, step_numbers& x) {
+Inspector::result_type inspect(Inspector& f, step_numbers& x) {
   return f(x.values);
 }
 
@@ -67,7 +67,7 @@ struct settlement_state {
   }
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, settlement_state& x) {
+Inspector::result_type inspect(Inspector& f, settlement_state& x) {
   return std::apply(f, x.members());
 }
 
@@ -119,7 +119,7 @@ struct step_summary {
   bool inherits_doubt = false;  ///< its original was interrupted, and at most one attempt has run a step since
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, step_summary& x) {
+Inspector::result_type inspect(Inspector& f, step_summary& x) {
   if (Inspector::writes_state || x.running_attempt != 0 || x.inherits_doubt)
     return f(x.scope, x.count, x.signals, x.bytes, x.open_children, x.open_undos, x.rollback_task, x.retried, x.attempt,
              x.waits, x.awaited_children, x.woken, x.groups, x.marks, x.annotated, x.callback_attempt, x.callback_error,
@@ -165,7 +165,7 @@ struct delivered_message {
   std::string dropped_value{}; ///< the value's name; the other two are then empty
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, delivered_message& x) {
+Inspector::result_type inspect(Inspector& f, delivered_message& x) {
   if (Inspector::writes_state || !x.dropped_value.empty())
     return f(x.name, x.message_id, x.dropped_value);
   return f(x.name, x.message_id); // the bytes of a signal are also a stored key
@@ -175,7 +175,7 @@ struct stored_payload {
   std::string json;
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, stored_payload& x) {
+Inspector::result_type inspect(Inspector& f, stored_payload& x) {
   return f(x.json);
 }
 

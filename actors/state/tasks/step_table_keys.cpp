@@ -91,10 +91,10 @@ void step_table::pass_on_keys(const task_id& from, const task_id& to, uint32_t i
   all.keys_in_doubt =
     (original != nullptr && original->keys_in_doubt) || (!doubts_steps && (interruption != 0 || drops_doubt));
   all.inherits_doubt = doubts_steps && has_open_doubt(from, interruption);
-  const auto differs = std::any_of(scopes.begin(), scopes.end(), [&](const auto& x) { return x.second != all.scope; });
+  const auto differs = std::ranges::any_of(scopes, [&](const auto& x) { return x.second != all.scope; });
   for (const auto& [name, scope] : scopes) {
     stored_step key;
-    key.earlier_doubt = doubted.count(name) > 0;
+    key.earlier_doubt = doubted.contains(name);
     if (!differs && !key.earlier_doubt)
       continue;
     key.record.kind = step_kind::key;

@@ -83,7 +83,7 @@ bool step_table::has_signal(const signal_request& x) {
   if (repeats(first->record.number)) // an earlier format may have stored it without an index
     return true;
   const auto* similar = indexes_.find(signal_content_key(x.id, x.name, x.message_id.empty() ? x.data : x.message_id));
-  return similar != nullptr && std::any_of(similar->values.begin(), similar->values.end(), repeats);
+  return similar != nullptr && std::ranges::any_of(similar->values, repeats);
 }
 
 void step_table::add_signal(const signal_request& x) {
@@ -121,7 +121,7 @@ std::vector<uint32_t> step_table::untaken_signals(const task_id& id, uint32_t at
     const auto& x = at(id, number).record;
     return x.position <= delivered[x.name];
   };
-  result.erase(std::remove_if(result.begin(), result.end(), is_delivered), result.end());
+  std::erase_if(result, is_delivered);
   return result;
 }
 

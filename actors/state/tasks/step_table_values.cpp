@@ -3,6 +3,7 @@
 #include "messages/fnv1a.hpp"
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 /// Published values. Each is one record, which a write replaces. A dropped value is `cancelled`: it has left the list
@@ -41,11 +42,11 @@ failure step_table::check_value_room(const task_id& id, const step_write& x, siz
 std::vector<uint32_t> step_table::values_by_age(const task_id& id, const std::vector<uint32_t>& without) {
   std::vector<std::tuple<uint32_t, timestamp, uint32_t>> ages;
   for (const auto number : indexes_.find(value_list_key(id))->values)
-    if (const auto& value = at(id, number).record; std::find(without.begin(), without.end(), number) == without.end())
+    if (const auto& value = at(id, number).record; std::ranges::find(without, number) == without.end())
       ages.emplace_back(value.attempt, value.started_at, number);
-  std::sort(ages.rbegin(), ages.rend());
+  std::ranges::sort(std::views::reverse(ages));
   std::vector<uint32_t> order(ages.size());
-  std::transform(ages.begin(), ages.end(), order.begin(), [](const auto& age) { return std::get<2>(age); });
+  std::ranges::transform(ages, order.begin(), [](const auto& age) { return std::get<2>(age); });
   return order;
 }
 
@@ -93,17 +94,17 @@ void step_table::drop_value(const task_id& id, uint32_t number, bool may_be_repl
   remember_message(id, {{}, {}, step.record.name});
   replace(id, number, std::move(step));
   auto& listed = indexes_.edit(value_list_key(id)).values;
-  listed.erase(std::remove(listed.begin(), listed.end(), number), listed.end());
+  std::erase(listed, number);
 }
 
 // A value that is published again is no longer among the oldest.
 void step_table::leave_drop_order(const task_id& id, uint32_t number) {
   const auto has_order = context_.format >= step_keys_format && summary(id)->dropped_values != 0;
   const auto* order = has_order ? indexes_.find(drop_order_key(id)) : nullptr;
-  if (order == nullptr || std::find(order->values.begin(), order->values.end(), number) == order->values.end())
+  if (order == nullptr || std::ranges::find(order->values, number) == order->values.end())
     return;
   auto& numbers = indexes_.edit(drop_order_key(id)).values;
-  numbers.erase(std::remove(numbers.begin(), numbers.end(), number), numbers.end());
+  std::erase(numbers, number);
 }
 
 failure step_table::publish(const task_id& id, uint32_t attempt, const step_write& x, bool has_started_over,

@@ -18,7 +18,7 @@ struct cached_result {
 };
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, cached_result& x) {
+Inspector::result_type inspect(Inspector& f, cached_result& x) {
   return f(x.task, x.time, x.until, x.result);
 }
 
@@ -28,7 +28,7 @@ struct unique_holder {
 };
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, unique_holder& x) {
+Inspector::result_type inspect(Inspector& f, unique_holder& x) {
   return f(x.id.high, x.id.low, x.until);
 }
 

@@ -10,6 +10,7 @@
 #include "messages/owed_undo.hpp"
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 namespace overwatch {
@@ -364,17 +365,17 @@ std::vector<std::string> task_table::queued_in(const std::string& first, const s
         found.emplace_back(i->key());
   };
   if (reverse)
-    std::for_each(counts_.rbegin(), counts_.rend(), read_type);
+    std::ranges::for_each(std::views::reverse(counts_), read_type);
   else
-    std::for_each(counts_.begin(), counts_.end(), read_type);
+    std::ranges::for_each(counts_, read_type);
   for (const auto& [id, x] : entries_)
     if (!x.removed && x.state.status == task_status::queued)
       if (auto key = keys::index(context_.partition, id, x.spec->task_type, task_status::queued);
           key >= first && key < last)
         found.push_back(std::move(key));
-  std::sort(found.begin(), found.end());
+  std::ranges::sort(found);
   if (reverse)
-    std::reverse(found.begin(), found.end());
+    std::ranges::reverse(found);
   found.resize(std::min(found.size(), limit));
   return found;
 }
@@ -411,7 +412,7 @@ void task_table::keep(uint64_t reading, const task_id& id, std::shared_ptr<const
   if (cached_bytes_ >= max_cached_bytes)
     evict_idle();
   const auto evicted = readings_.find(reading); // none: it began before a Raft snapshot replaced the state
-  if (evicted == readings_.end() || evicted->second.count(id) > 0)
+  if (evicted == readings_.end() || evicted->second.contains(id))
     return;
   task_entry x;
   x.stored = stored_as(spec, state);

@@ -28,7 +28,7 @@ struct saved_key {
 };
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, saved_key& x) {
+Inspector::result_type inspect(Inspector& f, saved_key& x) {
   return f(x.key, x.value, x.version);
 }
 
@@ -37,7 +37,7 @@ struct saved_keys {
 };
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, saved_keys& x) {
+Inspector::result_type inspect(Inspector& f, saved_keys& x) {
   return f(x.keys);
 }
 

@@ -36,7 +36,7 @@ private:
     task_id unsettled_in;
 
     template <class Inspector>
-    friend typename Inspector::result_type inspect(Inspector& f, row& x) {
+    friend Inspector::result_type inspect(Inspector& f, row& x) {
       if (!Inspector::writes_state && !x.unsettled_at) // the bytes that older replicas store
         return f(x.outcomes, x.held, x.failed_at, x.undo_skipped_at, x.undo_skipped_in);
       return f(x.outcomes, x.held, x.failed_at, x.undo_skipped_at, x.undo_skipped_in, x.unsettled_at, x.unsettled_in);

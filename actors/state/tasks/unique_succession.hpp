@@ -12,7 +12,7 @@ struct settling_holders {
   std::vector<task_id> ids;
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, settling_holders& x) {
+Inspector::result_type inspect(Inspector& f, settling_holders& x) {
   return f(x.ids);
 }
 
@@ -26,7 +26,7 @@ public:
   /// Records whether a finished task with a unique key is running its undos or cleanups.
   void set_settling(const task_spec& x, bool is_settling) {
     auto ids = settling_.peek(x.unique_key).value_or(settling_holders{}).ids;
-    const auto found = std::find(ids.begin(), ids.end(), x.id);
+    const auto found = std::ranges::find(ids, x.id);
     if (is_settling == (found != ids.end()))
       return;
     if (is_settling)

@@ -113,7 +113,7 @@ private:
     if (encoding_ == text_encoding::utf8 && !row.is(fields::trait::any_bytes))
       checker.utf8({}, x);
     if (row.is(fields::trait::store_key))
-      checker.require(x.find('\0') == std::string_view::npos, {}, "contains a NUL byte: remove it");
+      checker.require(!x.contains('\0'), {}, "contains a NUL byte: remove it");
     return checker;
   }
 

@@ -23,7 +23,7 @@ uint64_t flags_of(const line_identity& x) { return (x.has_lanes ? 1U : 0U) + (x.
 std::string line_name_of(line_identity x) {
   static const auto has_sodium = sodium_init() >= 0;
   invariant(has_sodium, "libsodium can be initialized");
-  std::sort(x.limits.begin(), x.limits.end(), [](const auto& a, const auto& b) { return a.reason < b.reason; });
+  std::ranges::sort(x.limits, [](const auto& a, const auto& b) { return a.reason < b.reason; });
   std::string text(1, static_cast<char>(flags_of(x)));
   for (const auto& [reason, group] : x.limits) {
     keys::append_u64(text, group);
@@ -45,6 +45,6 @@ std::string older_line_name_of(const line_identity& x) {
   return std::string{line_name_prefix} + std::to_string(sum);
 }
 
-bool is_line_name(std::string_view reason) { return reason.substr(0, line_name_prefix.size()) == line_name_prefix; }
+bool is_line_name(std::string_view reason) { return reason.starts_with(line_name_prefix); }
 
 } // namespace overwatch

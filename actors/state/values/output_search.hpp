@@ -11,8 +11,7 @@ namespace overwatch {
 inline bool contains_text(const log_entry& entry, std::string_view text) {
   auto lower = [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; };
   const auto& message = entry.message;
-  return text.empty() || std::search(message.begin(), message.end(), text.begin(), text.end(),
-                                     [&](char a, char b) { return lower(a) == lower(b); }) != message.end();
+  return std::ranges::contains_subrange(message, text, [&](char a, char b) { return lower(a) == lower(b); });
 }
 
 } // namespace overwatch

@@ -29,8 +29,8 @@ void add_stated_number(limit_record& record, const stated_limit& x) {
   if (x.limit > record.limit)
     std::tie(record.limit, record.per) = std::tie(x.limit, x.per);
   auto& all = record.stated;
-  auto own = std::find_if(all.begin(), all.end(),
-                          [&](const auto& y) { return std::tie(y.limit, y.per) >= std::tie(x.limit, x.per); });
+  auto own =
+    std::ranges::find_if(all, [&](const auto& y) { return std::tie(y.limit, y.per) >= std::tie(x.limit, x.per); });
   if (own == all.end() || own->limit != x.limit || own->per != x.per)
     own = all.insert(own, {x.limit, x.per});
   own->waiting += x.waiting;
@@ -68,7 +68,7 @@ std::vector<shared_limit> stated_limits_of(const task_spec& spec) {
   if (!states_a_limit(spec))
     return result;
   auto add = [&](shared_limit x) {
-    if (std::none_of(result.begin(), result.end(), [&](const auto& y) { return y.reason == x.reason; }))
+    if (std::ranges::none_of(result, [&](const auto& y) { return y.reason == x.reason; }))
       result.push_back(std::move(x));
   };
   for (const auto& name : spec.resources.exclusive)
@@ -91,8 +91,7 @@ bool has_ordered_name(const task_spec& spec) {
 std::vector<shared_limit> shared_limits_of(const task_spec& spec) {
   auto result = stated_limits_of(spec);
   if (!result.empty() && spec.further.get(has_kept_locks))
-    result.erase(std::remove_if(result.begin(), result.end(), [](const auto& x) { return x.is_serial(); }),
-                 result.end());
+    std::erase_if(result, [](const auto& x) { return x.is_serial(); });
   return result;
 }
 

@@ -32,8 +32,7 @@ hand_back hand_back_of(bool requeue, std::string_view message) {
     return hand_back::none;
   if (message == unstarted_message)
     return hand_back::unstarted;
-  return message.substr(0, suspension_message.size()) == suspension_message ? hand_back::suspension
-                                                                            : hand_back::release;
+  return message.starts_with(suspension_message) ? hand_back::suspension : hand_back::release;
 }
 
 } // namespace overwatch

@@ -18,8 +18,7 @@ std::string open_undos_prefix(partition_id partition) { return keys::prefix(part
 
 void add_to_task_type(type_health_reply& health, const open_undo& x, timestamp now) {
   auto& types = health.types;
-  const auto place = std::lower_bound(types.begin(), types.end(), x.task_type,
-                                      [](const type_health& a, const std::string& b) { return a.task_type < b; });
+  const auto place = std::ranges::lower_bound(types, x.task_type, {}, &type_health::task_type);
   if (place == types.end() || place->task_type != x.task_type)
     types.insert(place, type_health{x.task_type});
   if (auto& named = health.unsettled[x.task_type]; named.time < x.restored_at.value_or(now))

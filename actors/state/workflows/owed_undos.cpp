@@ -5,6 +5,7 @@
 #include "messages/compensation.hpp"
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 namespace overwatch {
@@ -72,7 +73,7 @@ void owed_undos::task_ended(task_entry& x, applied_entry& out) {
     if (x.state.snapshot_until && workflows_.may_compensate(x.spec->workflow)) {
       tasks_.edit_spec(x).further.set(kept_for_workflow, true);
       const auto is_own = [&](const task_change& change) { return change.spec->id == x.spec->id; };
-      if (const auto end = std::find_if(out.changes.rbegin(), out.changes.rend(), is_own); end != out.changes.rend())
+      if (const auto end = std::ranges::find_if(std::views::reverse(out.changes), is_own); end != out.changes.rend())
         end->spec = x.spec; // the scheduler tells the node how long to keep the snapshot
     }
   }

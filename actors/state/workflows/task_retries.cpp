@@ -46,7 +46,7 @@ std::vector<bool> tasks_to_rerun(const std::vector<workflow_member>& tasks, cons
   auto is_rerun = [&](const std::string& name) -> bool { return rerun[places.at(name)]; };
   auto blocks = [&](const std::string& name) { return !is_rerun(name) && needs_rerun(tasks[places.at(name)]); };
   auto is_blocked = [&](const workflow_member& x) {
-    return std::any_of(x.depends_on.begin(), x.depends_on.end(), blocks) && !runs_anyway(x);
+    return std::ranges::any_of(x.depends_on, blocks) && !runs_anyway(x);
   };
   for (auto i = tasks.size(); i-- > 0;)
     if (rerun[i] && is_blocked(tasks[i]))
@@ -55,7 +55,7 @@ std::vector<bool> tasks_to_rerun(const std::vector<workflow_member>& tasks, cons
           rerun[places.at(parent)] = true;
   for (size_t i = 0; i < tasks.size(); ++i) {
     const auto& parents = tasks[i].depends_on;
-    if (!rerun[i] && is_terminal(tasks[i].status) && std::any_of(parents.begin(), parents.end(), is_rerun))
+    if (!rerun[i] && is_terminal(tasks[i].status) && std::ranges::any_of(parents, is_rerun))
       rerun[i] = !is_blocked(tasks[i]);
   }
   return rerun;

@@ -16,7 +16,7 @@ namespace {
 
 workflow_status status_of(const workflow_record& record) {
   auto any = [&](task_status status) {
-    return std::any_of(record.tasks.begin(), record.tasks.end(), [&](const auto& x) { return x.status == status; });
+    return std::ranges::any_of(record.tasks, [&](const auto& x) { return x.status == status; });
   };
   if (any(task_status::failed))
     return workflow_status::failed;
@@ -230,16 +230,14 @@ command_result workflow_table::finish_compensation(const compensated_command& x,
 }
 
 bool workflow_table::has_compensating_tasks(const workflow_record& record) {
-  return context_.format >= retry_format &&
-         std::any_of(record.tasks.begin(), record.tasks.end(), [this](const auto& member) {
+  return context_.format >= retry_format && std::ranges::any_of(record.tasks, [this](const auto& member) {
            const auto* task = tasks_.lookup(member.id);
            return task != nullptr && has_compensating_task(*task->spec);
          });
 }
 
 bool workflow_table::has_kept_snapshots(const workflow_record& record) {
-  return context_.format >= owed_undo_format &&
-         std::any_of(record.tasks.begin(), record.tasks.end(), [this](const auto& member) {
+  return context_.format >= owed_undo_format && std::ranges::any_of(record.tasks, [this](const auto& member) {
            const auto* task = tasks_.lookup(member.id);
            return task != nullptr && task->state.snapshot_until && has_snapshot_scope(*task->spec);
          });
@@ -247,7 +245,7 @@ bool workflow_table::has_kept_snapshots(const workflow_record& record) {
 
 // True if every completed task that can be undone has been.
 bool workflow_table::is_compensated(const workflow_record& record) {
-  return std::all_of(record.tasks.begin(), record.tasks.end(), [this](const workflow_member& member) {
+  return std::ranges::all_of(record.tasks, [this](const workflow_member& member) {
     if (member.status != task_status::completed || member.rollback == rollback_status::done)
       return true;
     const auto* task = member.rollback == rollback_status::none ? tasks_.lookup(member.id) : nullptr;

@@ -19,7 +19,7 @@ struct workflow_state {
 };
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, workflow_state& x) {
+Inspector::result_type inspect(Inspector& f, workflow_state& x) {
   auto done = f(x.record, x.unfinished, x.stored);
   if (!Inspector::reads_state || x.may_restore_files)
     return f(x.compensation_skipped, x.may_restore_files);

@@ -85,8 +85,7 @@ void print_edges(const console& console, const boost::json::array& edges, bool a
     if (all || concern_about(edge) != edge_concern::none)
       shown.push_back(&edge);
   if (!all) {
-    std::stable_sort(shown.begin(), shown.end(),
-                     [](const auto* a, const auto* b) { return concern_about(*a) < concern_about(*b); });
+    std::ranges::stable_sort(shown, [](const auto* a, const auto* b) { return concern_about(*a) < concern_about(*b); });
     shown.resize(std::min(shown.size(), max_listed_edges));
   }
   table rows{{{"EDGE NODE", false, true},

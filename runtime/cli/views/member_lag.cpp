@@ -21,7 +21,7 @@ replica_lag lag_of(const boost::json::value& group, const boost::json::value& me
 
 bool is_receiving_state(const boost::json::value& cluster) {
   const auto& groups = list_of(cluster, "partitions");
-  return std::any_of(groups.begin(), groups.end(), [](const auto& group) {
+  return std::ranges::any_of(groups, [](const auto& group) {
     const auto seconds = number_of(group, "received_seconds_ago");
     return seconds && *seconds < static_cast<double>(snapshot_stall_time.count());
   });

@@ -67,7 +67,7 @@ std::string notified_text(const boost::json::value& definition) {
     return {};
   const auto& all = list_of(definition, "receivers");
   auto names = strings::join(all, ", ", selecting_receiver_text);
-  if (std::any_of(all.begin(), all.end(), [](const auto& x) { return !is_true(x, "paused"); }))
+  if (std::ranges::any_of(all, [](const auto& x) { return !is_true(x, "paused"); }))
     return names;
   return "nobody: " + (all.empty() ? "no receiver gets its alerts; see `overwatch receivers`" : "only " + names);
 }

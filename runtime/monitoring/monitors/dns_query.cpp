@@ -181,7 +181,7 @@ int open_dns_channel(const dns_question& x, milliseconds limit, dns_channel& out
   if (!x.server)
     return status;
   ares_addr_port_node server{};
-  server.family = x.server->address.find(':') == std::string::npos ? AF_INET : AF_INET6;
+  server.family = !x.server->address.contains(':') ? AF_INET : AF_INET6;
   ::inet_pton(server.family, x.server->address.c_str(), &server.addr);
   server.udp_port = server.tcp_port = x.server->port;
   return ares_set_servers_ports(channel, &server);
@@ -244,12 +244,11 @@ dns_answer query_dns(const dns_question& x, milliseconds limit) {
     return result;
   }
   const auto began = std::chrono::steady_clock::now();
-  const auto send = x.name.find('.') == std::string::npos ? ares_search : ares_query;
+  const auto send = !x.name.contains('.') ? ares_search : ares_query;
   for (auto& query : queries)
     send(channel.get(), x.name.c_str(), dns_class_internet, static_cast<int>(query.type), take_dns_response, &query);
   auto left = [&] { return std::chrono::ceil<milliseconds>(began + limit - std::chrono::steady_clock::now()); };
-  while (std::any_of(queries.begin(), queries.end(), [](const auto& query) { return !query.status; }) &&
-         left() > milliseconds{0})
+  while (std::ranges::any_of(queries, [](const auto& query) { return !query.status; }) && left() > milliseconds{0})
     process_dns_sockets(channel.get(), std::max(left(), milliseconds{0}));
   result.latency_ms = std::chrono::duration<double, std::milli>(std::chrono::steady_clock::now() - began).count();
   int failure = ARES_ENODATA;
@@ -258,7 +257,7 @@ dns_answer query_dns(const dns_question& x, milliseconds limit) {
       result.addresses.insert(result.addresses.end(), query.records.begin(), query.records.end());
     else if (failure == ARES_ENODATA)
       failure = query.status.value_or(ARES_ETIMEOUT);
-  std::sort(result.addresses.begin(), result.addresses.end());
+  std::ranges::sort(result.addresses);
   if (result.addresses.empty())
     result.problem = dns_problem(failure, x, limit);
   return result;

@@ -120,7 +120,7 @@ content_progress appended_text_search::read_rotated(const std::string& path,
        entry.increment(error)) {
     const auto& name = entry->path().native();
     struct stat status {};
-    if (name == path || name.rfind(stem, 0) != 0 || ::lstat(name.c_str(), &status) != 0 || !S_ISREG(status.st_mode) ||
+    if (name == path || !name.starts_with(stem) || ::lstat(name.c_str(), &status) != 0 || !S_ISREG(status.st_mode) ||
         (status.st_ino != inode_ && (name != path + ".1" || tail_.empty())))
       continue;
     if (const owned_fd fd{::open(name.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOFOLLOW)};

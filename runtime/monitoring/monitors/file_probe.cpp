@@ -16,6 +16,7 @@
 #include <cerrno>
 #include <cstring>
 #include <ctime>
+#include <ranges>
 #include <sstream>
 
 namespace overwatch::monitors {
@@ -204,11 +205,11 @@ probe_finding newest_file_finding(const std::vector<probe_finding>& all, const s
             true};
   // A file whose age is unknown may be the newest, so its problem is reported.
   const auto age_of = [](const probe_finding& x) {
-    const auto age = std::find_if(x.values.begin(), x.values.end(), [](const auto& y) { return y.metric == "age_s"; });
+    const auto age = std::ranges::find_if(x.values, [](const auto& y) { return y.metric == "age_s"; });
     return age == x.values.end() ? std::nullopt : age->number;
   };
-  auto result =
-    *std::min_element(all.rbegin(), all.rend(), [&](const auto& x, const auto& y) { return age_of(x) < age_of(y); });
+  auto result = *std::ranges::min_element(std::views::reverse(all),
+                                          [&](const auto& x, const auto& y) { return age_of(x) < age_of(y); });
   for (auto& value : result.values)
     value.note = result.resource_id;
   result.resource_id = pattern;
@@ -256,7 +257,7 @@ made_probe make_file_probe(const monitor_definition& x) {
   expected.owner = text_option(x, "owner");
   expected.group = text_option(x, "group");
   expected.sha256 = strings::lower(text_option(x, "sha256"));
-  if (x.options.count("sha256") > 0 &&
+  if (x.options.contains("sha256") &&
       (expected.sha256.size() != 64 || expected.sha256.find_first_not_of("0123456789abcdef") != std::string::npos))
     return wrong_option(x, "sha256", "64 hexadecimal digits, as sha256sum prints them");
   expected.absent_text = text_option(x, "absent-text");

@@ -19,9 +19,9 @@ bool ext4_stopped_writing(const std::string& device, const std::string& root) {
   std::error_code no_block_device;
   auto name = std::filesystem::read_symlink(root + "/sys/dev/block/" + device, no_block_device).filename().string();
   auto options = procfs::read_file(root + "/proc/fs/ext4/" + name + "/options").value_or("");
-  if (options.find("emergency_ro") != std::string::npos)
+  if (options.contains("emergency_ro"))
     return true;
-  if (options.find("errors=remount-ro") == std::string::npos)
+  if (!options.contains("errors=remount-ro"))
     return false;
   auto last_error = procfs::read_file(root + "/sys/fs/ext4/" + name + "/last_error_time").value_or("0");
   auto uptime_s = procfs::read(root + "/proc/uptime", procfs::parse_uptime).value_or(0);

@@ -49,7 +49,7 @@ std::string charset_of(const http_look& response) {
   const auto front = response.body.substr(0, charset_search_bytes);
   if (without_mark(front).size() < front.size())
     return "utf-8";
-  if (front.rfind("\xff\xfe", 0) == 0 || front.rfind("\xfe\xff", 0) == 0)
+  if (front.starts_with("\xff\xfe") || front.starts_with("\xfe\xff"))
     return "utf-16";
   // Browsers read these labels as a larger character set.
   static const std::map<std::string, std::string> supersets{
@@ -58,7 +58,7 @@ std::string charset_of(const http_look& response) {
   for (const auto& label : {charset_label(response_header(response, "Content-Type").value_or(""), ";", "charset="),
                             charset_label(front, "<meta", "charset="), charset_label(front, "<?xml", "encoding=")})
     if (!label.empty())
-      return supersets.count(label) > 0 ? supersets.at(label) : label;
+      return supersets.contains(label) ? supersets.at(label) : label;
   return is_utf8(response.body) ? "utf-8" : "cp1252";
 }
 
@@ -171,13 +171,13 @@ probe_finding::value json_metric(const boost::json::value& root, const std::stri
 std::string wrong_status_or_header(const http_expectations& expected, const http_look& response) {
   auto status = *response.status;
   auto accepts = [status](const auto& range) { return range.first <= status && status <= range.second; };
-  if (std::none_of(expected.statuses.begin(), expected.statuses.end(), accepts))
+  if (std::ranges::none_of(expected.statuses, accepts))
     return "HTTP " + std::to_string(status);
   for (const auto& [name, text] : expected.headers) {
     auto value = response_header(response, name.c_str());
     if (!value)
       return "the response has no header " + name;
-    if (value->find(text) == std::string::npos) // the value is not quoted: it can be a session cookie
+    if (!value->contains(text)) // the value is not quoted: it can be a session cookie
       return "response header " + name + " does not contain \"" + text + "\"";
   }
   return {};
@@ -198,9 +198,9 @@ void evaluate_response(const http_expectations& expected, const http_look& respo
   const auto compact = expected.loose_json && !error && root.is_structured() ? json_of(root) : std::string{};
   auto contains = [&](const std::string& text) {
     if (!compact.empty())
-      return compact.find(text) != std::string::npos;
+      return compact.contains(text);
     // Servers often declare the wrong character set for UTF-8.
-    return body.find(text) != std::string::npos || response.body.find(text) != std::string::npos;
+    return body.contains(text) || response.body.contains(text);
   };
   if (!contains(expected.text)) {
     result.problem = "the response does not contain \"" + expected.text + "\"";

@@ -22,7 +22,7 @@ struct saved_mounts {
   std::map<std::string, std::vector<std::string>> points; // by owner
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, saved_mounts& x) {
+Inspector::result_type inspect(Inspector& f, saved_mounts& x) {
   return f(x.points);
 }
 
@@ -41,7 +41,7 @@ known_mounts::known_mounts(std::string file) : file_{std::move(file)} {
 
 void known_mounts::add(const std::string& owner, const std::string& point) {
   const std::lock_guard lock{mutex_};
-  if (point == "/" || (owners_.size() >= max_owners && owners_.count(owner) == 0))
+  if (point == "/" || (owners_.size() >= max_owners && !owners_.contains(owner)))
     return;
   if (auto& points = owners_[owner].points; points.size() < max_points && points.insert(point).second)
     save();

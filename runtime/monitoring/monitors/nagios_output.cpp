@@ -35,7 +35,7 @@ std::string take_plugin_label(std::string_view& text) {
   if (!skip_plugin_character(text, '\''))
     return std::string{take_plugin_text(text, "= \t\r\n")};
   std::string result{take_plugin_text(text, "'\n")};
-  while (text.substr(0, 2) == "''") {
+  while (text.starts_with("''")) {
     text.remove_prefix(2);
     result.append("'").append(take_plugin_text(text, "'\n"));
   }
@@ -52,11 +52,11 @@ void read_performance_data(std::string_view text, std::vector<probe_finding::val
     auto label = valid_utf8(take_plugin_label(text), max_plugin_label_bytes);
     auto has_value = skip_plugin_character(text, '=');
     auto fields = take_plugin_text(text, plugin_blanks);
-    auto is_repeated = std::any_of(values.begin(), values.end(), [&](const auto& x) { return x.metric == label; });
+    auto is_repeated = std::ranges::any_of(values, [&](const auto& x) { return x.metric == label; });
     if (!has_value || label.empty() || is_repeated)
       continue;
     std::string value{take_plugin_text(fields, ";")};
-    std::replace(value.begin(), value.end(), ',', '.'); // the decimal comma of some locales
+    std::ranges::replace(value, ',', '.'); // the decimal comma of some locales
     double number = 0;
     auto read = std::from_chars(value.data(), value.data() + value.size(), number);
     if (read.ec == std::errc{})

@@ -17,7 +17,7 @@ constexpr std::string_view glob_characters = "*?[\\";
 std::string escaped_for_glob(const std::string& path) {
   std::string result;
   for (auto c : path) {
-    if (glob_characters.find(c) != std::string_view::npos)
+    if (glob_characters.contains(c))
       result += '\\';
     result += c;
   }

@@ -50,7 +50,7 @@ class echo_socket {
 public:
   explicit echo_socket(int family) : is_ipv4_{family == AF_INET} {
     std::random_device random;
-    std::generate(request_.token.begin(), request_.token.end(), std::ref(random));
+    std::ranges::generate(request_.token, std::ref(random));
     request_.identifier = static_cast<uint16_t>(random());
     request_.type = is_ipv4_ ? ICMP_ECHO : ICMP6_ECHO_REQUEST;
     auto protocol = is_ipv4_ ? int{IPPROTO_ICMP} : int{IPPROTO_ICMPV6};

@@ -4,6 +4,7 @@
 #include "runtime/platform/system/curl_setup.hpp"
 
 #include <algorithm>
+#include <ranges>
 
 namespace overwatch::monitors {
 
@@ -20,7 +21,7 @@ bool is_space_or_control(char c) { return static_cast<unsigned char>(c) <= ' '; 
 std::string escape_url_part(std::string_view part, std::string_view escaped) {
   std::string result;
   for (const char c : part)
-    if (is_space_or_control(c) || static_cast<unsigned char>(c) > '~' || escaped.find(c) != std::string_view::npos)
+    if (is_space_or_control(c) || static_cast<unsigned char>(c) > '~' || escaped.contains(c))
       result += percent_encode({&c, 1});
     else
       result += c;
@@ -37,9 +38,8 @@ std::string_view take_url_part(std::string_view& text, size_t size) {
 } // namespace
 
 std::optional<std::string> request_url(std::string_view target) {
-  std::string typed{target.begin(), std::find_if_not(target.rbegin(), target.rend(), is_space_or_control).base()};
-  typed.erase(std::remove_if(typed.begin(), typed.end(), [](char c) { return c == '\t' || c == '\n' || c == '\r'; }),
-              typed.end());
+  std::string typed{target.begin(), std::ranges::find_if_not(std::views::reverse(target), is_space_or_control).base()};
+  std::erase_if(typed, [](char c) { return c == '\t' || c == '\n' || c == '\r'; });
   auto rest = std::string_view{typed}.substr(0, typed.find('#')); // a request has no fragment
   std::string url{take_url_part(rest, rest.find("//") + 2)};
   auto authority = take_url_part(rest, rest.find_first_of("/?"));
@@ -48,7 +48,7 @@ std::optional<std::string> request_url(std::string_view target) {
   url += authority; // libcurl converts an international host name
   url += escape_url_part(take_url_part(rest, rest.find('?')), escaped_in_path);
   url += escape_url_part(rest, escaped_in_query);
-  if (std::any_of(authority.begin(), authority.end(), is_space_or_control) || parsed_url{url}.host().empty())
+  if (std::ranges::any_of(authority, is_space_or_control) || parsed_url{url}.host().empty())
     return std::nullopt;
   return url;
 }

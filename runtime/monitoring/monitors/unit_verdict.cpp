@@ -20,9 +20,9 @@ namespace {
 // `systemctl show` has a line for each setting, such as `{ OnCalendar=*-*-* 02:00:00 ; next_elapse=... }`.
 bool is_repeating_timer_setting(const std::string& text) {
   const auto setting = text.substr(0, text.find(';'));
-  if (setting.find("OnCalendar=") == std::string::npos)
-    return setting.find("OnUnit") != std::string::npos;
-  return setting.find_first_of("*,") != std::string::npos || setting.find("..") != std::string::npos;
+  if (!setting.contains("OnCalendar="))
+    return setting.contains("OnUnit");
+  return setting.find_first_of("*,") != std::string::npos || setting.contains("..");
 }
 
 // Unlike the other times, `systemctl show` prints a timer's as a span, such as `2d 3h 39min 45.126530s`.
@@ -61,7 +61,7 @@ unit_state unit_of_properties(std::map<std::string, std::string>& x) {
   result.triggers = x["TriggeredBy"];
   const auto stem = result.id.substr(0, result.id.rfind('.'));
   for (auto& part : strings::words(x["ConsistsOf"], " "))
-    if (part.rfind(stem + '@', 0) == 0 || part.rfind(stem + '-', 0) == 0)
+    if (part.starts_with(stem + '@') || part.starts_with(stem + '-'))
       result.parts.push_back(std::move(part));
   result.restarts = static_cast<uint64_t>(number("NRestarts"));
   result.started_at = std::chrono::microseconds{number("InactiveExitTimestampMonotonic")};
@@ -69,7 +69,7 @@ unit_state unit_of_properties(std::map<std::string, std::string>& x) {
   result.main = static_cast<pid_t>(number("MainPID"));
   result.control_group = x["ControlGroup"];
   const auto timers = strings::words(x["TimersMonotonic"] + x["TimersCalendar"], "{}");
-  result.repeats = std::any_of(timers.begin(), timers.end(), is_repeating_timer_setting);
+  result.repeats = std::ranges::any_of(timers, is_repeating_timer_setting);
   result.starts = x["Unit"];
   result.triggered_at = parse_systemd_span(x["LastTriggerUSecMonotonic"]);
   result.ended_at = std::chrono::microseconds{number("InactiveEnterTimestampMonotonic")};
@@ -85,7 +85,7 @@ bool is_unit_active(const unit_state& x) {
   return x.state == "active" || x.state == "reloading" || x.state == "refreshing";
 }
 
-bool unit_awaits_restart(const unit_state& x) { return x.step.find("auto-restart") != std::string::npos; }
+bool unit_awaits_restart(const unit_state& x) { return x.step.contains("auto-restart"); }
 
 // `exec-condition`: its `ExecCondition` has skipped the run.
 bool has_unit_failed(const unit_state& x) {
@@ -95,8 +95,7 @@ bool has_unit_failed(const unit_state& x) {
 // A one-shot unit is meant to end. A timer can also start a daemon, so a unit of another type counts only with
 // `least=0`.
 bool is_one_shot_unit(const unit_state& x, const unit_context& context) {
-  return !x.remains_after_exit &&
-         (x.type == "oneshot" || (context.may_be_idle && x.triggers.find(".timer") != std::string::npos));
+  return !x.remains_after_exit && (x.type == "oneshot" || (context.may_be_idle && x.triggers.contains(".timer")));
 }
 
 unit_verdict bad_unit(const unit_state& x, const std::string& what) {
@@ -139,7 +138,7 @@ std::vector<unit_state> parse_units(std::string_view text) {
   for (const auto& line : strings::split(std::string{text} + '\n', "\n")) {
     if (const auto equals = line.find('='); equals != std::string::npos) {
       auto& value = properties[line.substr(0, equals)];
-      value = (line.rfind("Timers", 0) == 0 ? value : "") + line.substr(equals + 1);
+      value = (line.starts_with("Timers") ? value : "") + line.substr(equals + 1);
     } else if (!properties.empty()) {
       result.push_back(unit_of_properties(properties));
       properties.clear();

@@ -74,9 +74,9 @@ const char* apprise_type_of(const alert_message& x) {
 
 // By default, Apprise sends a text that is too long for the service, which then refuses it for ever.
 std::string with_truncation(const std::string& url) {
-  if (url.find("?overflow=") != std::string::npos || url.find("&overflow=") != std::string::npos)
+  if (url.contains("?overflow=") || url.contains("&overflow="))
     return url;
-  return url + (url.find('?') == std::string::npos ? '?' : '&') + "overflow=truncate";
+  return url + (!url.contains('?') ? '?' : '&') + "overflow=truncate";
 }
 
 /// With the node's proxy settings, which libcurl uses for the other kinds.
@@ -108,7 +108,7 @@ std::string apprise_log(const std::string& output, std::initializer_list<std::st
 std::string apprise_text(std::string_view url, std::string_view text) {
   constexpr std::string_view zero_width_space = "\xE2\x80\x8B";
   const auto scheme = apprise_scheme_of(url);
-  if (std::find(apprise_chat_schemes.begin(), apprise_chat_schemes.end(), scheme) == apprise_chat_schemes.end())
+  if (std::ranges::find(apprise_chat_schemes, scheme) == apprise_chat_schemes.end())
     return std::string{text};
   std::string result;
   for (size_t i = 0; i < text.size(); ++i) {
@@ -158,7 +158,7 @@ delivery run_apprise(const receiver_secrets& secrets, const alert_message& x, co
   if (end.exit_status == 0)
     return {true, false, std::move(answer), {}};
   // Its exit status is 1 for every failure, and it prints its help if it has loaded no URL.
-  if (end.output.find("Usage:") != std::string::npos)
+  if (end.output.contains("Usage:"))
     return delivery::failed(
       "apprise cannot use the URL: " +
         one_line(secrets.hidden_in(failures.substr(0, failures.find("You must specify"))), max_reason_bytes) +

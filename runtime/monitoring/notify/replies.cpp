@@ -45,8 +45,7 @@ public:
   bool is_json_object() const { return json_.is_object(); }
   bool is_html() const {
     const auto front = strings::lower(text.substr(0, max_answer_bytes));
-    return front.rfind('<', 0) == 0 &&
-           (front.find("<html") != std::string::npos || front.find("<!doctype html") != std::string::npos);
+    return front.starts_with('<') && (front.contains("<html") || front.contains("<!doctype html"));
   }
 
   int status;
@@ -71,7 +70,7 @@ constexpr int rate_limit_status = 429;
 
 // Any 2xx counts, because a webhook has no confirmation. A page with a form is that of a login proxy.
 service_verdict webhook_verdict(const parsed_reply& x) {
-  return {!x.is_html() || strings::lower(x.text).find("<form") == std::string::npos};
+  return {!x.is_html() || !strings::lower(x.text).contains("<form")};
 }
 
 // The response to `POST /api/v2/alerts` is empty. Compatible servers respond with JSON.
@@ -143,7 +142,7 @@ service_verdict verdict_of_kind(std::string_view kind, const parsed_reply& x) {
     {"teams", teams_verdict},
     {"telegram", telegram_verdict},
   }};
-  const auto found = std::find_if(services.begin(), services.end(), [kind](const auto& y) { return y.first == kind; });
+  const auto found = std::ranges::find_if(services, [kind](const auto& y) { return y.first == kind; });
   return found == services.end() ? webhook_verdict(x) : found->second(x);
 }
 

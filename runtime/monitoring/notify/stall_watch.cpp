@@ -12,7 +12,7 @@ namespace {
 // Unlike the node's status, this does not wait for the disk, which may hang before the first check.
 bool has_working_partitions(const cluster_status& cluster) {
   const auto works = [](const group_status& x) { return x.leads ? x.current : !x.leader.empty(); };
-  return !cluster.partitions.empty() && std::all_of(cluster.partitions.begin(), cluster.partitions.end(), works);
+  return !cluster.partitions.empty() && std::ranges::all_of(cluster.partitions, works);
 }
 
 // A removed node never learns that its last entries were committed.

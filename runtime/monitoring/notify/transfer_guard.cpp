@@ -49,7 +49,7 @@ std::string address_refusal(const ip_address& to, uint16_t port, const std::vect
   auto is_it = [&](const cluster_listener& x) {
     return x.port == port && (x.address == to || (reaches_loopback(x.address) && reaches_loopback(to)));
   };
-  if (std::any_of(listeners.begin(), listeners.end(), is_it))
+  if (std::ranges::any_of(listeners, is_it))
     return "port " + std::to_string(port) +
            " of the receiver's host belongs to this cluster, which managed receivers may not use";
   return {};
@@ -57,7 +57,7 @@ std::string address_refusal(const ip_address& to, uint16_t port, const std::vect
 
 std::vector<cluster_listener> listeners_on(uint16_t port, const cluster_ports& cluster) {
   std::vector<cluster_listener> result;
-  const auto is_own = std::find(cluster.own.begin(), cluster.own.end(), port) != cluster.own.end();
+  const auto is_own = std::ranges::find(cluster.own, port) != cluster.own.end();
   if (is_own) {
     result.push_back({ip_address{}, port});
     ifaddrs* first = nullptr;

@@ -58,7 +58,7 @@ bool read_name(decoder& in, std::string& name, std::string& unit) {
 legacy_files::legacy_files(fs::path directory, reporter report)
   : directory_{std::move(directory)}, report_{std::move(report)} {
   auto journals = list(directory_ / "recent");
-  std::reverse(journals.begin(), journals.end()); // `<n>.stored` is older than `<n>`
+  std::ranges::reverse(journals); // `<n>.stored` is older than `<n>`
   for (const auto& file : journals)
     read_journal(file);
 }
@@ -159,7 +159,7 @@ void legacy_files::add_journaled(legacy_metric& x, const std::set<uint64_t>& inc
   x.unit = found.mapped().unit;
   std::set<sample> missing;
   for (const auto& [journal, samples] : found.mapped().samples)
-    if (included.count(journal) == 0)
+    if (!included.contains(journal))
       missing.insert(samples.begin(), samples.end());
   for (auto& one : points_of({missing.begin(), missing.end()}))
     x.points.push_back(std::move(one));

@@ -42,7 +42,7 @@ std::vector<point> points_between(const metric_history& x, size_t level, int64_t
       for (auto& one : decoded_points(bytes))
         result.push_back(std::move(one));
   auto is_outside = [&](const point& one) { return one.slot < first || one.slot > last; };
-  result.erase(std::remove_if(result.begin(), result.end(), is_outside), result.end());
+  std::erase_if(result, is_outside);
   merge_points(result);
   return result;
 }

@@ -22,7 +22,7 @@ inline bool operator<(const sample& x, const sample& y) {
   return std::tie(x.time_us, x.value) < std::tie(y.time_us, y.value);
 }
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, sample& x) {
+Inspector::result_type inspect(Inspector& f, sample& x) {
   return f(x.time_us, x.value);
 }
 

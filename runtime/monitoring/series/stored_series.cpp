@@ -46,7 +46,7 @@ void read_blocks(const store_reader& db, key_space space, const series_keys& lay
     for (auto i = db.scan(space, first, keys::after_prefix(first)); i->valid();) {
       auto end_ms = static_cast<int64_t>(keys::read_u64(i->key().substr(first.size())));
       auto wanted = layout.block(level, end_ms, name);
-      for (i->seek(wanted); i->valid() && i->key().substr(0, wanted.size()) == wanted; i->next())
+      for (i->seek(wanted); i->valid() && i->key().starts_with(wanted); i->next())
         if (auto source = sources.find(keys::read_u64(i->key().substr(wanted.size()))); source != sources.end())
           source->second.blocks[{level, end_ms}] = i->value();
       i->seek(layout.block(level, end_ms + 1));
@@ -123,8 +123,8 @@ bool stored_series::write(write_batch& batch) {
 // False for a duplicate.
 bool stored_series::insert(metric& x, const sample& value, uint64_t row) {
   const auto& earlier = x.record.last_samples;
-  auto at = std::lower_bound(x.samples.begin(), x.samples.end(), value);
-  if ((at != x.samples.end() && !(value < *at)) || std::binary_search(earlier.begin(), earlier.end(), value))
+  auto at = std::ranges::lower_bound(x.samples, value, std::less{});
+  if ((at != x.samples.end() && !(value < *at)) || std::ranges::binary_search(earlier, value, std::less{}))
     return false;
   if (x.samples.empty())
     x.first_row = row;

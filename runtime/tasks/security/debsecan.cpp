@@ -24,8 +24,7 @@ std::vector<vulnerability> parse_debsecan(std::string_view text) {
   std::vector<vulnerability> result;
   for_each_line(text, [&](std::string_view line) {
     auto words = words_of(line);
-    auto named =
-      words.size() >= 2 && (words[0].starts_with("CVE-") || words[0].starts_with("TEMP-"));
+    auto named = words.size() >= 2 && (words[0].starts_with("CVE-") || words[0].starts_with("TEMP-"));
     if (!named || !is_plain_name(words[0]) || !is_plain_name(words[1]) || result.size() >= max_vulnerabilities)
       return;
     vulnerability one{std::string{words[0]}, std::string{words[1]}};

@@ -23,10 +23,8 @@ std::string_view parent_name(std::string_view path) {
 bool is_key_name(std::string_view name) {
   if (name.ends_with(".pub") || name.ends_with(".crt"))
     return false;
-  return name.starts_with("id_") ||
-         (name.starts_with("ssh_host_") && name.ends_with("_key")) ||
-         name.ends_with(".pem") || name.ends_with(".key") || name.ends_with(".ovpn") ||
-         name == "identity";
+  return name.starts_with("id_") || (name.starts_with("ssh_host_") && name.ends_with("_key")) ||
+         name.ends_with(".pem") || name.ends_with(".key") || name.ends_with(".ovpn") || name == "identity";
 }
 
 bool is_env_name(std::string_view name) {

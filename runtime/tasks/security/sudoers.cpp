@@ -137,8 +137,7 @@ sudoers_text parse_sudoers(std::string_view text, command_aliases& aliases) {
   sudoers_text result;
   auto lines = logical_lines(text);
   for (const auto& line : lines)
-    if (line.starts_with("Cmnd_Alias ") || line.starts_with("Cmnd_Alias\t") ||
-        line.starts_with("Cmd_Alias "))
+    if (line.starts_with("Cmnd_Alias ") || line.starts_with("Cmnd_Alias\t") || line.starts_with("Cmd_Alias "))
       parse_aliases(std::string_view{line}.substr(line.find_first_of(" \t")), aliases);
   for (const auto& line : lines) {
     auto words = words_of(line);

@@ -16,7 +16,7 @@ protected:
     settle();
     advance(actor_probe_limit);
     const auto groups = receive_reply<actors_reply>(response).groups;
-    const auto found = std::find_if(groups.begin(), groups.end(), [&](const auto& x) { return x.kind == kind; });
+    const auto found = std::ranges::find_if(groups, [&](const auto& x) { return x.kind == kind; });
     return found == groups.end() ? actor_group{} : *found;
   }
 };

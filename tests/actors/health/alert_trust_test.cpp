@@ -1,6 +1,9 @@
+
 #include "tests/actors/health/played_health.hpp"
 
 #include "messages/heartbeat.hpp"
+
+#include <algorithm>
 
 namespace overwatch::test {
 
@@ -42,8 +45,8 @@ protected:
 
   std::vector<submission> repair_tasks() const {
     std::vector<submission> result;
-    std::copy_if(tasks.begin(), tasks.end(), std::back_inserter(result),
-                 [](const submission& x) { return x.spec->task_type == "repair"; });
+    std::ranges::copy_if(tasks, std::back_inserter(result),
+                         [](const submission& x) { return x.spec->task_type == "repair"; });
     return result;
   }
 

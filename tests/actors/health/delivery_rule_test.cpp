@@ -156,7 +156,7 @@ private:
   // -- the world
 
   const receiver_rule& rule_of(const std::string& name) const {
-    return *std::find_if(rules_.begin(), rules_.end(), [&](const auto& x) { return x.name == name; });
+    return *std::ranges::find_if(rules_, [&](const auto& x) { return x.name == name; });
   }
 
   bool is_active(const receiver_rule& x) const { return !x.is_paused && !inboxes_.at(x.name).is_removed; }
@@ -217,7 +217,7 @@ private:
         resolved_.erase(subject);
     }
     for (const auto* node : {"n1", "n2"})
-      if (down.count(node) == 0)
+      if (!down.contains(node))
         report(node);
   }
 
@@ -261,7 +261,7 @@ private:
   // The leader cannot know whether a cancelled notification has arrived, so it may send its alerts again.
   void cancel(const task_id& id) {
     for (auto& [name, to] : inboxes_) {
-      const auto found = std::find_if(to.queue.begin(), to.queue.end(), [&](auto& x) { return x.spec->id == id; });
+      const auto found = std::ranges::find_if(to.queue, [&](auto& x) { return x.spec->id == id; });
       if (found == to.queue.end())
         continue;
       for (const auto& x : written.at(std::stoul(*found->payload)).alerts)
@@ -304,7 +304,7 @@ private:
       is_repetition = is_repetition || (!x.resolved_at && repeat > 0s && made_at >= before + repeat);
       if (!x.resolved_at)
         to.group_sent_at[x.resource_id] = made_at;
-      const auto is_manual = std::any_of(x.story.begin(), x.story.end(), [&](const auto& line) {
+      const auto is_manual = std::ranges::any_of(x.story, [&](const auto& line) {
         return line.step == alert_step::resolved && line.time == x.resolved_at && !line.by.empty();
       });
       if (x.resolved_at && x.resource_type != receiver_resource_type)
@@ -320,7 +320,7 @@ private:
   void act() {
     auto& [name, service] = *std::next(services_.begin(), static_cast<std::ptrdiff_t>(pick(services_.size())));
     const auto kind = pick(16);
-    if (kind < 6 && down.count(service.node) == 0)
+    if (kind < 6 && !down.contains(service.node))
       change_measurement(name, service, kind);
     else if (kind < 10)
       change_alert(kind < 8 ? alert_action::acknowledge : alert_action::resolve);
@@ -357,8 +357,7 @@ private:
   // The user reads the list of alerts, as in the web UI.
   void change_alert(alert_action action) {
     auto open = alerts();
-    open.erase(std::remove_if(open.begin(), open.end(), [](const auto& x) { return x.resource_type != "service"; }),
-               open.end());
+    std::erase_if(open, [](const auto& x) { return x.resource_type != "service"; });
     if (open.empty())
       return;
     const auto& x = open.at(pick(open.size()));
@@ -489,8 +488,8 @@ private:
   bool matches(const receiver_rule& to, const rule_subject& x, health_status severity) const {
     const auto has_tag = [&](const auto& service) { return to.tags.empty() || to.tags.front() == service.second.tag; };
     if (x.first == "n2")
-      return std::any_of(services_.begin(), services_.end(),
-                         [&](const auto& service) { return service.second.node == "n2" && has_tag(service); });
+      return std::ranges::any_of(services_,
+                                 [&](const auto& service) { return service.second.node == "n2" && has_tag(service); });
     return has_tag(*services_.find(x.first)) &&
            (to.from == health_status::degraded || severity > health_status::degraded);
   }
@@ -499,14 +498,13 @@ private:
   bool has_outage(const std::string& name) const {
     const auto& service = services_.at(name);
     const auto is_outage = [&](const auto& x) { return x.resource_id == name && x.metric.empty(); };
-    return service.is_down || (down.count(service.node) > 0 && std::any_of(open_.begin(), open_.end(), is_outage));
+    return service.is_down || (down.contains(service.node) && std::ranges::any_of(open_, is_outage));
   }
 
   /// True if the receiver has accepted an outage that explains the service's state.
   bool knows_cause(const modelled_receiver& to, const std::string& name) const {
     for (const auto* x = &services_.at(name);; x = &services_.at(x->depends_on)) {
-      if (down.count(x->node) > 0 &&
-          to.severity_of({x->node, std::string{report_age_metric}}) != health_status::healthy)
+      if (down.contains(x->node) && to.severity_of({x->node, std::string{report_age_metric}}) != health_status::healthy)
         return true;
       if (x->depends_on.empty() || !has_outage(x->depends_on))
         return false;
@@ -533,7 +531,7 @@ private:
   /// a repair. The user sees the last two in the list of alerts.
   bool is_undecided(const rule_subject& x) const {
     auto waits = [&](const std::string& name) {
-      return std::any_of(open_.begin(), open_.end(), [&](const auto& y) {
+      return std::ranges::any_of(open_, [&](const auto& y) {
         return y.resource_id == name && (y.flapping || y.held_by.rfind("repair ", 0) == 0);
       });
     };
@@ -541,7 +539,7 @@ private:
       return waits(x.first);
     for (auto name = x.first; !name.empty(); name = services_.at(name).depends_on)
       if (const auto& service = services_.at(name);
-          waits(name) || down.count(service.node) > 0 || (name != x.first && service.is_down))
+          waits(name) || down.contains(service.node) || (name != x.first && service.is_down))
         return true;
     return false;
   }
@@ -615,8 +613,7 @@ private:
       return x.second.behaviour == modelled_receiver::mode::accepts && is_active(rule_of(x.first));
     };
     auto knows = [&](const auto& x) { return x.second.severity_of({rule.name, ""}) != health_status::healthy; };
-    expect(std::none_of(inboxes_.begin(), inboxes_.end(), works) ||
-             std::any_of(inboxes_.begin(), inboxes_.end(), knows),
+    expect(std::ranges::none_of(inboxes_, works) || std::ranges::any_of(inboxes_, knows),
            "nobody knows that " + rule.name + " fails");
   }
 

@@ -42,7 +42,7 @@ protected:
   /// Expects the same groups from the index as from reading the tasks. Returns the number of tasks in them.
   uint64_t expect_exact(const failures_request& request = {}) {
     auto groups_of = [](failure_page page) {
-      std::sort(page.groups.begin(), page.groups.end(), [](const auto& a, const auto& b) { return a.id < b.id; });
+      std::ranges::sort(page.groups, [](const auto& a, const auto& b) { return a.id < b.id; });
       page.examined = 0;
       return encode(page);
     };
@@ -162,7 +162,7 @@ TEST_F(FailureSearchTest, TheIndexFollowsRetriesImportsDeletionsAndCrashes) {
   }
   auto groups = search().groups;
   EXPECT_GT(expect_exact(), 50U);
-  EXPECT_TRUE(std::any_of(groups.begin(), groups.end(), [](const auto& group) { return group.retrying > 0; }));
+  EXPECT_TRUE(std::ranges::any_of(groups, [](const auto& group) { return group.retrying > 0; }));
 }
 
 TEST_F(FailureSearchTest, TheIndexFiltersByTypeGroupAndCreationTime) {
@@ -235,7 +235,7 @@ TEST_F(FailureSearchTest, TheNumberOfGroupsIsBoundedAndTheIndexKeepsTheLargest) 
   auto page = search();
   EXPECT_FALSE(page.complete);
   EXPECT_EQ(page.groups.size(), failure_limits::groups);
-  EXPECT_TRUE(std::any_of(page.groups.begin(), page.groups.end(), [](const auto& group) { return group.count == 3; }));
+  EXPECT_TRUE(std::ranges::any_of(page.groups, [](const auto& group) { return group.count == 3; }));
 }
 
 } // namespace overwatch::test

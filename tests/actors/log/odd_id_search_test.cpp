@@ -6,6 +6,7 @@
 
 #include <map>
 #include <random>
+#include <ranges>
 
 using namespace std::chrono_literals;
 
@@ -41,12 +42,12 @@ protected:
   size_t expect_exact(const task_filter& filter, uint32_t limit = 50) {
     flush();
     std::vector<task_id> expected;
-    for (auto i = tasks.rbegin(); i != tasks.rend(); ++i)
-      if (const auto& [created_at, task_type] = i->second;
+    for (const auto& task : std::views::reverse(tasks))
+      if (const auto& [created_at, task_type] = task.second;
           created_at >= filter.created_from.value_or(created_at) &&
           created_at < filter.created_to.value_or(timestamp::max()) &&
           (filter.task_types.empty() || filter.task_types.front() == task_type))
-        expected.push_back(i->first);
+        expected.push_back(task.first);
     std::vector<task_id> found;
     size_t reads = 0;
     list_request request;

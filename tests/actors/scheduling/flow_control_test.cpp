@@ -5,6 +5,7 @@
 
 #include <gmock/gmock.h>
 
+#include <algorithm>
 #include <cmath>
 
 namespace overwatch::test {
@@ -168,7 +169,7 @@ TEST_F(FlowControlTest, ExclusiveNameGoesByArrivalAcrossTenantsAndSizes) {
 TEST_F(FlowControlTest, CancelledTasksCostTheirTenantNoTurns) {
   auto tenant = [](const char* name) { return [=](task_spec& x, size_t) { x.name = x.fairness_key = name; }; };
   auto mistakes = submit_many(30, tenant("a"));
-  std::rotate(mistakes.begin(), mistakes.begin() + 10, mistakes.end());
+  std::ranges::rotate(mistakes, mistakes.begin() + 10);
   std::swap(mistakes[3], mistakes[25]);
   for (size_t i = 0; i < mistakes.size(); ++i) {
     propose(cancel_command{mistakes[i], {}});
@@ -279,7 +280,7 @@ TEST_F(FlowControlTest, MetricsCountOnlyTheRunnableTasksOfTypesThatAreNotPaused)
     advance(5s);
     std::map<std::string, double> result;
     for (const auto& family : ask<metrics_reply>(gateway_handle, metrics_request{}).families)
-      if (family.name.find("runnable") != std::string::npos)
+      if (family.name.contains("runnable"))
         result[family.name] = std::round(family.samples.at(0).value);
     return std::pair{result.at("overwatch_tasks_runnable"), result.at("overwatch_oldest_runnable_seconds")};
   };

@@ -9,6 +9,8 @@
 
 #include <gmock/gmock.h>
 
+#include <algorithm>
+
 namespace overwatch::test {
 
 namespace {
@@ -341,7 +343,7 @@ TEST_F(LockOrderTest, WhyExplainsAnUrgentTaskThatLowerPrioritiesOvertake) {
   EXPECT_THAT(sentence(), testing::Not(HasSubstr("lower priority")));
   advance(1s);
   const auto running = take_assigned(pool);
-  finish(*std::find_if(running.begin(), running.end(), [](const auto& x) { return x.task.spec->rate.key.empty(); }));
+  finish(*std::ranges::find_if(running, [](const auto& x) { return x.task.spec->rate.key.empty(); }));
   EXPECT_THAT(sentence(), testing::AllOf(HasSubstr("lower priority keep taking"), HasSubstr("larger number")));
 }
 

@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <tuple>
+#include <utility>
 
 namespace overwatch::test {
 
@@ -34,8 +35,8 @@ std::set<std::string> rate_keys(const task_spec& x) {
 bool has_same_limit(const task_spec& x, const task_spec& y) {
   const auto keys = modelled_keys(x);
   const auto rates = rate_keys(x);
-  return std::any_of(keys.begin(), keys.end(), [&](const auto& key) { return modelled_keys(y).count(key.first); }) ||
-         std::any_of(rates.begin(), rates.end(), [&](const auto& key) { return rate_keys(y).count(key); });
+  return std::ranges::any_of(keys, [&](const auto& key) { return modelled_keys(y).count(key.first); }) ||
+         std::ranges::any_of(rates, [&](const auto& key) { return rate_keys(y).count(key); });
 }
 
 // Whether `x` is the older task of one tenant, and nothing can have parked it that did not park `y`.
@@ -84,9 +85,9 @@ std::string scheduling_model::obstacle(const task& x, milliseconds margin) const
     if (!is_terminal(tasks.at(id).state.status))
       return "task " + to_string(id);
   for (const auto& gate : spec.required_gates)
-    if (closed_gates.count(gate) > 0)
+    if (closed_gates.contains(gate))
       return "gate:" + gate;
-  if (paused_tenants.count(spec.fairness_key) > 0)
+  if (paused_tenants.contains(spec.fairness_key))
     return "tenant:" + spec.fairness_key;
   auto change_of = [this](const std::string& name) {
     const auto i = changed.find(name);
@@ -101,10 +102,10 @@ std::string scheduling_model::obstacle(const task& x, milliseconds margin) const
       return name;
   }
   for (const auto& rate : rate_limits_of(spec)) {
-    const auto all = starts.count(rate.key) > 0 ? starts.at(rate.key) : std::vector<timestamp>{};
+    const auto all = starts.contains(rate.key) ? starts.at(rate.key) : std::vector<timestamp>{};
     const auto recent =
       std::count_if(all.begin(), all.end(), [&](auto time) { return time + rate.per + margin > now; });
-    if (is_stopped(change_of("rate:" + rate.key)) || recent >= rate.limit)
+    if (is_stopped(change_of("rate:" + rate.key)) || std::cmp_greater_equal(recent, rate.limit))
       return "rate:" + rate.key;
   }
   return {};
@@ -117,9 +118,9 @@ std::string scheduling_model::in_front_of(const task& x, bool in_doubt) const {
   };
   auto is_lock = [](const auto& key) { return key.second == 1 && key.first.rfind("snapshot:", 0) != 0; };
   auto can_run = [&](const task& y, const std::string& shared) {
-    auto is_closed = [&](const std::string& gate) { return closed_gates.count(gate) > 0; };
+    auto is_closed = [&](const std::string& gate) { return closed_gates.contains(gate); };
     auto names = rate_keys(y.spec);
-    auto is_paused = [&](const std::string& name) { return changed.count(name) > 0 && changed.at(name).paused; };
+    auto is_paused = [&](const std::string& name) { return changed.contains(name) && changed.at(name).paused; };
     const auto keys = modelled_keys(y.spec);
     const auto margin = milliseconds{in_doubt ? -100 : 100};
     auto fits_if_idle = [&](worker idle) {
@@ -143,19 +144,17 @@ std::string scheduling_model::in_front_of(const task& x, bool in_doubt) const {
         return key.first != shared && is_lock(key) && held.count(key.first) > 0;
       });
     };
-    return (keeps_order(y.spec) || std::none_of(tasks.begin(), tasks.end(), has_held_a_lock_for_long)) &&
-           std::none_of(y.spec.required_gates.begin(), y.spec.required_gates.end(), is_closed) &&
-           paused_tenants.count(y.spec.fairness_key) == 0 &&
-           std::none_of(keys.begin(), keys.end(), [&](const auto& key) { return is_paused(key.first); }) &&
-           std::none_of(names.begin(), names.end(), [&](const auto& key) { return is_paused("rate:" + key); }) &&
-           (std::any_of(workers.begin(), workers.end(), has_worker) ||
-            std::any_of(departures.begin(), departures.end(), is_awaited) ||
+    return (keeps_order(y.spec) || std::ranges::none_of(tasks, has_held_a_lock_for_long)) &&
+           std::ranges::none_of(y.spec.required_gates, is_closed) && !paused_tenants.contains(y.spec.fairness_key) &&
+           std::ranges::none_of(keys, [&](const auto& key) { return is_paused(key.first); }) &&
+           std::ranges::none_of(names, [&](const auto& key) { return is_paused("rate:" + key); }) &&
+           (std::ranges::any_of(workers, has_worker) || std::ranges::any_of(departures, is_awaited) ||
             (in_doubt && now + margin < elected + patience));
   };
   for (const auto& key : modelled_keys(x.spec))
     for (const auto& [id, other] : tasks)
       if (is_lock(key) && other.state.status == task_status::queued && other.spec.importance == x.spec.importance &&
-          place_of(other) < place_of(x) && modelled_keys(other.spec).count(key.first) > 0 && can_run(other, key.first))
+          place_of(other) < place_of(x) && modelled_keys(other.spec).contains(key.first) && can_run(other, key.first))
         return other.spec.name;
   return {};
 }
@@ -163,8 +162,7 @@ std::string scheduling_model::in_front_of(const task& x, bool in_doubt) const {
 bool scheduling_model::fits(const task& x, const worker& on) const {
   const auto& where = x.spec.placement;
   if (x.spec.task_type != on.task_type || (!on.subsystem.empty() && on.subsystem != x.spec.subsystem) ||
-      (!where.node.empty() && where.node != on.node) ||
-      !std::includes(on.labels.begin(), on.labels.end(), where.labels.begin(), where.labels.end()))
+      (!where.node.empty() && where.node != on.node) || !std::ranges::includes(on.labels, where.labels))
     return false;
   auto sum = x.spec.resources;
   if (sum.cpu == 0 && sum.io == 0 && sum.memory_mb == 0)
@@ -214,7 +212,7 @@ bool scheduling_model::goes_before(const task& x, const task& y) const {
 
 // Other tenants may wait behind the task under its limit, so it may go before its own tenant's older tasks.
 bool scheduling_model::is_contested(const task& x) const {
-  return std::any_of(tasks.begin(), tasks.end(), [&](const auto& entry) {
+  return std::ranges::any_of(tasks, [&](const auto& entry) {
     return entry.second.spec.fairness_key != x.spec.fairness_key && has_same_limit(entry.second.spec, x.spec);
   });
 }

@@ -13,6 +13,7 @@
 
 #include <spdlog/fmt/fmt.h>
 
+#include <algorithm>
 #include <filesystem>
 #include <iostream>
 #include <random>
@@ -277,7 +278,7 @@ protected:
 
   void change_workers(bool may_disconnect = true) {
     const auto node = dice.name("n", 4);
-    if (played.count(node) == 0) {
+    if (!played.contains(node)) {
       scheduling_model::worker x;
       x.node = node;
       x.task_type = !uniform && dice.below(4) == 0 ? "other" : "noop";
@@ -425,7 +426,7 @@ protected:
     auto has_queued_lock = [](const auto& x) {
       return x.second.state.status == task_status::queued && !locks_of(x.second.spec).empty();
     };
-    if (std::any_of(model.tasks.begin(), model.tasks.end(), has_queued_lock)) {
+    if (std::ranges::any_of(model.tasks, has_queued_lock)) {
       wait(scheduling_model::patience + 255ms); // no task waits for a worker to return after that
       EXPECT_EQ(model.stalled(), "");
     }
@@ -451,7 +452,7 @@ protected:
   }
 
   bool may_have_moved(const task_spec& spec) const {
-    return spec.further.get(succession_of_key) || model.paused_tenants.count(spec.fairness_key) > 0;
+    return spec.further.get(succession_of_key) || model.paused_tenants.contains(spec.fairness_key);
   }
 
   static std::string summary_of(const model_task& x) {
@@ -491,7 +492,7 @@ protected:
     for (const auto& [node, x] : started)
       check_start(node, x);
     for (const auto& node : ask<resources_reply>(links.scheduler, resources_request{}).nodes)
-      if (model.workers.count(node.node) > 0)
+      if (model.workers.contains(node.node))
         model.workers[node.node].reserved_for = node.reserved_for;
     for (const auto& [node, x] : started) {
       check_order(before, node, x.task.spec->id, started.size() == 1);
@@ -533,14 +534,14 @@ protected:
       const auto& later = model.tasks.at(other_id);
       if (!other.state.waits_for.empty() && !later.state.waits_for.empty())
         parked_now.insert(other_id);
-      if (has_passed.count(other_id) > 0 && later.spec.importance == task.spec.importance)
+      if (has_passed.contains(other_id) && later.spec.importance == task.spec.importance)
         continue;
       if (other.state.status != task_status::queued || later.state.status != task_status::queued ||
           !model.goes_before(later, task) || (has_ordered_name(other.spec) && (!is_only_start || shares_limit(later))))
         continue;
       if (!is_only_start && !before.goes_before(other, task)) // another of these starts may have led its class
         continue;
-      const auto fitted = before.workers.count(node) == 0 || before.fits(other, before.workers.at(node));
+      const auto fitted = !before.workers.contains(node) || before.fits(other, before.workers.at(node));
       EXPECT_FALSE(fitted && !is_recovering && model.fits(later, worker) && before.obstacle(other, 100ms).empty() &&
                    model.obstacle(later, 100ms).empty() && before.in_front_of(other, true).empty() &&
                    model.in_front_of(later, true).empty())
@@ -574,7 +575,7 @@ protected:
     auto both = model;
     for (auto& [id, other] : both.tasks)
       if (other.state.status == task_status::queued && (before.tasks.at(id).state.status != task_status::queued ||
-                                                        before.paused_tenants.count(other.spec.fairness_key) > 0))
+                                                        before.paused_tenants.contains(other.spec.fairness_key)))
         other.state.status = task_status::pending;
     EXPECT_EQ(has_earlier_format ? "" : both.in_front_of(task, false), "")
       << "task " << task.spec.name << " has passed it under a lock";
@@ -646,7 +647,7 @@ TEST(SchedulingFieldsTest, EveryTaskFieldIsGeneratedOrListedAsIrrelevant) {
   collect(task.substr(begin, task.find("\n};", begin) - begin), std::regex{R"(\n  [\w:<>, ]+? (\w+)(;| =|\{))"});
   for (const auto& file : std::filesystem::directory_iterator{messages})
     if (const auto text = file.path().extension() == ".hpp" ? support::file_content(file.path()) : "";
-        text.find("constexpr further_field<") != std::string::npos)
+        text.contains("constexpr further_field<"))
       collect(text, std::regex{R"(constexpr further_field<.*> (\w+)\{)"});
   ASSERT_GT(fields.size(), 50u);
   std::string known{irrelevant_fields};

@@ -92,7 +92,7 @@ TEST_P(StartOrderTest, TasksOfOneKeyStartInTheOrderOfSubmission) {
     }
   }
   std::vector<int> submitted(count);
-  std::iota(submitted.begin(), submitted.end(), 0);
+  std::ranges::iota(submitted, 0);
   EXPECT_EQ(started, submitted);
 }
 

@@ -7,6 +7,7 @@
 
 #include <spdlog/fmt/fmt.h>
 
+#include <algorithm>
 #include <deque>
 #include <iostream>
 #include <random>
@@ -257,14 +258,14 @@ protected:
       take_step(next_tick);
     }
     auto has_started = [&](const source& x) { return &x != urgent && x.started > 0; };
-    EXPECT_TRUE(std::any_of(sources.begin(), sources.end(), has_started));
+    EXPECT_TRUE(std::ranges::any_of(sources, has_started));
     if (HasFailure())
       std::cout << history;
   }
 
   void take_step(timestamp& next_tick) {
     auto ends_first = [](const attempt& x, const attempt& y) { return x.ends < y.ends; };
-    const auto first = std::min_element(running.begin(), running.end(), ends_first);
+    const auto first = std::ranges::min_element(running, ends_first);
     if (first != running.end() && first->ends <= next_tick) {
       const auto position = first - running.begin(); // `wait_until` appends the attempts that start meanwhile
       wait_until(first->ends);
@@ -297,11 +298,11 @@ protected:
 
   static bool has_key(const task_spec& x, const std::string& key) {
     const auto all = concurrency_limits_of(x);
-    return std::any_of(all.begin(), all.end(), [&](const concurrency_limit& y) { return y.key == key; });
+    return std::ranges::any_of(all, [&](const concurrency_limit& y) { return y.key == key; });
   }
 
   bool has_free_slot(const worker& on, const std::string& task_type) const {
-    if (on.pools.count(task_type) == 0)
+    if (!on.pools.contains(task_type))
       return false;
     const auto of_type = count_running([&](auto& x) { return x.on == &on && x.from->spec.task_type == task_type; });
     const auto all = count_running([&](auto& x) { return x.on == &on; });
@@ -318,10 +319,10 @@ protected:
       const auto& all = waiting_at_host.at(host.key);
       return host.limit == 1 && !all.empty() && *all.begin() < id;
     }
-    return goes_by_arrival(x) && std::any_of(sources.begin(), sources.end(), [&](const source& other) {
-             auto serves = [&](const worker& on) { return on.pools.count(other.spec.task_type) > 0; };
+    return goes_by_arrival(x) && std::ranges::any_of(sources, [&](const source& other) {
+             auto serves = [&](const worker& on) { return on.pools.contains(other.spec.task_type); };
              return goes_by_arrival(other) && other.spec.importance == x.spec.importance && !other.waiting.empty() &&
-                    other.waiting.front().id < id && std::any_of(workers.begin(), workers.end(), serves);
+                    other.waiting.front().id < id && std::ranges::any_of(workers, serves);
            });
   }
 
@@ -332,11 +333,11 @@ protected:
   bool waits_for_an_account(const source& x, const waiting_task& own) const {
     auto is_in_front = [&](const waiting_task& y) { return y.id < own.id && share_a_lock(y.accounts, own.accounts); };
     auto holds = [&](const attempt& y) { return share_a_lock(y.given.task.spec->resources.exclusive, own.accounts); };
-    return x.accounts && (std::any_of(x.waiting.begin(), x.waiting.end(), is_in_front) || count_running(holds) > 0);
+    return x.accounts && (std::ranges::any_of(x.waiting, is_in_front) || count_running(holds) > 0);
   }
 
   bool follows_expiring_task(const source& x, const task_id& id) const {
-    return goes_by_arrival(x) && std::any_of(sources.begin(), sources.end(), [&](const source& other) {
+    return goes_by_arrival(x) && std::ranges::any_of(sources, [&](const source& other) {
              return goes_by_arrival(other) && other.spec.importance == x.spec.importance && other.expiring &&
                     other.expiring->id < id && other.expiring->submitted + time_to_live > time();
            });
@@ -353,17 +354,17 @@ protected:
       return (x.hosts == 0 || !is_full(y.host)) && !follows_older_task(x, y.id, y.host) &&
              !follows_expiring_task(x, y.id) && !waits_for_an_account(x, y);
     };
-    return std::any_of(workers.begin(), workers.end(), [&](auto& on) { return has_free_slot(on, x.spec.task_type); }) &&
-           std::any_of(x.waiting.begin(), x.waiting.end(), is_runnable);
+    return std::ranges::any_of(workers, [&](auto& on) { return has_free_slot(on, x.spec.task_type); }) &&
+           std::ranges::any_of(x.waiting, is_runnable);
   }
 
   static bool competes(const source& x, const attempt& other) {
     const auto& spec = other.from->spec;
     const auto keys = concurrency_limits_of(x.spec);
     return x.spec.task_type == spec.task_type ||
-           (other.on->concurrency > 0 && other.on->pools.count(x.spec.task_type) > 0) ||
+           (other.on->concurrency > 0 && other.on->pools.contains(x.spec.task_type)) ||
            (!x.spec.rate.key.empty() && !spec.rate.key.empty()) ||
-           std::any_of(keys.begin(), keys.end(), [&](const auto& key) { return has_key(spec, key.key); });
+           std::ranges::any_of(keys, [&](const auto& key) { return has_key(spec, key.key); });
   }
 
   // Under a shared limit of 1, the rule is arrival instead of turns.
@@ -403,7 +404,7 @@ protected:
           begin_attempt(std::move(given), on);
     const std::vector<attempt> started{running.begin() + static_cast<ptrdiff_t>(first_new), running.end()};
     for (auto& x : sources)
-      count_passes(x, std::find(could_have.begin(), could_have.end(), &x) != could_have.end(), started);
+      count_passes(x, std::ranges::find(could_have, &x) != could_have.end(), started);
     std::vector<source*> arrivals;
     for (const auto& x : started) {
       const auto& waiting = x.from->waiting;
@@ -412,7 +413,7 @@ protected:
         return y.id < spec.id && (x.from->hosts == 0 || y.host.key == spec.concurrency.key) &&
                (!x.from->accounts || share_a_lock(y.accounts, spec.resources.exclusive));
       };
-      EXPECT_TRUE(std::none_of(waiting.begin(), waiting.end(), is_older))
+      EXPECT_TRUE(std::ranges::none_of(waiting, is_older))
         << "source " << spec.name << " has started a task before an older one";
       EXPECT_FALSE(follows_older_task(*x.from, spec.id, spec.concurrency))
         << "source " << spec.name << " has passed an older task under a lock";
@@ -427,16 +428,14 @@ protected:
     EXPECT_TRUE(has_free_slot(on, from.spec.task_type)) << "a worker gets more than it can start";
     note("start of source " + from.spec.name + ", tenant " + from.spec.fairness_key);
     const auto id = given.task.spec->id;
-    from.waiting.erase(
-      std::remove_if(from.waiting.begin(), from.waiting.end(), [&](const waiting_task& x) { return x.id == id; }),
-      from.waiting.end());
+    std::erase_if(from.waiting, [&](const waiting_task& x) { return x.id == id; });
     ++from.started;
     if (from.hosts > 0)
       waiting_at_host.at(given.task.spec->concurrency.key).erase(id);
     // Priority decides only among the tasks that can start, so the urgent task does not get a key while it has no slot.
     if (urgent != nullptr && &from != urgent && has_key(urgent->spec, database.key) &&
         has_key(from.spec, database.key) &&
-        std::none_of(workers.begin(), workers.end(), [&](auto& x) { return has_free_slot(x, urgent->spec.task_type); }))
+        std::ranges::none_of(workers, [&](auto& x) { return has_free_slot(x, urgent->spec.task_type); }))
       urgent_key_taken = time();
     if (!from.spec.rate.key.empty())
       rate_starts.push_back(given.started_at);

@@ -41,7 +41,7 @@ public:
   }
   bool is_dropped(uint64_t n, std::string name) const {
     const auto found = read(id_of(n), std::move(name));
-    return !found && describe(found.error()).message.find("was dropped") != std::string::npos;
+    return !found && describe(found.error()).message.contains("was dropped");
   }
 
   /// Task 2 has the key, has failed, and its cleanup has yet to run.

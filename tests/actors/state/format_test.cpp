@@ -48,7 +48,8 @@ protected:
   auto ask_for_the_next_format() {
     propose_request request;
     request.commands.emplace_back(clock_command{});
-    auto reply = self_->request(caf::actor_cast<caf::actor>(links.scheduler), caf::infinite, caf::make_message(request));
+    auto reply =
+      self_->request(caf::actor_cast<caf::actor>(links.scheduler), caf::infinite, caf::make_message(request));
     settle();
     return reply;
   }

@@ -7,6 +7,7 @@
 
 #include <gmock/gmock.h>
 
+#include <algorithm>
 #include <random>
 
 namespace overwatch::test {
@@ -56,8 +57,8 @@ protected:
       if (task(n).due && *task(n).due <= time)
         apply({promote_command{id_of(n)}});
     std::vector<uint64_t> result;
-    std::copy_if(open.begin(), open.end(), std::back_inserter(result),
-                 [&](uint64_t n) { return status(n) == task_status::queued && waits_for(n).empty(); });
+    std::ranges::copy_if(open, std::back_inserter(result),
+                         [&](uint64_t n) { return status(n) == task_status::queued && waits_for(n).empty(); });
     return result;
   }
 
@@ -286,7 +287,7 @@ TEST_F(KeptLocksTest, RandomFamiliesAllEnd) {
         next_letter[last] = locks.empty() ? first : static_cast<char>(locks.back() + 1);
       return locks;
     };
-    auto keeps = [&](const std::string& locks) { return !locks.empty() && next_letter.count(last) > 0; };
+    auto keeps = [&](const std::string& locks) { return !locks.empty() && next_letter.contains(last); };
     for (auto arrivals = 12; (arrivals > 0 || !open.empty()) && !HasFailure();) {
       const auto next = ready();
       if (arrivals > 0 && (next.empty() || dice() % 3 > 0)) {

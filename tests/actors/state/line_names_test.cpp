@@ -10,6 +10,7 @@
 #include <gmock/gmock.h>
 
 #include <random>
+#include <ranges>
 #include <set>
 
 namespace overwatch::test {
@@ -52,11 +53,11 @@ public:
   size_t start_ready() {
     std::vector<command> starts;
     std::vector<uint64_t> numbers;
-    for (auto i = waiting.rbegin(); i != waiting.rend(); ++i)
-      if (const auto cause = wait_of(steady.task(i->first)).cause; cause == wait_cause::snapshot)
-        apply({promote_command{id_of(i->first)}}); // as the scheduler does when the scope may be free
+    for (const auto& [n, locks] : std::views::reverse(waiting))
+      if (const auto cause = wait_of(steady.task(n)).cause; cause == wait_cause::snapshot)
+        apply({promote_command{id_of(n)}}); // as the scheduler does when the scope may be free
       else if (cause == wait_cause::none)
-        starts.emplace_back(start_command{id_of(numbers.emplace_back(i->first)), "here", "noop"});
+        starts.emplace_back(start_command{id_of(numbers.emplace_back(n)), "here", "noop"});
     const auto results = apply(starts).results;
     const auto before = running.size();
     for (size_t i = 0; i < numbers.size(); ++i)
@@ -122,7 +123,7 @@ private:
     auto shares_a_lock = [&locks = own.mapped()](const auto& other) {
       return std::find_first_of(locks.begin(), locks.end(), other.second.begin(), other.second.end()) != locks.end();
     };
-    EXPECT_TRUE(std::none_of(running.begin(), running.end(), shares_a_lock)) << "task " << n << " takes a held lock";
+    EXPECT_TRUE(std::ranges::none_of(running, shares_a_lock)) << "task " << n << " takes a held lock";
     EXPECT_FALSE(checks_order && std::any_of(waiting.begin(), waiting.lower_bound(n), shares_a_lock))
       << "task " << n << " passes an older one";
     running.insert(std::move(own));

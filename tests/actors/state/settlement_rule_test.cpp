@@ -5,6 +5,7 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <array>
 #include <map>
 #include <random>
@@ -176,7 +177,7 @@ private:
   bool has_work_left(const task_id& id, const task_id& worker) const {
     const auto steps = page_of(worker).steps;
     return !is_settling(record_of(id).spec) &&
-           std::any_of(steps.begin(), steps.end(), [](const auto& x) { return owes_undo(x) || is_owed_hook(x); });
+           std::ranges::any_of(steps, [](const auto& x) { return owes_undo(x) || is_owed_hook(x); });
   }
 
   // Returns whether there was something to do.
@@ -191,8 +192,8 @@ private:
       return false;
     apply(start_command{worker, "here", "noop"});
     auto due = page_of(worker).steps;
-    std::reverse(due.begin(), due.end());
-    std::stable_partition(due.begin(), due.end(), [](const auto& x) { return x.kind == step_kind::rollback; });
+    std::ranges::reverse(due);
+    std::ranges::stable_partition(due, [](const auto& x) { return x.kind == step_kind::rollback; });
     for (const auto& step : due) {
       const auto is_hook = is_owed_hook(step);
       if (!is_hook && !owes_undo(step))
@@ -235,7 +236,7 @@ private:
   // `of_all_children`: also of the completed ones that did not ask to be undone.
   bool has_effects(const task_id& id, bool of_all_children) const {
     const auto& steps = tasks_.at(id).steps;
-    return std::any_of(steps.begin(), steps.end(), [&](const played_step& x) {
+    return std::ranges::any_of(steps, [&](const played_step& x) {
       if (x.kind != owed_kind::child)
         return x.kind == owed_kind::undo && !x.has_run;
       return (x.undone_with_parent || (of_all_children && status_of(x.child) == task_status::completed)) &&
@@ -264,7 +265,7 @@ private:
       EXPECT_FALSE(work.settling);
       const auto listed = [&work](owed_kind kind, const std::string& name) {
         const auto is_it = [&](const owed_item& x) { return x.kind == kind && x.name == name; };
-        const auto found = std::find_if(work.items.begin(), work.items.end(), is_it);
+        const auto found = std::ranges::find_if(work.items, is_it);
         return found != work.items.end() ? found->count : 0;
       };
       const auto completed = record.state.status == task_status::completed;

@@ -289,7 +289,7 @@ TEST(CrontabTest, RandomLinesAreConvertedExactlyOrNamed) {
     for (unsigned number = 1; number <= 20; ++number) {
       const auto line = (generator.between(0, 2) == 0 ? "@hourly " : "") + generator.noise();
       const auto first = line.find_first_not_of(" \t");
-      if (first != std::string::npos && line[first] != '#' && line.find('=') == std::string::npos)
+      if (first != std::string::npos && line[first] != '#' && !line.contains('='))
         unaccounted.insert(number);
       text += line + '\n';
     }

@@ -74,7 +74,7 @@ TEST(PidFormulaTest, EvaluatesTorqueSyntax) {
 
 TEST(PidFormulaTest, BytesContinueAfterZ) {
   std::vector<uint8_t> data(60);
-  std::iota(data.begin(), data.end(), uint8_t{0});
+  std::ranges::iota(data, uint8_t{0});
   EXPECT_EQ(formula_result("Z", data), 25);
   EXPECT_EQ(formula_result("aa", data), 26);
   EXPECT_EQ(formula_result("BH", data), 59);

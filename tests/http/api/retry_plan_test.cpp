@@ -2,6 +2,9 @@
 
 #include <gmock/gmock.h>
 
+#include <algorithm>
+#include <ranges>
+
 using namespace std::chrono_literals;
 using testing::ElementsAre;
 
@@ -24,11 +27,11 @@ protected:
     std::optional<retry_cursor> cursor;
     do {
       retry_plan plan{usual, 10, cursor};
-      for (auto i = specs.rbegin(); i != specs.rend(); ++i)
-        plan.add(*i);
+      for (auto& spec : std::views::reverse(specs))
+        plan.add(spec);
       const auto batch = plan.take(false, spread);
       for (const auto& task : batch.tasks) {
-        const auto found = std::find_if(specs.begin(), specs.end(), [&](const auto& x) { return x.id == task.id; });
+        const auto found = std::ranges::find_if(specs, [&](const auto& x) { return x.id == task.id; });
         order.push_back(static_cast<size_t>(found - specs.begin()));
         delays.push_back(task.delay);
       }

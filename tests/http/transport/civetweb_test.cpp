@@ -69,7 +69,7 @@ TEST(CivetwebTest, StartsThreadsOnDemandUpToItsLimit) {
 
 TEST(CivetwebTest, RunsEachRequestOnceWhenMoreAreQueuedThanItsRingHolds) {
   std::vector<int> expected(200); // the ring has 20 entries
-  std::iota(expected.begin(), expected.end(), 0);
+  std::ranges::iota(expected, 0);
   std::vector<int> served;
   std::promise<void> all_queued;
   std::promise<void> all_served;

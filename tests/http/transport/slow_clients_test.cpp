@@ -43,7 +43,7 @@ protected:
 
   bool has_open_connections(int count) { // besides the one that asks
     auto line = "\noverwatch_http_connections " + std::to_string(count + 1) + '\n';
-    return wait_until([&] { return fetch(server->port(), "GET", "/metrics").body.find(line) != std::string::npos; });
+    return wait_until([&] { return fetch(server->port(), "GET", "/metrics").body.contains(line); });
   }
 };
 

@@ -62,7 +62,7 @@ protected:
 
   static bool hangs(const std::vector<probe_finding>& found, const std::string& id) {
     const auto* x = find_resource(found, id);
-    return x != nullptr && x->problem.find(id + " has not responded for") == 0;
+    return x != nullptr && x->problem.starts_with(id + " has not responded for");
   }
 
   support::scratch_directory here;

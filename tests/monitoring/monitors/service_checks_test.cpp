@@ -40,7 +40,7 @@ probe_finding check_page(const std::string& body, option_map options, const std:
 std::string redirecting_page(const std::string& request_line) {
   auto path = request_line.substr(request_line.find(' ') + 1);
   path.erase(path.rfind(' '));
-  if (path.rfind("/30", 0) != 0)
+  if (!path.starts_with("/30"))
     return http_text("200 OK", "");
   auto location = path.substr(5) == "spaces" ? "/a b" : path.substr(5);
   return http_text(path.substr(1, 3) + " Moved", "", "Set-Cookie: seen=1; Path=/\r\nlocation: " + location + "\r\n");

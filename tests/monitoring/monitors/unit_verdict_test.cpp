@@ -2,6 +2,8 @@
 
 #include <gmock/gmock.h>
 
+#include <algorithm>
+
 namespace overwatch::monitors {
 
 using namespace std::chrono_literals;
@@ -10,7 +12,7 @@ namespace {
 
 // `properties` are separated by blanks, and override those of a service that became active at second 1.
 std::string unit_verdict_of(std::string properties, const unit_context& context = {1h}) {
-  std::replace(properties.begin(), properties.end(), ' ', '\n');
+  std::ranges::replace(properties, ' ', '\n');
   const auto units = parse_units("Id=a.service\nLoadState=loaded\nActiveState=active\nSubState=running\nType=simple\n"
                                  "Result=success\nTimeoutStartUSec=infinity\nInactiveExitTimestampMonotonic=1000000\n"
                                  "ActiveEnterTimestampMonotonic=1000000\n" +
@@ -105,7 +107,7 @@ TEST(UnitVerdictTest, ATimersTriggerIsReadInEveryUnitOfTime) {
 TEST(UnitVerdictTest, ATimerIsBadIfItsLastTriggerDidNotStartItsUnit) {
   const auto timer = parse_units("Id=a.timer\nActiveState=active\nLastTriggerUSecMonotonic=9s").at(0);
   const auto verdict_with = [&](std::string unit, std::chrono::microseconds now = 1h) {
-    std::replace(unit.begin(), unit.end(), ' ', '\n');
+    std::ranges::replace(unit, ' ', '\n');
     const auto x = evaluate_timer(timer,
                                   parse_units("Id=a.service\nLoadState=loaded\nActiveState=inactive\n"
                                               "InactiveExitTimestampMonotonic=1000000\n" +

@@ -139,7 +139,7 @@ TEST_F(AppriseTest, UrlIsInNoCommandLineAndTheProgramStopsWithTheNode) {
   for (const auto& process : std::filesystem::directory_iterator{"/proc"}) {
     std::string line;
     std::getline(std::ifstream{process.path() / "cmdline"}, line);
-    found += line.find(alert.resource_id) != std::string::npos ? 1 : 0;
+    found += line.contains(alert.resource_id) ? 1 : 0;
     EXPECT_THAT(line, Not(HasSubstr(key)));
   }
   EXPECT_GT(found, 0U);

@@ -70,7 +70,7 @@ TEST(AddressRuleTest, AnotherServerIsAssumedToHaveThisServersPorts) {
 
 TEST(ManagedOptionsTest, TakeNoPathAndNoCommandLine) {
   for (const auto& option : receiver_options())
-    if (const std::string name{option.name}; name.find("file") != std::string::npos)
+    if (const std::string name{option.name}; name.contains("file"))
       EXPECT_THAT(managed_error("ntfy", {{"url", "https://a.example/t"}, {name, "/x"}}),
                   testing::HasSubstr("no paths"));
   EXPECT_THAT(managed_error("ntfy", {{"url", "https://a.example/t"}, {"ca", "/x.pem"}}), testing::HasSubstr("PEM"));

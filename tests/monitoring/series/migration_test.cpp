@@ -6,6 +6,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <fstream>
 #include <sstream>
 
@@ -83,7 +84,7 @@ protected:
   /// The file of `cpu_percent`.
   std::string largest_file() const {
     auto is_smaller = [](const auto& a, const auto& b) { return a.second.size() < b.second.size(); };
-    return std::max_element(files.begin(), files.end(), is_smaller)->first;
+    return std::ranges::max_element(files, is_smaller)->first;
   }
 
   const timestamp end = start + hours{24 * 36};

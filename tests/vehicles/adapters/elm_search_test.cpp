@@ -52,10 +52,10 @@ struct scripted_adapter {
 
   private:
     std::string reply_to(const std::string& command) {
-      if (command.compare(0, 2, "AT") == 0) {
-        if (of_.replies.count(command) > 0)
+      if (command.starts_with("AT")) {
+        if (of_.replies.contains(command))
           return of_.replies[command];
-        if (command.compare(0, 4, "ATSP") == 0 || command.compare(0, 4, "ATTP") == 0)
+        if (command.starts_with("ATSP") || command.starts_with("ATTP"))
           selected_ = command.back();
         return command == "ATZ" ? "ELM327 v1.5" : command == "ATRV" ? "14.1V" : "OK";
       }
@@ -64,7 +64,7 @@ struct scripted_adapter {
       if (selected_ != of_.protocol)
         return selected_ == '0' ? of_.automatic : of_.elsewhere;
       const auto request = command.substr(0, command.size() / 2 * 2); // without the number of expected replies
-      if (of_.replies.count(request) > 0)
+      if (of_.replies.contains(request))
         return of_.replies[request];
       auto reply = of_.unknown;
       if (const auto service = reply.find("SS"); service != std::string::npos)

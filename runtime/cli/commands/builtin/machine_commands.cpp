@@ -25,9 +25,8 @@ exit_code list_machines(const command_context& context) {
   table rows{{{"NODE", false, true}, {"TASK", false, true}, {"LAST COMPLETED", false, true}, {"RESULT"}}};
   for (const auto& node : texts_of(list_of(cluster, "nodes"), "name"))
     for (const auto* task_type : {"system_health", "security_scan", "data_backup"}) {
-      const auto* report = std::find_if(reports.begin(), reports.end(), [&](const auto& x) {
-        return text_of(x, "node") == node && text_of(x, "task_type") == task_type;
-      });
+      const auto* report = std::ranges::find_if(
+        reports, [&](const auto& x) { return text_of(x, "node") == node && text_of(x, "task_type") == task_type; });
       if (report == reports.end())
         rows.add({node, task_type, {"never", colour::dim}, ""});
       else

@@ -28,7 +28,7 @@ void warn_if_absent(const command_context& context, const std::string& node) {
   const auto content = content_of(reply);
   const auto& nodes = list_of(content, "nodes");
   const auto is_present = [&](const auto& x) { return text_of(x, "node") == node && is_true(x, "present"); };
-  if (std::none_of(nodes.begin(), nodes.end(), is_present))
+  if (std::ranges::none_of(nodes, is_present))
     context.console.err << "warning: no node named \"" << printable(node)
                         << "\" is connected, so the task waits; `overwatch cluster status --all` lists the nodes\n";
 }

@@ -65,7 +65,7 @@ public:
       if (const auto visible = trim_whitespace(line); visible.empty() || visible.front() == '#')
         continue;
       auto error = read_line(line);
-      if (line.find("\u00A0") != std::string_view::npos) {
+      if (line.contains("\u00A0")) {
         const std::string cause = "the line has a no-break space, which cron does not read as a space: retype it";
         notes_.push_back(cause);
         if (!error.empty())
@@ -85,7 +85,7 @@ private:
   std::string read_line(std::string_view line) {
     auto rest = line;
     const auto name = take_crontab_string(rest, " \t=");
-    if (name && !name->empty() && name->find('=') == std::string_view::npos && rest.substr(0, 1) == "=")
+    if (name && !name->empty() && !name->contains('=') && rest.starts_with("="))
       return read_variable(std::string{*name}, rest.substr(1));
     if (name == "export")
       return "cron has no `export`: write NAME=value";
@@ -95,7 +95,7 @@ private:
   }
 
   std::string read_variable(const std::string& name, std::string_view rest) {
-    if (std::any_of(name.begin(), name.end(), [](char c) { return static_cast<unsigned char>(c) >= 0x80; }))
+    if (std::ranges::any_of(name, [](char c) { return static_cast<unsigned char>(c) >= 0x80; }))
       return "the variable's name has a non-ASCII character, such as a no-break space: retype it";
     skip_crontab_blanks(rest);
     rest = rest.substr(0, rest.find_last_not_of(crontab_blanks) + 1);
@@ -104,9 +104,9 @@ private:
       return "the quote in the value of " + name + " is not closed";
     if (!rest.empty())
       return "the value of " + name + " continues after its closing quote; a comment needs a line of its own";
-    if (value->find('$') != std::string_view::npos && name == "PATH")
+    if (value->contains('$') && name == "PATH")
       notes_.emplace_back("cron does not expand variables in PATH, and neither does the import");
-    else if (value->find(" #") != std::string_view::npos)
+    else if (value->contains(" #"))
       notes_.push_back("the # and the text after it are part of the value of " + name + ", as in cron");
     auto [variable, is_new] = variables_.try_emplace(name);
     variable_bytes_ += (is_new ? name.size() + bytes_around_variable : 0) + value->size();
@@ -149,9 +149,9 @@ private:
   }
 
   std::string read_times(std::string_view& rest, std::string& cron) {
-    if (rest.substr(0, 1) == "@") {
+    if (rest.starts_with("@")) {
       cron = take_crontab_word(rest);
-      if (std::find(crontab_nicknames.begin(), crontab_nicknames.end(), cron) != crontab_nicknames.end())
+      if (std::ranges::find(crontab_nicknames, cron) != crontab_nicknames.end())
         return {};
       return "unknown nickname: cron has @reboot, @yearly, @annually, @monthly, @weekly, @daily, @midnight and "
              "@hourly, in lower case and followed by a space";
@@ -160,7 +160,7 @@ private:
     std::array<std::string_view, 5> fields;
     for (auto& field : fields) {
       field = take_crontab_word(rest);
-      if (std::any_of(field.begin(), field.end(), [](char c) { return static_cast<unsigned char>(c) >= 0x80; }))
+      if (std::ranges::any_of(field, [](char c) { return static_cast<unsigned char>(c) >= 0x80; }))
         return "the time fields have a non-ASCII character, such as a no-break space or a long dash: retype them";
     }
     if (fields.back().empty())

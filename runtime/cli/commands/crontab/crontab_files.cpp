@@ -42,12 +42,12 @@ std::string main_program(const std::string& command) {
   for (const auto& step : strings::words(command, ";&|")) {
     for (const auto& word : strings::words(step, " \t\"'(){}")) {
       const std::filesystem::path path{word};
-      if (preparing.count(word) > 0 || word.find_first_of("<>#") != std::string::npos)
+      if (preparing.contains(word) || word.find_first_of("<>#") != std::string::npos)
         break;
-      const bool is_argument = word.find_first_of("-0123456789") == 0 || word.find('=') != std::string::npos ||
-                               word.find(".lock") != std::string::npos || word.find("/lock/") != std::string::npos;
+      const bool is_argument = word.find_first_of("-0123456789") == 0 || word.contains('=') || word.contains(".lock") ||
+                               word.contains("/lock/");
       if (auto name = crontab_name(path.stem().string());
-          !is_argument && wrapping.count(path.filename().string()) == 0 && !name.empty())
+          !is_argument && !wrapping.contains(path.filename().string()) && !name.empty())
         return name;
     }
   }
@@ -57,25 +57,24 @@ std::string main_program(const std::string& command) {
 // The `environment` of a command accepts only these.
 bool is_config_variable(const std::string& name) {
   const auto is_part = [](unsigned char c) { return std::isalnum(c) != 0 || c == '_'; };
-  return std::isalpha(static_cast<unsigned char>(name.front())) != 0 &&
-         std::all_of(name.begin(), name.end(), is_part) && name.rfind("OVERWATCH_", 0) != 0;
+  return std::isalpha(static_cast<unsigned char>(name.front())) != 0 && std::ranges::all_of(name, is_part) &&
+         !name.starts_with("OVERWATCH_");
 }
 
 // Empty if it is no address. A local user's name gets a host.
 std::string cron_mail_address(const std::string& text) {
   const auto is_allowed = [](char c) { return c > ' ' && c < 127 && c != '<' && c != '>' && c != '$' && c != '#'; };
-  if (text.empty() || !std::all_of(text.begin(), text.end(), is_allowed) || text.front() == '@' || text.back() == '@' ||
+  if (text.empty() || !std::ranges::all_of(text, is_allowed) || text.front() == '@' || text.back() == '@' ||
       text.find('@') != text.rfind('@'))
     return {};
-  return text.find('@') == std::string::npos ? text + "@localhost" : text;
+  return !text.contains('@') ? text + "@localhost" : text;
 }
 
 void sort_remarks(std::vector<crontab_remark>& remarks) {
   const auto key = [](const crontab_remark& x) { return std::tie(x.line, x.message); };
-  std::sort(remarks.begin(), remarks.end(), [&](const auto& x, const auto& y) { return key(x) < key(y); });
-  remarks.erase(
-    std::unique(remarks.begin(), remarks.end(), [&](const auto& x, const auto& y) { return key(x) == key(y); }),
-    remarks.end());
+  std::ranges::sort(remarks, [&](const auto& x, const auto& y) { return key(x) < key(y); });
+  remarks.erase(std::ranges::unique(remarks, [&](const auto& x, const auto& y) { return key(x) == key(y); }).begin(),
+                remarks.end());
 }
 
 class crontab_converter {
@@ -151,7 +150,7 @@ private:
       result_.notes.push_back({own->line, "CRON_TZ sets the time zone, as in cronie; Debian's cron ignores it"});
     }
     const auto environment = environment_of(entry, user, *home);
-    if (const auto& shell = environment.at("SHELL"); shell.rfind('/', 0) != 0)
+    if (const auto& shell = environment.at("SHELL"); !shell.starts_with('/'))
       return "SHELL must be an absolute path, such as /bin/bash";
     if (const auto* delay = find(entry, "RANDOM_DELAY"))
       result_.notes.push_back({delay->line, "RANDOM_DELAY has no effect: runs start on time"});
@@ -193,7 +192,7 @@ private:
       argv.insert(argv.begin(), {"/usr/bin/env", "--"});
     argv.insert(argv.end(), {environment.at("SHELL"), "-c", entry.command});
     auto directory = environment.at("HOME");
-    if (directory.rfind('/', 0) != 0 || !target_.is_directory(directory)) {
+    if (!directory.starts_with('/') || !target_.is_directory(directory)) {
       result_.notes.push_back({entry.line, "the home directory does not exist, so the command starts in /"});
       directory = "/";
     }
@@ -252,7 +251,7 @@ private:
       else
         result_.errors.push_back({from->line, "MAILFROM must be one address or user name; the default sender is used"});
     }
-    if (is_local_url(target_.smtp_url) && target_.smtp_url.rfind("smtp://", 0) == 0)
+    if (is_local_url(target_.smtp_url) && target_.smtp_url.starts_with("smtp://"))
       options += "    encryption = \"none\"\n";
     result_.notes.push_back({mail_to->line, "MAILTO gets failures and recoveries by SMTP at " +
                                               url_host(target_.smtp_url) + ", not the output of successful runs"});

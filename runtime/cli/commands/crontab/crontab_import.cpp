@@ -31,7 +31,7 @@ namespace {
 std::string read_crontab_text(const std::string& file, std::istream& standard_input) {
   auto text = read_source(file, "FILE", max_crontab_bytes, standard_input);
   const auto reason = make_utf8(text); // comments may be in any encoding
-  if (text.find('\0') != std::string::npos)
+  if (text.contains('\0'))
     throw usage_failure(printable(file) + ": " + (reason.empty() ? "this is not a text file" : reason));
   normalize_line_endings(text);
   return std::string{without_mark(text)};
@@ -42,7 +42,7 @@ std::string read_crontab_text(const std::string& file, std::istream& standard_in
 bool is_system_crontab(const std::filesystem::path& path, const std::string& text) {
   if (path == "/etc/crontab" || path.parent_path().filename() == "cron.d")
     return true;
-  if (path.string().rfind("/var/spool/cron/", 0) == 0)
+  if (path.string().starts_with("/var/spool/cron/"))
     return false;
   unsigned unclear_line = 0;
   unsigned line_with_user = 0;
@@ -53,7 +53,7 @@ bool is_system_crontab(const std::filesystem::path& path, const std::string& tex
     const auto path_variable = entry.variables.find("PATH");
     const auto directories = path_variable == entry.variables.end() ? default_path : path_variable->second.value;
     const bool may_be_user = !rest.empty() && word.find_first_of("/=$~\"'([{") == std::string::npos &&
-                             (rest.find_first_of("-<>|&;") != 0 || rest.substr(0, 3) == "-n ");
+                             (rest.find_first_of("-<>|&;") != 0 || rest.starts_with("-n "));
     const bool is_program = !find_program(word, directories).empty() || is_shell_builtin(word);
     if (!may_be_user || (is_program && !find_user(word)))
       line_without = entry.line;
@@ -73,7 +73,7 @@ bool is_system_crontab(const std::filesystem::path& path, const std::string& tex
 }
 
 std::string crontab_owner(const std::filesystem::path& path) {
-  if (path.string().rfind("/var/spool/cron/", 0) == 0)
+  if (path.string().starts_with("/var/spool/cron/"))
     return path.filename().string();
   if (const char* caller = std::getenv("SUDO_USER");
       ::geteuid() == 0 && caller != nullptr && *caller != '\0' && std::string_view{caller} != "root")
@@ -111,14 +111,14 @@ class crontab_import {
 public:
   crontab_import(const command_context& context, const std::string& file, const crontab_options& options)
     : context_{context}, options_{options}, source_{file == "-" ? "standard input" : file} {
-    if ((options.smtp_url.rfind("smtp://", 0) != 0 && options.smtp_url.rfind("smtps://", 0) != 0) ||
+    if ((!options.smtp_url.starts_with("smtp://") && !options.smtp_url.starts_with("smtps://")) ||
         url_host(options.smtp_url).empty())
       throw usage_failure("--smtp: expected smtp://HOST:PORT or smtps://HOST:PORT");
     if (crontab_name(options.name) != options.name)
       throw usage_failure("--name: expected at most 40 letters and digits, with - or _ between them");
     const auto text = read_crontab_text(file, context.console.in);
     std::error_code ignored;
-    const bool has_name = file != "-" && file.rfind("/dev/", 0) != 0;
+    const bool has_name = file != "-" && !file.starts_with("/dev/");
     const auto path = has_name ? std::filesystem::absolute(file, ignored).lexically_normal() : "";
     const bool has_users = options.system || (options.user.empty() && is_system_crontab(path, text));
     const auto parsed = parse_crontab(text, has_users);

@@ -74,7 +74,7 @@ void add_running_schedules(const command_context& context, const crontab_node& n
   const auto in_file = std::exchange(names.own_schedules, {});
   for (const auto& schedule : list_of(content, "schedules")) {
     auto name = text_of(schedule, "name");
-    const bool is_own = in_file.count(name) > 0 || is_imported_schedule(schedule, crontab, node.cluster_name);
+    const bool is_own = in_file.contains(name) || is_imported_schedule(schedule, crontab, node.cluster_name);
     (is_own ? names.own_schedules : names.taken).insert(std::move(name));
   }
 }

@@ -20,7 +20,7 @@ struct shell_step {
 };
 
 bool is_one_of_words(std::string_view word, std::initializer_list<std::string_view> words) {
-  return std::find(words.begin(), words.end(), word) != words.end();
+  return std::ranges::find(words, word) != words.end();
 }
 
 // The position after the word that starts at `at`; beyond the text if a quote is not closed.
@@ -37,7 +37,7 @@ size_t end_of_shell_word(std::string_view text, size_t at) {
       quote = c == quote ? '\0' : quote;
     else if (c == '\'' || c == '"' || c == '`')
       quote = c;
-    else if (std::string_view{" \t;&|()"}.find(c) != std::string_view::npos && !is_redirection)
+    else if (std::string_view{" \t;&|()"}.contains(c) && !is_redirection)
       return at;
   }
   return quote == '\0' ? text.size() : text.size() + 1;
@@ -102,7 +102,7 @@ shell_condition condition_of_step(const std::string& text) {
     return shell_condition::lookup;
   const bool is_query =
     is_one_of_words(program, {"grep", "pgrep", "pidof", "mountpoint", "ping", "cmp", "on_ac_power"}) ||
-    (program == "systemctl" && text.find(" is-") != std::string::npos);
+    (program == "systemctl" && text.contains(" is-"));
   return is_negated || is_query ? shell_condition::other : shell_condition::none;
 }
 
@@ -114,8 +114,7 @@ adapted_command adapt_crontab_command(const std::string& command, const std::str
   if (steps.empty())
     return result;
   const auto text_of_step = [&](const shell_step& x) { return command.substr(x.begin, x.end - x.begin); };
-  if (std::any_of(steps.begin(), steps.end(), [](const auto& x) { return x.after == "&"; }) &&
-      text_of_step(steps.back()) != "wait")
+  if (std::ranges::any_of(steps, [](const auto& x) { return x.after == "&"; }) && text_of_step(steps.back()) != "wait")
     result.notes.emplace_back("& leaves a program in the background, where its output is discarded and its failure "
                               "raises no alert; a schedule needs no &");
   // Only the last list decides the exit status.
@@ -125,7 +124,7 @@ adapted_command adapt_crontab_command(const std::string& command, const std::str
   if (steps.size() < 2 || steps.back().after == "&" || steps[steps.size() - 2].after != "&&")
     return result;
   const bool can_rewrite = is_one_of_words(shell.substr(shell.rfind('/') + 1), {"sh", "bash", "dash", "ksh", "zsh"}) &&
-                           std::none_of(steps.begin(), steps.end(), [](const auto& x) { return x.after == "||"; });
+                           std::ranges::none_of(steps, [](const auto& x) { return x.after == "||"; });
   for (auto step = std::next(steps.rbegin()); step != steps.rend(); ++step) { // backwards, so that positions stay
     const auto condition = condition_of_step(text_of_step(*step));
     if (condition == shell_condition::none)

@@ -70,8 +70,7 @@ private:
     for (size_t begin = 0; begin <= text.size() && result_.error.empty();) {
       const auto end = std::min(text.find(',', begin), text.size());
       const auto element = text.substr(begin, end - begin);
-      texts_[at_] +=
-        (begin == 0 ? "" : ",") + (element.find('~') == std::string::npos ? range(element) : pick(element));
+      texts_[at_] += (begin == 0 ? "" : ",") + (!element.contains('~') ? range(element) : pick(element));
       begin = end + 1;
     }
   }

@@ -130,7 +130,7 @@ void send_changes(const rest_client& client, const std::vector<definition_change
 
 bool removes_last_receiver(const rest_client& client, const apply_plan& plan) {
   auto is_removal = [](const definition_change& x) { return x.section == "receivers" && !x.after; };
-  if (std::none_of(plan.changes.begin(), plan.changes.end(), is_removal))
+  if (std::ranges::none_of(plan.changes, is_removal))
     return false;
   std::map<std::string, bool> active;
   const auto stored = content_of(client.request("GET", "/receivers"));
@@ -139,7 +139,7 @@ bool removes_last_receiver(const rest_client& client, const apply_plan& plan) {
   for (const auto& x : plan.changes)
     if (x.section == "receivers" && (!x.before || !x.after || !x.state_field().empty()))
       active[x.name] = x.after && !is_true(x.body, "paused");
-  return std::none_of(active.begin(), active.end(), [](const auto& x) { return x.second; });
+  return std::ranges::none_of(active, [](const auto& x) { return x.second; });
 }
 
 exit_code apply_definitions(const command_context& context, const apply_options& options) {

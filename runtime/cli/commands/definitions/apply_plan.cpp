@@ -36,7 +36,7 @@ std::string monitored_target(const std::string& name, const boost::json::value& 
   const auto target = text_of(monitor, "target");
   if (kind == "heartbeat" || (kind == "custom" && monitor_option(monitor, "command").empty()))
     return kind + '\n' + (target.empty() ? name : target);
-  if (kind == "custom" || target.empty() || target.find(hidden_secret) != std::string::npos)
+  if (kind == "custom" || target.empty() || target.contains(hidden_secret))
     return {};
   return kind + '\n' + text_of(monitor, "node") + '\n' + target;
 }
@@ -85,7 +85,7 @@ private:
 
   bool is_pruned(const std::string& name) const {
     const auto stored = stored_.find(name);
-    return prune_ && stored != stored_.end() && !stored->second.built_in && wanted_->count(name) == 0;
+    return prune_ && stored != stored_.end() && !stored->second.built_in && !wanted_->contains(name);
   }
 
   std::optional<definition_change> plan_definition(const std::string& name, const boost::json::object& body) {
@@ -142,8 +142,7 @@ private:
     if (section_ != "monitors")
       return true;
     const auto target = text_of(change.body, "target");
-    if (target.find(hidden_secret) != std::string::npos &&
-        (!change.before || target != text_of(*change.before, "target"))) {
+    if (target.contains(hidden_secret) && (!change.before || target != text_of(*change.before, "target"))) {
       fail(change.name,
            "/target: *** is a placeholder for a secret that this node does not have: write the secret itself");
       return false;
@@ -166,7 +165,7 @@ private:
     static const std::set<long> about_content{400, 404, 405, 409, 413, 414, 422};
     const auto content = parse_json(reply.body);
     const auto* error = content ? find_field(*content, "error") : nullptr;
-    if (error == nullptr || about_content.count(reply.status) == 0)
+    if (error == nullptr || !about_content.contains(reply.status))
       throw failure_of(reply);
     const auto& parts = list_of(*error, "errors");
     if (parts.empty())
@@ -194,18 +193,18 @@ private:
       const auto& monitor = monitors_.at(name);
       for (const auto& entry : list_of(monitor, "depends_on"))
         if (const auto parent = text_of(entry);
-            monitors_.count(parent) == 0 && (is_pruned(parent) || stored_.count(name) == 0 || changes.count(name) > 0))
+            !monitors_.contains(parent) && (is_pruned(parent) || !stored_.contains(name) || changes.contains(name)))
           fail(name, "/depends_on: there would be no monitor \"" + parent + '"');
       for (auto [i, end] = by_target.equal_range(monitored_target(name, monitor)); i != end; ++i)
-        if (i->second != name && changes.count(name) > 0 && !can_share_target(monitor))
+        if (i->second != name && changes.contains(name) && !can_share_target(monitor))
           fail(name, "/target: monitor \"" + i->second + "\" has the same target: keep one of them");
     }
     // A renamed monitor has to release its target first.
-    const auto renamed = std::stable_partition(deletions_.begin(), deletions_.end(), [&](const definition_change& x) {
-      return x.section != section_ || by_target.count(monitored_target(x.name, *x.before)) == 0;
+    const auto renamed = std::ranges::stable_partition(deletions_, [&](const definition_change& x) {
+      return x.section != section_ || !by_target.contains(monitored_target(x.name, *x.before));
     });
-    plan_.changes.insert(plan_.changes.end(), renamed, deletions_.end());
-    deletions_.erase(renamed, deletions_.end());
+    plan_.changes.insert(plan_.changes.end(), renamed.begin(), renamed.end());
+    deletions_.erase(renamed.begin(), renamed.end());
     std::map<std::string, bool> finished;
     for (const auto& [name, change] : changes)
       add_after_parents(name, changes, finished);

@@ -60,7 +60,7 @@ void definition_files::add(const std::string& file, std::string_view text) {
     fail(message);
   for (const auto& member : document.get_object()) {
     const std::string section{member.key().data(), member.key().size()};
-    if (std::find(definition_sections.begin(), definition_sections.end(), section) == definition_sections.end()) {
+    if (std::ranges::find(definition_sections, section) == definition_sections.end()) {
       fail('"' + section + "\" is not a section: expected schedules, monitors, rules, gates, silences or receivers");
       continue;
     }

@@ -62,7 +62,7 @@ exit_code export_definitions(const command_context& context, const std::vector<s
   const node_definitions node{client};
   boost::json::object document;
   for (const auto section : definition_sections) {
-    if (!wanted.empty() && std::find(wanted.begin(), wanted.end(), section) == wanted.end())
+    if (!wanted.empty() && std::ranges::find(wanted, section) == wanted.end())
       continue;
     if (section == "receivers" && !exports_receivers(context, node, !wanted.empty()))
       continue;

@@ -53,10 +53,10 @@ bool is_built_in_definition(std::string_view section, const boost::json::value& 
   static const std::set<std::string> monitors{"system", "disk", "node", "task_queue"};
   const auto name = text_of(record, "name");
   const auto* task = find_field(record, "task");
-  const auto is_library_rule = task != nullptr && name.rfind("rule.", 0) == 0 && name == text_of(*task, "task_type");
+  const auto is_library_rule = task != nullptr && name.starts_with("rule.") && name == text_of(*task, "task_type");
   if (section == "schedules" && (is_library_rule || is_declared_by_app(record)))
     return true;
-  return is_true(record, "built_in") || (section == "monitors" && monitors.count(name) > 0);
+  return is_true(record, "built_in") || (section == "monitors" && monitors.contains(name));
 }
 
 } // namespace
@@ -90,7 +90,7 @@ boost::json::object node_definitions::body_of(std::string_view section, const bo
     return result;
   for (const auto& member : record.get_object())
     if (const std::string field{member.key().data(), member.key().size()};
-        !member.value().is_null() && writable_.at(section).count(field) > 0 &&
+        !member.value().is_null() && writable_.at(section).contains(field) &&
         is_part_of_definition(section, record, field))
       result[field] = member.value();
   return result;

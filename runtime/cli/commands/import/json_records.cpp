@@ -37,8 +37,7 @@ void add_zone(std::string& value) {
 // How a file of SQL begins: with a line that has nothing but a mark, or a part of one with a statement.
 bool is_dump(std::string_view front) {
   constexpr std::array<std::string_view, 5> marks{"--\n", "--\r", "-- ", "SET ", "COPY "};
-  return std::any_of(marks.begin(), marks.end(),
-                     [&](std::string_view mark) { return front.starts_with(mark); });
+  return std::any_of(marks.begin(), marks.end(), [&](std::string_view mark) { return front.starts_with(mark); });
 }
 
 class json_scanner {
@@ -305,8 +304,8 @@ void read_records(import_file& in, const record_taker& take) {
   std::string front;
   while (front.size() < curl_mark.size() && in.peek() != import_file::at_end)
     front += static_cast<char>(in.get());
-  const bool is_json = front.empty() || front[0] == '{' || front[0] == '[' || front.starts_with(head_mark) ||
-                       front.starts_with(curl_mark);
+  const bool is_json =
+    front.empty() || front[0] == '{' || front[0] == '[' || front.starts_with(head_mark) || front.starts_with(curl_mark);
   if (is_json)
     read_json_records(in, take);
   else if (is_dump(front))

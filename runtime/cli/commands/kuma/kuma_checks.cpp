@@ -76,9 +76,9 @@ std::string escaped_redis_command(const std::vector<std::string>& words) {
 // A JSONata query that only selects a field, such as `$.checks[0].status`, as `checks.0.status`.
 std::string kuma_json_path(std::string query) {
   constexpr auto unsupported = "its JSON query is more than the path of a field";
-  if (query.rfind("$.", 0) == 0 || query.rfind("$[", 0) == 0)
+  if (query.starts_with("$.") || query.starts_with("$["))
     query.erase(0, query[1] == '.' ? 2 : 1);
-  else if (query.rfind('[', 0) == 0) // constructs an array
+  else if (query.starts_with('[')) // constructs an array
     throw kuma_omission{unsupported};
   std::vector<std::string> steps;
   for (const auto& step : strings::split(query, ".")) {
@@ -169,7 +169,7 @@ private:
   boost::json::object checked_options() const {
     if (options_.size() > most_kuma_options || target_.size() > max_kuma_option_bytes)
       throw kuma_omission{"it has too many headers, or an address of more than 4 KiB"};
-    if (target_.find("***") != std::string::npos)
+    if (target_.contains("***"))
       throw kuma_omission{"its address contains ***, which stands for a stored secret"};
     boost::json::object result;
     for (const auto& [name, value] : options_) {
@@ -207,8 +207,8 @@ private:
   }
 
   std::string statuses() const {
-    const auto list = parse_json(x_.values.count("accepted_statuscodes_json") > 0 ? x_.text("accepted_statuscodes_json")
-                                                                                  : R"(["200-299"])");
+    const auto list = parse_json(x_.values.contains("accepted_statuscodes_json") ? x_.text("accepted_statuscodes_json")
+                                                                                 : R"(["200-299"])");
     if (!list || !list->is_array() || list->get_array().empty())
       throw kuma_omission{"it has no list of accepted status codes"};
     return strings::join(list->get_array(), ",", [](const boost::json::value& entry) {
@@ -226,7 +226,7 @@ private:
     static const std::set<std::string> methods{"GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS"};
     const auto method = x_.trimmed("method").empty() ? "GET" : strings::upper(x_.trimmed("method"));
     const auto has_body = !x_.trimmed("body").empty();
-    if (methods.count(method) == 0 || (has_body && (method == "GET" || method == "HEAD")) ||
+    if (!methods.contains(method) || (has_body && (method == "GET" || method == "HEAD")) ||
         (method == "HEAD" && type_ != "http"))
       throw kuma_omission{"the method " + method + " is not supported, or not with this body or condition"};
     if (method != "GET")
@@ -253,7 +253,7 @@ private:
   // Replaces a header of this name in any letter case.
   void header(const std::string& name, const std::string& value) {
     if (!strings::is_alphanumeric_or(name, "!#$%&'*+-.^_`|~") ||
-        std::any_of(value.begin(), value.end(), [](unsigned char c) { return std::iscntrl(c) != 0 && c != '\t'; }))
+        std::ranges::any_of(value, [](unsigned char c) { return std::iscntrl(c) != 0 && c != '\t'; }))
       throw kuma_omission{"one of its headers has an invalid name or a control character"};
     for (auto i = options_.begin(); i != options_.end();)
       i = strings::lower(i->first) == "header." + strings::lower(name) ? options_.erase(i) : std::next(i);
@@ -282,7 +282,7 @@ private:
       if (row.text("id") != x_.text("proxy_id") || !row.is_set("active"))
         continue;
       const auto scheme = row.text("protocol") == "socks" ? "socks5h" : row.text("protocol");
-      if (schemes.count(scheme) == 0)
+      if (!schemes.contains(scheme))
         throw kuma_omission{"the protocol of its proxy is not supported"};
       const auto login = percent_encode(row.text("username")) + ':' + percent_encode(row.text("password")) + '@';
       options_["proxy"] =
@@ -355,10 +355,10 @@ private:
     auto name = kuma_host(x_.text("hostname"));
     if (record == "PTR" && is_kuma_ip(name, AF_INET)) {
       auto parts = strings::split(name, ".");
-      std::reverse(parts.begin(), parts.end());
+      std::ranges::reverse(parts);
       name = strings::join(parts, ".") + ".in-addr.arpa";
     }
-    if (records.count(record) == 0 || is_kuma_ip(name, AF_INET) || is_kuma_ip(name, AF_INET6))
+    if (!records.contains(record) || is_kuma_ip(name, AF_INET) || is_kuma_ip(name, AF_INET6))
       throw kuma_omission{"it asks for an unknown record type, or for an address instead of a name"};
     target_ = "dns:" + name;
     options_["lookup"] = "dns";
@@ -386,7 +386,7 @@ private:
       options_["text"] = value;
     else
       throw kuma_omission{"only a single condition \"equals\" or \"contains\" on the record is supported"};
-    if (options_.count("text") > 0 &&
+    if (options_.contains("text") &&
         (relation == "equals" || record == "MX" || record == "SOA" || record == "SRV" || record == "CAA"))
       changes_.emplace_back("the expected text may occur anywhere in a record");
   }
@@ -408,8 +408,8 @@ private:
   // redis[s]://[[USER]:PASSWORD@]HOST[:PORT][/DATABASE]
   void redis() {
     const auto url = x_.trimmed("database_connection_string");
-    const auto has_tls = url.rfind("rediss://", 0) == 0;
-    if (!has_tls && url.rfind("redis://", 0) != 0)
+    const auto has_tls = url.starts_with("rediss://");
+    if (!has_tls && !url.starts_with("redis://"))
       throw kuma_omission{"its connection string does not begin with redis:// or rediss://"};
     const auto authority = strings::split(url.substr(url.find("://") + 3), "/?#").front();
     const auto at = authority.rfind('@');
@@ -437,9 +437,9 @@ private:
     const auto query = strings::lower(strings::trim(x_.text("database_query"), " \t\r\n;"));
     if ((!query.empty() && query != "select 1") || !conditions_.empty())
       throw kuma_omission{"it runs a query of its own; a custom command can replace it"};
-    if (target_.rfind("postgres://", 0) == 0)
+    if (target_.starts_with("postgres://"))
       target_.replace(0, target_.find(':'), "postgresql");
-    if (target_.rfind("postgresql://", 0) != 0 || target_.find("password=") != std::string::npos)
+    if (!target_.starts_with("postgresql://") || target_.contains("password="))
       throw kuma_omission{"its connection string is not postgres://USER:PASSWORD@HOST/DATABASE"};
     changes_.emplace_back("the node needs psql, and also reports connections, old transactions and replication lag");
   }
@@ -477,7 +477,7 @@ std::string kuma_endpoint(const std::string& host, int64_t port) {
   const auto name = kuma_host(host);
   if (port < 1 || port > UINT16_MAX)
     throw kuma_omission{"its port is not from 1 to 65535"};
-  return (name.find(':') == std::string::npos ? name : '[' + name + ']') + ':' + std::to_string(port);
+  return (!name.contains(':') ? name : '[' + name + ']') + ':' + std::to_string(port);
 }
 
 } // namespace overwatch::cli

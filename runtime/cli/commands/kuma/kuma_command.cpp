@@ -39,7 +39,7 @@ exit_code import_kuma(const command_context& context, const std::string& path) {
   print_kuma_remarks(report, "changed", result.changes);
   print_kuma_remarks(report, "not imported", result.omissions);
   const auto selects_by_tag = [](const boost::json::value& x) { return x.at("options").as_object().contains("tags"); };
-  if (!result.receivers.empty() && std::all_of(result.receivers.begin(), result.receivers.end(), selects_by_tag))
+  if (!result.receivers.empty() && std::ranges::all_of(result.receivers, selects_by_tag))
     report << "note: every receiver selects by a tag, so the built-in monitors and new ones notify nobody until they "
               "have one; `overwatch status` lists them\n";
   if (database.may_lack_wal)

@@ -73,7 +73,7 @@ private:
     if (!file)
       fail(std::string{"cannot be read: "} + std::strerror(errno));
     file.read(header.data(), static_cast<std::streamsize>(header.size()));
-    if (header.rfind("SQLite format 3", 0) != 0)
+    if (!header.starts_with("SQLite format 3"))
       fail(
         "is not an SQLite database: name kuma.db in Uptime Kuma's data directory, not a JSON backup, dump or archive");
     const auto has_wal = std::filesystem::exists(real + "-wal", error);
@@ -101,7 +101,7 @@ private:
   }
 
   bool has_table(const std::string& name) const {
-    return std::any_of(tables_.begin(), tables_.end(), [&name](const kuma_row& x) { return x.text("name") == name; });
+    return std::ranges::any_of(tables_, [&name](const kuma_row& x) { return x.text("name") == name; });
   }
 
   std::vector<kuma_row> table(const std::string& name) {

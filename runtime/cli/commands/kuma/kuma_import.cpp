@@ -30,8 +30,8 @@ public:
 
   std::string take(const kuma_row& x) {
     std::string name{front_bytes(x.trimmed("name"), max_bytes_)};
-    std::replace_if(
-      name.begin(), name.end(), [](unsigned char c) { return c < ' ' || c == 0x7F || c == '/'; }, '-');
+    std::ranges::replace_if(
+      name, [](unsigned char c) { return c < ' ' || c == 0x7F || c == '/'; }, '-');
     const auto stem = name.find_first_not_of('.') == std::string::npos ? "kuma" : name;
     name = stem;
     for (auto number = 2; !taken_.insert(name).second; ++number)
@@ -132,7 +132,7 @@ private:
     boost::json::object entry{{"name", name}, {"kind", converted.at("kind")}, {"options", converted.at("options")}};
     const auto id = row.text("id");
     auto& tag = receiver_tags_[id];
-    if (!row.is_set("is_default") || !std::all_of(database_.monitors.begin(), database_.monitors.end(), [&](auto& x) {
+    if (!row.is_set("is_default") || !std::ranges::all_of(database_.monitors, [&](auto& x) {
           return x.text("type") == "group" || channel_ids(x).count(id) > 0;
         })) {
       tag = "notify:" + as_tag(name) + (as_tag(name) == name ? "" : '-' + id);
@@ -173,7 +173,7 @@ private:
     if (description.size() > kuma_text_bytes)
       changes.emplace_back("its description is cut at 4 KiB");
     const auto family = with_parents(row);
-    if (std::any_of(family.begin(), family.end(), [](const kuma_row* x) { return !x->is_set("active"); }))
+    if (std::ranges::any_of(family, [](const kuma_row* x) { return !x->is_set("active"); }))
       entry["paused"] = true;
     out_.monitors.emplace_back(std::move(entry));
   }

@@ -24,8 +24,7 @@ std::string kuma_server(const std::string& url) { return url.substr(0, url.find_
 // `Ann <ann@example.org>, bob@example.org` without the display names.
 std::vector<std::string> kuma_addresses(const std::string& text) {
   auto result = strings::words(text, "<>,; \t\"");
-  result.erase(std::remove_if(result.begin(), result.end(), [](const auto& x) { return x.find('@') == x.npos; }),
-               result.end());
+  std::erase_if(result, [](const auto& x) { return x.find('@') == x.npos; });
   return result;
 }
 
@@ -40,7 +39,7 @@ std::string kuma_webhook_body(std::string text) {
       throw kuma_omission{"its body has other placeholders than {{ msg }}"};
     text.replace(at, end + 2 - at, kuma_message);
   }
-  if (text.find("{%") != std::string::npos)
+  if (text.contains("{%"))
     throw kuma_omission{"its body has Liquid tags"};
   return text;
 }
@@ -115,7 +114,7 @@ private:
       texts["encryption"] = out_.encryption;
     boost::json::object result;
     for (const auto& [name, value] : texts) {
-      if (value == "***" || value.rfind("secret:", 0) == 0)
+      if (value == "***" || value.starts_with("secret:"))
         throw kuma_omission{"its option " + name + " would be taken for a reference to a secret of the node"};
       if (!value.empty())
         result[name] = value;
@@ -178,8 +177,7 @@ private:
     if (x_.text("discordChannelType") == "createNewForumPost")
       throw kuma_omission{"it creates forum posts"};
     if (x_.text("discordChannelType") == "postToThread")
-      out_.url += (out_.url.find('?') == std::string::npos ? "?thread_id=" : "&thread_id=") +
-                  percent_encode(x_.trimmed("threadId"));
+      out_.url += (!out_.url.contains('?') ? "?thread_id=" : "&thread_id=") + percent_encode(x_.trimmed("threadId"));
   }
 
   void teams() { set("teams", x_.trimmed("webhookUrl")); }

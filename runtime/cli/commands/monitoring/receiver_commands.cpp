@@ -38,8 +38,7 @@ std::string receiver_path(const std::string& name) { return "/receivers/" + perc
 /// Null: there is no such option, which the node reports.
 const receiver_field* find_receiver_field(const std::string& name) {
   const auto& all = managed_receiver_fields();
-  const auto found =
-    std::find_if(all.begin(), all.end(), [&](const auto& x) { return x.name == name.substr(0, name.find('.')); });
+  const auto found = std::ranges::find_if(all, [&](const auto& x) { return x.name == name.substr(0, name.find('.')); });
   return found == all.end() ? nullptr : &*found;
 }
 
@@ -104,7 +103,7 @@ exit_code store_receiver(const command_context& context, receiver_arguments x, b
     options[name] = nullptr;
   const std::string required = x.kind == "telegram" ? "token" : "url";
   if (is_new && receiver_uses(required, x.kind) && !options.contains(required) &&
-      std::find(x.secrets.begin(), x.secrets.end(), required) == x.secrets.end())
+      std::ranges::find(x.secrets, required) == x.secrets.end())
     x.secrets.insert(x.secrets.begin(), required);
   if (x.kind.empty() && options.empty() && x.secrets.empty())
     throw usage_failure("nothing to change: give --option, --secret, --unset or --kind");
@@ -172,7 +171,7 @@ exit_code show_receiver_options(const command_context& context, const std::strin
     fact_list facts;
     for (const auto& x : list_of(content, "options"))
       if (const auto& kinds = list_of(x, "kinds");
-          kind.empty() || std::any_of(kinds.begin(), kinds.end(), [&](const auto& y) { return text_of(y) == kind; }))
+          kind.empty() || std::ranges::any_of(kinds, [&](const auto& y) { return text_of(y) == kind; }))
         facts.add(text_of(x, "name"), text_of(x, "description") +
                                         (text_of(x, "default").empty() ? "" : " [" + text_of(x, "default") + ']'));
     facts.print(context.console);

@@ -24,7 +24,7 @@ struct bulk_options {
 void refuse_empty_filters(const CLI::App& command) {
   for (const auto* option : command.parse_order()) {
     const auto& values = option->results();
-    if (option->get_group() == "Filters" && std::find(values.begin(), values.end(), "") != values.end())
+    if (option->get_group() == "Filters" && std::ranges::find(values, "") != values.end())
       throw usage_failure(option->get_name() + " is empty: give it a value, or omit it to match any");
   }
 }

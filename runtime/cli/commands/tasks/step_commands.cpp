@@ -337,7 +337,7 @@ step_reply exchange_step_message(const owned_fd& connection, const std::string& 
 
 exit_code perform_step(const command_context& context, const step_arguments& arguments) {
   // Not `arguments.command`: CLI11 splits an argument in brackets into a list.
-  const auto mark = std::find(context.arguments.begin(), context.arguments.end(), "--");
+  const auto mark = std::ranges::find(context.arguments, "--");
   if (mark == context.arguments.end() && !arguments.command.empty())
     throw usage_failure("put -- in front of the command: overwatch step NAME -- COMMAND");
   const std::vector<std::string> command{mark == context.arguments.end() ? mark : mark + 1, context.arguments.end()};

@@ -180,7 +180,7 @@ TEST_F(ScheduleAlertsTest, AScheduleThatCannotBeReadKeepsItsAlertUnderANewLeader
   start_manager();
   pass(5s);
   const auto open = alerts();
-  EXPECT_TRUE(std::any_of(open.begin(), open.end(), [&](const auto& x) { return x.id == id && !x.resolved_at; }));
+  EXPECT_TRUE(std::ranges::any_of(open, [&](const auto& x) { return x.id == id && !x.resolved_at; }));
   EXPECT_THAT(sent(), testing::Not(testing::Contains("mail: resolved")));
 }
 
