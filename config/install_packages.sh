@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # Installs the missing Debian packages that Overwatch needs, without prompting.
+# GCC, CMake and Node.js are not among them: Debian's are too old, so this script checks the ones on the PATH.
 #
 #   config/install_packages.sh              build and runtime dependencies
 #   config/install_packages.sh trial        those, plus the quickstart's faster compiler and Python
@@ -10,7 +11,7 @@
 #   config/install_packages.sh clients      only the tools that pack the Python and TypeScript libraries
 #   config/install_packages.sh libraries    installs nothing; prints the libraries of a release build
 #
-# Exit codes: 0 everything is installed; 1 a package could not be installed; 2 invalid arguments.
+# Exit codes: 0 everything is installed; 1 a tool is too old or a package could not be installed; 2 invalid arguments.
 set -euo pipefail
 
 # Seconds to wait for another program that holds apt's lock.
@@ -19,8 +20,12 @@ readonly lock_timeout=600
 readonly tries=5
 readonly pause=6
 
+readonly gcc_version=16
+readonly cmake_version=4.4
+readonly node_version=26
+
 # In these lists, `a|b` is the first of the two that is installed or that apt offers.
-readonly build_tools=(g++ cmake ninja-build ccache pkg-config curl dpkg-dev)
+readonly build_tools=(libc6-dev ninja-build ccache pkg-config curl dpkg-dev)
 readonly libraries=(libcaf-dev 'libboost-json-dev|libboost-json1.81-dev' libspdlog-dev libcli11-dev libcurl4-openssl-dev
   libssl-dev libsodium-dev libsqlite3-dev 'libtcmalloc-minimal4t64|libtcmalloc-minimal4' libhowardhinnant-date-dev
   liblua5.4-dev liblz4-dev libzstd-dev zlib1g-dev libc-ares-dev)
@@ -30,12 +35,12 @@ readonly build_packages=("${build_tools[@]}" "${libraries[@]}" librocksdb-dev tz
 # in backports.
 readonly raft_package=libraft-dev
 readonly raft_version=0.22
-readonly trial_packages=(clang lld python3) # the quickstart runs a Python worker
+readonly trial_packages=(clang-22 lld-22 lld python3) # `lld` puts ld.lld on the PATH; the quickstart runs a Python worker
 readonly package_packages=(debhelper patchelf python3)
 # The Python library's integrations are tested with these, under Debian's own interpreter.
 readonly framework_packages=(python3-django python3-sqlalchemy python3-fastapi python3-pydantic python3-pytest
   python3-gunicorn python3-gevent python3-uvicorn python3-psycopg2 python3-asyncpg python3-sentry-sdk)
-readonly test_packages=("${trial_packages[@]}" "${framework_packages[@]}" libclang-rt-dev libgtest-dev libgmock-dev
+readonly test_packages=("${trial_packages[@]}" "${framework_packages[@]}" libclang-rt-22-dev libgtest-dev libgmock-dev
   librapidcheck-dev python3-pip python3-setuptools python3-wheel git ca-certificates procps)
 # A missing one makes its test skip, so failing to install it is only a warning. `prometheus` brings promtool,
 # `prometheus-alertmanager` takes alerts, `libfaketime` sets the clock of one process, `iproute2` and `nftables` make
@@ -50,12 +55,34 @@ readonly tidy_packages=(clang-format shellcheck mypy)
 readonly optional_tidy_packages=(clang-tidy-22)
 
 usage() {
-  sed -n '2,13s/^# \{0,1\}//p' "$0"
+  sed -n '2,14s/^# \{0,1\}//p' "$0"
 }
 
 fail() {
   printf 'install_packages: %s\n' "$*" >&2
   exit 1
+}
+
+# require NAME VERSION PROGRAM OPTION: fails unless `PROGRAM OPTION` prints that version or a later one.
+require() {
+  local name=$1 needed=$2 program=$3 option=$4 path found
+  local fix="Install $name $needed or later and put it first on the PATH: see docs/install.md"
+  path=$(command -v "$program") || fail "$program is not on the PATH. $fix"
+  [[ $("$program" "$option") =~ [0-9]+(\.[0-9]+)+ ]] || fail "$path reports no version. $fix"
+  found=${BASH_REMATCH[0]}
+  dpkg --compare-versions "$found" ge "$needed" || fail "$path has version $found, which is too old. $fix"
+}
+
+# require_tools KIND: checks the tools that do not come from Debian.
+require_tools() {
+  local prefix=
+  [[ $1 != cross ]] || prefix=aarch64-linux-gnu-
+  if [[ $1 != clients ]]; then
+    require GCC "$gcc_version" "${prefix}gcc" -dumpfullversion
+    require GCC "$gcc_version" "${prefix}g++" -dumpfullversion
+    require CMake "$cmake_version" cmake --version
+  fi
+  [[ ! $1 =~ ^(clients|tests|tidy)$ ]] || require Node.js "$node_version" node --version
 }
 
 is_installed() {
@@ -244,14 +271,11 @@ main() {
         usage >&2
         exit 2
       }
-      wanted=("${build_tools[@]}" "${package_packages[@]}" g++-aarch64-linux-gnu qemu-user)
+      wanted=("${build_tools[@]}" "${package_packages[@]}" binutils-aarch64-linux-gnu qemu-user)
       ;;
     trial) wanted+=("${trial_packages[@]}") ;;
     package) wanted+=("${package_packages[@]}") ;;
-    clients)
-      wanted=(python3-pip python3-setuptools python3-wheel ca-certificates)
-      command -v npm >/dev/null || wanted+=(nodejs npm)
-      ;;
+    clients) wanted=(python3-pip python3-setuptools python3-wheel ca-certificates) ;;
     tests)
       wanted+=("${test_packages[@]}")
       optional=("${optional_test_packages[@]}")
@@ -270,11 +294,6 @@ main() {
       ;;
   esac
 
-  # Node.js often comes from elsewhere, and then brings npm.
-  if ((${#optional[@]} > 0)) && ! command -v npm >/dev/null; then
-    optional+=(nodejs npm)
-  fi
-
   if ! command -v apt-get >/dev/null || ! command -v dpkg-query >/dev/null; then
     fail "this system has no apt. Use the tarball, or install the libraries and build with CMake: see docs/install.md"
   fi
@@ -284,6 +303,7 @@ main() {
     return
   fi
 
+  require_tools "${1:-}"
   mapfile -t missing < <(missing_of "${wanted[@]}")
   if ((${#missing[@]} > 0)); then
     find_root "${missing[@]}"
