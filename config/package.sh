@@ -54,7 +54,7 @@ find_version() {
   printf '%s+%s' "$project" "$(date --utc --date="@$SOURCE_DATE_EPOCH" +%Y%m%d%H%M%S)"
 }
 
-# The preset `release`, with its symbols.
+# The preset `release`, with its symbols. Their package needs a build ID, which not every GCC adds by default.
 compile() {
   local jobs libraries cross=()
   build=$root/.build/package
@@ -69,7 +69,7 @@ compile() {
   local -x DEB_HOST_ARCH=$arch
   printf 'package: compiling with %d jobs in %s\n' "$jobs" "$build" >&2
   cmake -S "$root" --preset release -B "$build" "${cross[@]}" -DCMAKE_INSTALL_PREFIX=/usr \
-    -DCMAKE_EXE_LINKER_FLAGS_RELEASE= >/dev/null
+    -DCMAKE_EXE_LINKER_FLAGS_RELEASE=-Wl,--build-id >/dev/null
   grep -q '^rocksdb ' "$build/bundled_sources.txt" ||
     printf 'package: without the RocksDB source, the node uses the installed library and is slower\n' >&2
   cmake --build "$build" --target overwatch --target overwatch_client -j "$jobs" >&2
@@ -198,6 +198,7 @@ if [[ $arch == "$native" ]]; then
 else
   "$root/config/install_packages.sh" cross "$arch"
 fi
+! wants libraries || "$root/config/install_packages.sh" clients # an old Node.js fails now, not after the build
 [[ -n $version ]] || version=$(find_version)
 if [[ -z $build ]]; then
   compile

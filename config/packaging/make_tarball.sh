@@ -43,7 +43,7 @@ credit() {
   printf '%s %s\n' "$source" "$version" >>"$stage/sources"
 }
 
-# bundle FILE: copies the shared libraries that it needs, recursively.
+# bundle FILE: copies the shared libraries that it needs and that are not bundled yet, recursively.
 bundle() {
   local needed soname owner
   needed=$("$tools-readelf" --dynamic -- "$1" | sed -n 's/.*(NEEDED).*\[\(.*\)\]$/\1/p')
@@ -75,10 +75,9 @@ credit_compiled_sources() {
 cmake --install "$build" --prefix "$top" --component runtime >/dev/null
 mkdir -p "$libraries" "$licenses/common-licenses" "$top/share/overwatch"
 "$tools-strip" "$top/bin/overwatch"
-bundle "$top/bin/overwatch"
-# DT_RPATH applies to indirect dependencies too. Unlike LD_LIBRARY_PATH, commands do not inherit it.
 # shellcheck disable=SC2016 # the dynamic linker expands it
-patchelf --force-rpath --set-rpath '$ORIGIN/../lib/overwatch' "$top/bin/overwatch"
+"$here/bundle_gcc_runtime.sh" "$arch" "$top" '$ORIGIN/../lib/overwatch'
+bundle "$top/bin/overwatch"
 
 credit libraft-dev
 credit libcli11-dev
@@ -94,8 +93,8 @@ cat >"$top/README" <<README
 Overwatch for Linux on $arch. It needs glibc $glibc or newer. Run bin/overwatch; keep lib/ next to bin/.
 To install it as a service, see share/doc/overwatch/docs/install.md.
 
-It contains code from these Debian source packages, which https://snapshot.debian.org/ provides.
-Their licenses are in share/doc/overwatch/licenses.
+It contains GCC's runtime libraries, and code from the following Debian source packages, which
+https://snapshot.debian.org/ provides. All their licenses are in share/doc/overwatch/licenses.
 
 $(sort -u "$stage/sources")
 README

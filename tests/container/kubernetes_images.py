@@ -28,17 +28,20 @@ def output_of(*command: object) -> str:
 
 
 def wrap_program(program: Path, work: Path) -> Path:
-    """Returns a Debian package with only the program, which this machine has built, and the configuration file."""
+    """Returns a Debian package with only the program, which this machine has built, GCC's runtime and the configuration file."""
     tree = work / "package"
     shutil.rmtree(tree, ignore_errors=True)
     for folder in "DEBIAN", "usr/bin", "etc/overwatch":
         (tree / folder).mkdir(parents=True)
-    shutil.copy(program, tree / "usr/bin/overwatch")
+    arch = output_of("dpkg", "--print-architecture").strip()
+    output_of("strip", "-o", tree / "usr/bin/overwatch", program)
+    output_of(ROOT / "config/packaging/bundle_gcc_runtime.sh", arch, tree / "usr", "/usr/lib/overwatch")
     shutil.copy(ROOT / "config/packaging/debian/overwatch.conf", tree / "etc/overwatch")
-    libraries = re.findall(r"=> /\S*/(\S+/\S+)", output_of("ldd", program))
+    linked = re.findall(r"=> /\S*/(\S+/\S+)", output_of("ldd", program))
+    libraries = [x for x in linked if not (tree / "usr/lib/overwatch" / Path(x).name).exists()]
     owners = {line.split(":")[0] for line in output_of("dpkg", "-S", *(f"*/{x}" for x in libraries)).splitlines()}
     (tree / "DEBIAN/control").write_text(
-        f"Package: overwatch\nVersion: 0\nArchitecture: {output_of('dpkg', '--print-architecture').strip()}\n"
+        f"Package: overwatch\nVersion: 0\nArchitecture: {arch}\n"
         f"Maintainer: nobody\nDescription: a test build\nDepends: {', '.join(sorted(owners | {'tzdata'}))}\n"
     )
     output_of("dpkg-deb", "--build", "-Znone", tree, work / "overwatch.deb")

@@ -31,7 +31,7 @@ step() {
 need() {
   local program
   (($(id -u) == 0)) || skip "only root can install packages into a system of its own"
-  for program in mmdebstrap dh lintian ip unshare; do
+  for program in mmdebstrap dh patchelf lintian ip unshare; do
     command -v "$program" >/dev/null || skip "$program is not installed"
   done
   unshare --net --pid --mount --fork true 2>/dev/null || skip "this machine lets nobody make namespaces"
@@ -136,7 +136,7 @@ main() {
   apt_in_root install ./overwatch.deb
   there usr/share/man/man1/overwatch.1.gz usr/share/man/man5/overwatch.conf.5.gz usr/share/doc/overwatch/{README,index,tasks}.md \
     usr/share/bash-completion/completions/overwatch etc/systemd/system/multi-user.target.wants/overwatch.service \
-    usr/share/polkit-1/rules.d/overwatch.rules
+    usr/share/polkit-1/rules.d/overwatch.rules usr/lib/overwatch/libstdc++.so.6 usr/share/doc/overwatch/licenses/gcc.txt
   use first
 
   step "upgrade, with a port of its own"
@@ -146,7 +146,7 @@ main() {
 
   step "remove"
   apt_in_root remove overwatch
-  missing usr/bin/overwatch usr/lib/systemd/system/overwatch.service
+  missing usr/bin/overwatch usr/lib/overwatch usr/lib/systemd/system/overwatch.service
   there var/lib/overwatch/FORMAT etc/overwatch/overwatch.conf
   apt_in_root install ./newer.deb
   use later
