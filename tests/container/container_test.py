@@ -4,7 +4,7 @@
   sudo tests/container/container_test.py [--packages DIR] [--work DIR] [ClusterTest...]
 
   --packages DIR   has the Debian packages of config/package.sh; without it they are built as the Containerfile says, which
-                   takes as long as a first build
+                   needs micromamba and takes as long as a first build
   --work DIR       where roots and volumes are made; a Debian that is there is used again (default: .build/container)
 
 Needs root, debootstrap, iproute2, python3-yaml and the mirror that apt uses. No part of tests/run.sh.

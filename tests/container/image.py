@@ -1,7 +1,7 @@
 """Builds an image from a Containerfile as a directory tree: what a container engine does, for machines without one.
 
 Knows the instructions that config/Containerfile has, and fails at any other. Each base image is a minimal Debian made by
-debootstrap, from the mirror that apt uses here. Needs root.
+debootstrap, from the mirror that apt uses here. That of micromamba also gets this machine's micromamba and CAs. Needs root.
 """
 
 import json
@@ -13,6 +13,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 BASE = "docker.io/library/debian:12-slim"
+MICROMAMBA = "docker.io/mambaorg/micromamba:2-debian12-slim"
 
 
 @dataclass
@@ -73,12 +74,14 @@ class Builder:
 
     def _begin(self, arguments):
         base, _, stage = arguments.partition(" AS ")
-        if base != BASE:
+        if base not in (BASE, MICROMAMBA):
             raise ValueError(f"FROM {base} is not known here")
         if stage in self.stages:
             return None, True
         root = self.work / (stage or "image")
         self._copy_base(root)
+        if base == MICROMAMBA:
+            self._add_micromamba(root)
         if stage:
             self.stages[stage] = root
         return Image(root), False
@@ -93,11 +96,22 @@ class Builder:
         shutil.rmtree(root, ignore_errors=True)
         subprocess.run(["cp", "-a", "--reflink=auto", str(base / "root"), str(root)], check=True)
 
+    def _add_micromamba(self, root):
+        program = shutil.which("micromamba")
+        if not program:
+            raise RuntimeError("micromamba is not on the PATH: install it, or pass finished packages")
+        shutil.copy(program, root / "usr/bin")
+        (root / "etc/ssl/certs").mkdir(parents=True, exist_ok=True)
+        shutil.copy("/etc/ssl/certs/ca-certificates.crt", root / "etc/ssl/certs")
+
     def _apply(self, image, name, arguments):
         if name == "RUN":
             self._run(image, *flags_of(arguments))
         elif name == "COPY":
             source, target = arguments.split()
+            if (self.context / source).is_file():
+                shutil.copy(self.context / source, image.root / target.lstrip("/"))
+                return
             ignored = (self.context / ".dockerignore").read_text().split()
             shutil.copytree(self.context / source, image.root / target.lstrip("/"), symlinks=True, dirs_exist_ok=True,
                             ignore=lambda folder, _: ignored if Path(folder) == self.context else [])
