@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # Builds, installs and runs the last commit in minimal Debian 12 and 13 systems. Needs root on amd64, debootstrap and a mirror.
+# The parts that compile need micromamba, too.
 #
 #   tests/portability/run.sh [--work DIR] [--cache DIR] [--packages DIR] [PART...]
 #
@@ -39,7 +40,7 @@ fail() {
 }
 
 usage() {
-  sed -n '2,22s/^# \{0,1\}//p' "$here/run.sh"
+  sed -n '2,23s/^# \{0,1\}//p' "$here/run.sh"
 }
 
 # built TARGET PATTERN: prints the path of a file that config/package.sh made for 12, 13 or arm64.
@@ -123,7 +124,7 @@ part_mixed() {
 }
 
 part_cross() {
-  build_system 12 root
+  build_system 12 root arm64
   in_tree root config/package.sh --arch arm64 --output "$(output_for arm64)"
   part_arm64
 }
@@ -153,7 +154,8 @@ prints_version() {
 part_missing() {
   local output name
   fresh_system 13 bare
-  apt_install g++ make cmake
+  add_toolchain
+  apt_install libc6-dev make
   check_out user
   inside root rm /usr/bin/apt-get
   ! output=$(in_tree user cmake -B .build/plain 2>&1) || fail "CMake succeeded without the libraries"
@@ -182,6 +184,7 @@ part_refresh() {
 
 part_cmake() {
   fresh_system 13 bare
+  add_toolchain
   check_out user
   in_tree root config/install_packages.sh
   in_tree user config/packaging/fetch_source.sh libcivetweb-dev /home/user/civetweb

@@ -4,16 +4,23 @@ set -euo pipefail
 
 declare -rA codenames=([12]=bookworm [13]=trixie)
 
+# mirror_of LABEL: prints this machine's mirror of that archive.
+mirror_of() {
+  # shellcheck disable=SC2016 # the variable is apt's
+  apt-get indextargets --format '$(REPO_URI)' 'Created-By: Packages' 'Origin: Debian' "Label: $1" | sed -n 1p | grep . ||
+    fail "apt knows no mirror of $1: run apt-get update"
+}
+
 # make_base RELEASE: $work/base-RELEASE, from this machine's mirror. Nothing runs in it; the systems are copies.
 make_base() {
-  local base=$work/base-$1 mirror
+  local base=$work/base-$1 mirror security
   [[ ! -d $base ]] || return 0
-  # shellcheck disable=SC2016 # the variable is apt's
-  mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Created-By: Packages' 'Origin: Debian' 'Label: Debian' | sed -n 1p)
-  [[ -n $mirror ]] || fail "apt knows no Debian mirror: run apt-get update"
+  mirror=$(mirror_of Debian)
+  security=$(mirror_of Debian-Security) # it has Clang 22
   rm -rf --one-file-system -- "$base.new"
   debootstrap --variant=minbase "${codenames[$1]}" "$base.new" "$mirror" >"$base.log" 2>&1 ||
     fail "debootstrap failed; see $base.log"
+  printf 'deb %s %s-security main\n' "$security" "${codenames[$1]}" >>"$base.new/etc/apt/sources.list"
   mv -- "$base.new" "$base"
 }
 
@@ -43,6 +50,15 @@ apt_install() {
     fail "could not install $*; see $system.apt.log"
 }
 
+# add_toolchain [arm64]: gives `system` GCC, CMake and Node.js. Systems that only run a package must not have them.
+add_toolchain() {
+  local toolchain=$work/shared/toolchain
+  "$tree/config/install_toolchain.sh" "$toolchain" node "$@"
+  ln -sf -- "$toolchain"/bin/* "$system/usr/local/bin/"
+  printf '%s\n' "$toolchain/lib" >"$system/etc/ld.so.conf.d/00-toolchain.conf"
+  inside root ldconfig
+}
+
 # check_out ACCOUNT: puts the tree's HEAD into `system`. It keeps its path, because cached compilations depend on it.
 check_out() {
   local copy=$system$tree
@@ -54,8 +70,8 @@ check_out() {
   inside root chown -R "$1:" "$tree"
 }
 
-# build_system RELEASE ACCOUNT: sets `system` to the one in which ACCOUNT builds, and updates its tree. It is kept between
-# runs. `user` starts with sudo and git, `root` with nothing.
+# build_system RELEASE ACCOUNT [arm64]: sets `system` to the one in which ACCOUNT builds, and updates its tree. It is kept
+# between runs. Both start with the toolchain, and `user` also with sudo and git.
 build_system() {
   system=$work/$1-$2
   if [[ ! -e $system/.complete ]]; then
@@ -66,6 +82,7 @@ build_system() {
     fi
     touch "$system/.complete"
   fi
+  add_toolchain "${@:3}"
   check_out "$2"
 }
 
