@@ -17,20 +17,21 @@ usage() {
 create() {
   micromamba create --yes --root-prefix "$directory/cache" --prefix "$directory/$1" \
     --override-channels --channel conda-forge "${@:2}" >/dev/null
+  # CMake and the linker search their own prefixes, and would use the tools' libraries in place of Debian's.
+  rm -rf -- "${directory:?}/$1"/{include,lib/{cmake,pkgconfig,libzstd.so}}
 }
 
 # add_compiler NAME MACHINE COMMAND_PREFIX: `--sysroot=/` selects Debian's glibc and libraries instead of conda-forge's.
 add_compiler() {
   local tool
   create "$1" "gxx_impl_linux-${2/x86_64/64}=16"
-  rm -f -- "$directory/$1/lib/libzstd.so" # -lzstd must find Debian's
   for tool in gcc g++; do
     printf '#!/usr/bin/env bash\nexec %q --sysroot=/ "$@"\n' "$directory/$1/bin/$2-conda-linux-gnu-$tool" >"$directory/bin/$3$tool"
     chmod 755 "$directory/bin/$3$tool"
   done
 }
 
-# add_tools PACKAGE COMMAND...: each package has its own prefix, so that the linker does not find its libraries.
+# add_tools PACKAGE COMMAND...
 add_tools() {
   local name=${1%=*} tool
   create "$name" "$1"
