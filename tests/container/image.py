@@ -1,7 +1,8 @@
 """Builds an image from a Containerfile as a directory tree: what a container engine does, for machines without one.
 
 Knows the instructions that config/Containerfile has, and fails at any other. Each base image is a minimal Debian made by
-debootstrap, from the mirror that apt uses here. That of micromamba also gets this machine's micromamba and CAs. Needs root.
+debootstrap, from the mirror that apt uses here. That of micromamba also gets this machine's micromamba and CAs.
+Needs root.
 """
 
 import json

@@ -28,7 +28,7 @@ def output_of(*command: object) -> str:
 
 
 def wrap_program(program: Path, work: Path) -> Path:
-    """Returns a Debian package with only the program, which this machine has built, GCC's runtime and the configuration file."""
+    """Returns a Debian package with only a program built here, GCC's runtime and the configuration file."""
     tree = work / "package"
     shutil.rmtree(tree, ignore_errors=True)
     for folder in "DEBIAN", "usr/bin", "etc/overwatch":
