@@ -14,7 +14,7 @@ README = ROOT / "README.md"
 INDEX = ROOT / "docs/README.md"
 PAGES = sorted((ROOT / "docs").glob("*.md"))
 FOR_CONTRIBUTORS = {"contributing.md", "design.md", "performance.md"}
-MAY_NAME_RELEASES = {"upgrades.md", "upgrades-archive.md", "performance.md"}  # the last: baselines
+MAY_NAME_RELEASES = {"changelog.md", "upgrades.md", "upgrades-archive.md", "performance.md"}  # the last: baselines
 RELEASE = re.compile(r"(?<![\d.])(?<!CAF\s)0\.\d+\.\d+(?!\.?\d)|\b(?:[Rr]elease|Overwatch)s?\s(?:\w+\s){0,2}0\.\d+")
 
 
