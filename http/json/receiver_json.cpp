@@ -19,7 +19,7 @@ void refuse_unquoted(const input& in, const std::string& expected) {
 void read_receiver_option(const input& in, const std::string& name, std::string& out) {
   const auto* list = in.value.if_array();
   const auto is_list = receiver_option_entries(name, {}).has_value();
-  if (list != nullptr && is_list && std::ranges::all_of(*list, [](auto& x) { return if_text(x); })) {
+  if (list != nullptr && is_list && std::ranges::all_of(*list, [](auto& x) { return if_text(x).has_value(); })) {
     std::vector<std::string> entries;
     for (const auto& entry : *list)
       entries.emplace_back(*if_text(entry));

@@ -22,7 +22,7 @@ using testing::IsEmpty;
 class KeptLocksTest : public testing::Test, public played_partition {
 protected:
   spec_change needs(const std::string& locks, bool keeps, uint64_t parent = 0) const {
-    return [=](task_spec& x) {
+    return [=, this](task_spec& x) {
       if (all_keep_order && !locks.empty())
         x.further.set(keep_order, true);
       for (const auto name : locks)
