@@ -9,6 +9,7 @@ function(overwatch_compile_rocksdb)
     set(WITH_${unused} OFF)
   endforeach()
   set(WITH_LZ4 ON) # the only compression that the store uses
+  set(CMAKE_CXX_STANDARD 17) # that of RocksDB itself
   set(USE_RTTI ON)
   set(PORTABLE ON)
   set(FAIL_ON_WARNINGS OFF)
@@ -17,7 +18,7 @@ function(overwatch_compile_rocksdb)
   set(CMAKE_UNITY_BUILD_BATCH_SIZE 12)
   set(CMAKE_CXX_FLAGS_RELEASE "${CMAKE_CXX_FLAGS_RELEASE} -DNDEBUG")
   add_subdirectory(${ROCKSDB_SOURCE} ${PROJECT_BINARY_DIR}/rocksdb EXCLUDE_FROM_ALL)
-  target_compile_options(rocksdb PRIVATE -w)
+  target_compile_options(rocksdb PRIVATE -w "SHELL:-include cstdint") # its headers rely on older standard libraries for that
   # It contains the time of the configuration, which would recompile a whole unit.
   set_source_files_properties(${CMAKE_BINARY_DIR}/build_version.cc TARGET_DIRECTORY rocksdb PROPERTIES
     SKIP_UNITY_BUILD_INCLUSION ON)
