@@ -12,6 +12,6 @@ readonly here
 # shellcheck source=tests/support/npm.sh
 source "$here/../support/npm.sh"
 
-need_node 18.0.0
+need_node
 need_packages "$1" socketio.install
 exec node "$here/heady_clients.mjs" "$1" "$2"

@@ -11,15 +11,13 @@ set -euo pipefail
 
 here=$(cd -- "$(dirname -- "${BASH_SOURCE[0]}")" && pwd)
 readonly here
-readonly oldest_node=18.15.0         # what responses.mjs uses: statfsSync
-readonly oldest_node_of_lint=20.19.0 # what @redocly/cli supports
 
 # shellcheck source=tests/support/npm.sh
 source "$here/../support/npm.sh"
 
-# prepare MODE DIRECTORY OVERWATCH NODE_VERSION: saves the document as DIRECTORY/MODE/openapi.json
+# prepare MODE DIRECTORY OVERWATCH: saves the document as DIRECTORY/MODE/openapi.json
 prepare() {
-  need_node "$4"
+  need_node
   need_packages "$2" openapi.install
   mkdir -p "$2/$1"
   node "$here/save_document.mjs" "$3" "$2/$1/openapi.json"
@@ -29,24 +27,24 @@ main() {
   local mode=${1:-} directory=${2:-}
   case "$mode/$#" in
     install/2)
-      need_node "$oldest_node"
+      need_node
       install_packages "$here" "$directory"
       ;;
     lint/3)
-      prepare "$@" "$oldest_node_of_lint"
+      prepare "$@"
       REDOCLY_TELEMETRY=off REDOCLY_SUPPRESS_UPDATE_NOTICE=true \
         "$directory/node_modules/.bin/redocly" lint --config "$here/redocly.yaml" "$directory/lint/openapi.json"
       ;;
     responses/3)
-      prepare "$@" "$oldest_node"
+      prepare "$@"
       node "$here/responses.mjs" "$directory" "$directory/responses/openapi.json" "$3"
       ;;
     client/3)
-      prepare "$@" "$oldest_node"
+      prepare "$@"
       cd "$directory/client"
       cp "$here/generated_client.mts" .
       ../node_modules/.bin/openapi-typescript openapi.json --default-non-nullable=false --output api.ts
-      ../node_modules/.bin/tsc --strict --target es2022 --module nodenext generated_client.mts
+      ../node_modules/.bin/tsc --strict --target es2024 --module nodenext generated_client.mts
       node "$here/run_client.mjs" "$3" generated_client.mjs
       ;;
     *)

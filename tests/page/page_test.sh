@@ -11,7 +11,6 @@ set -euo pipefail
 
 here=$(cd -- "$(dirname -- "${BASH_SOURCE[0]}")" && pwd)
 readonly here
-readonly oldest_node=18.0.0
 
 # shellcheck source=tests/support/npm.sh
 source "$here/../support/npm.sh"
@@ -21,7 +20,7 @@ main() {
     sed -n '2,8s/^# \{0,1\}//p' "${BASH_SOURCE[0]}" >&2
     return 2
   fi
-  need_node "$oldest_node"
+  need_node
   if [[ $1 == install ]]; then
     install_packages "$here" "$2"
     return

@@ -9,7 +9,6 @@ set -euo pipefail
 
 here=$(cd -- "$(dirname -- "${BASH_SOURCE[0]}")" && pwd)
 readonly here
-readonly oldest_node=18.0.0
 
 # shellcheck source=tests/support/npm.sh
 source "$here/../support/npm.sh"
@@ -17,11 +16,11 @@ source "$here/../support/npm.sh"
 main() {
   case "${1:-}/$#" in
     install/2)
-      need_node "$oldest_node"
+      need_node
       install_packages "$here" "$2"
       ;;
     run/3)
-      need_node "$oldest_node"
+      need_node
       need_packages "$2" socketio.install
       node "$here/clients.mjs" "$2" "$3"
       ;;

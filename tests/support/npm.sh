@@ -7,14 +7,13 @@ skip() {
   exit 77
 }
 
-# need_node VERSION: this one, or a newer one
+# need_node: the major version that the project requires, or a newer one
 need_node() {
-  local version
+  local version required=26
   command -v node >/dev/null || skip "node is not installed"
   command -v npm >/dev/null || skip "npm is not installed"
   version=$(node --print process.versions.node)
-  [[ $(printf '%s\n%s\n' "$1" "$version" | sort --version-sort | head -n 1) == "$1" ]] ||
-    skip "node $version is older than $1"
+  ((${version%%.*} >= required)) || skip "node $version is older than $required"
 }
 
 # need_packages DIRECTORY TEST: the test that puts them there

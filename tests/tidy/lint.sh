@@ -18,7 +18,6 @@ readonly here
 readonly tools=$here/../../.build/lint
 readonly baseline=tests/tidy/lint_baseline.txt
 readonly ruff_version=0.16.9
-readonly oldest_node=18.15.0
 
 # shellcheck source=tests/support/npm.sh
 source "$here/../support/npm.sh"
@@ -106,7 +105,7 @@ lint_mypy() {
 }
 
 lint_biome() {
-  need_node "$oldest_node"
+  need_node
   (install_packages "$here" "$tools/biome" >&2)
   "$tools/biome/node_modules/.bin/biome" lint --config-path="$here/biome.json" --error-on-warnings \
     --diagnostic-level=warn --max-diagnostics=none "$@"
@@ -128,8 +127,8 @@ type_check_project() {
     library=$copy/$package/node_modules/@overwatch/client
     rm -rf -- "$library"
     mkdir -p -- "$library"
-    cp -r -- http/clients/typescript/src/. "$library"
-    echo '{}' >"$library/package.json"
+    cp -r -- http/clients/typescript/{src,package.json,tsconfig.json} "$library"
+    "$copy/$package/node_modules/.bin/tsc" --project "$library" --noCheck --emitDeclarationOnly || return
   fi
   output=$(cd "$copy" && "$package/node_modules/.bin/tsc" --project "$project" --strict --noEmit --listFiles) || status=1
   grep -v '^/' <<<"$output" || true # all but the list of files
@@ -148,7 +147,7 @@ type_check_project() {
 lint_tsc() {
   local file folder status=0 members
   local -A groups=()
-  need_node "$oldest_node"
+  need_node
   for file in "$@"; do
     if folder=$(nearest tsconfig.json "$file"); then
       groups[$folder]+=$file$'\n'

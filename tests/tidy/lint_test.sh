@@ -58,7 +58,7 @@ put tests/bad.py 'import os'
 put new/untyped.py 'def same(x):' '    return x'
 put tests/bad.mjs 'debugger;'
 put new/stray.ts 'export const one: number = 1;'
-put web/tsconfig.json '{"compilerOptions": {"allowJs": true, "types": [], "lib": ["es5"]}}'
+put web/tsconfig.json '{"compilerOptions": {"allowJs": true, "types": [], "lib": ["es2023"]}}'
 cp "$here"/../../http/page/package{,-lock}.json web
 put web/unchecked.js 'export const one = 1;'
 put web/untyped.js '// @ts-check' 'export const same = (x) => x;'

@@ -2,7 +2,7 @@
 
 import { createServer } from 'node:http';
 import { ConflictError, InvalidValueError, NotFoundError } from '@overwatch/client';
-import { subscribe } from './tasks.js';
+import { subscribe } from './tasks.ts';
 
 type Topic = 'releases' | 'security';
 

@@ -1,4 +1,4 @@
-// The tasks of a newsletter. The web server submits them, and `overwatch-worker dist/tasks.js` runs them.
+// The tasks of a newsletter. The web server submits them, and `overwatch-worker src/tasks.ts` runs them.
 
 import { appendFile } from 'node:fs/promises';
 import { App } from '@overwatch/client';

@@ -46,12 +46,6 @@ const SYSTEMS = {
 
   async restate() {
     process.env.RESTATE_LOGGING = 'ERROR';
-    // The SDK needs this function of Node.js 22.
-    Promise.withResolvers ??= () => {
-      const settle = {};
-      const promise = new Promise((resolve, reject) => Object.assign(settle, { resolve, reject }));
-      return { promise, ...settle };
-    };
     const restate = await import('@restatedev/restate-sdk');
     const [ingress, admin] = url.split(',');
     const handlers = { run: (ctx) => runSteps((name, action) => ctx.run(name, action)) };

@@ -16,7 +16,7 @@ if [[ ! ${1:-} =~ ^(compare|sleeping|failures)$ || ! -x ${2:-} ]]; then
   sed -n '2,5s/^# \{0,1\}//p' "${BASH_SOURCE[0]}" >&2
   exit 2
 fi
-need_node 20.0.0
+need_node
 prepare_project "$here" "$project"
 
 # Restate contacts GitHub at startup even with telemetry off, so everything runs in a network namespace of its own.

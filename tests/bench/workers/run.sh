@@ -21,7 +21,7 @@ if ! command -v redis-server >/dev/null || ! "$PYTHON" -c 'import celery, redis'
   echo 'run.sh: the peers are missing. Run: apt-get install redis-server python3-celery python3-redis' >&2
   exit 1
 fi
-need_node 18.17.0
+need_node
 
 prepare_project "$here" "$project"
 for library in allocations slow_sync; do

@@ -3,10 +3,10 @@
 
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
+import { stripTypeScriptTypes } from 'node:module';
 import { after, before, describe, test } from 'node:test';
 import { App, NonRetryableError, Refused, TaskHeldError } from '@overwatch/client';
 import { LocalNode } from '@overwatch/client/testing';
-import ts from 'typescript';
 import * as z from 'zod';
 import { codeBlocks, exampleApp, QUIET, retry, start } from './step_examples.mjs';
 import { aborted, PATIENT_NODE, stepsProtocol, until } from './support.mjs';
@@ -238,7 +238,7 @@ test('each step of the examples has its effect under one key that was not undone
   for (const code of examples.map((each) => (each.includes('app.task(') ? each : asHandler(each)))) {
     const definitions = code.replace(/^(import|export const app|await) .*|^export /gm, '');
     const bank = "const bank = { charge() {}, refund() {}, bill: (customer) => { if (customer === 'declined') throw new Declined('no'); } };";
-    new Function(...Object.keys(names), bank + ts.transpile(definitions, { target: 'es2022' }))(...Object.values(names));
+    new Function(...Object.keys(names), bank + stripTypeScriptTypes(definitions))(...Object.values(names));
   }
   assert.deepEqual(Object.keys(tasks), Object.keys(CASES));
   await start(t, app);

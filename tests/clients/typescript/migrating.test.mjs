@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { after, before, describe, test } from 'node:test';
 import { compileFunction } from 'node:vm';
-import * as overwatch from '@overwatch/client';
+import overwatch from '@overwatch/client';
 import { LocalNode } from '@overwatch/client/testing';
 import { collect, defer, PATIENT_NODE, PATIENT_WORKER, until } from './support.mjs';
 

@@ -33,14 +33,14 @@ prepare_project() {
   enter_temporary_project
   echo '{"private": true}' >package.json
   npm install --prefer-offline --no-audit --no-fund --silent "$1"/*.tgz
-  ln -s "$1"/node_modules/{zod,valibot,typescript} node_modules/
+  ln -s "$1"/node_modules/{zod,valibot} node_modules/
   cp "$here"/*.m[jt]s .
   compile "$1" ./*.test.mts
   cp -a . "$1/project"
 }
 
 compile() {
-  "$1/node_modules/.bin/tsc" --strict --skipLibCheck --target es2022 --lib es2022 --module node16 \
+  "$1/node_modules/.bin/tsc" --strict --skipLibCheck --target es2026 --lib es2026 --module nodenext \
     --typeRoots "$1/node_modules/@types" --types node "${@:2}"
 }
 
@@ -71,7 +71,6 @@ install_libraries() {
 }
 
 install_tools() {
-  need_node 20.9.0 # for Next.js
   add_packages "$1" tools
   cp "$here"/tools/*.{cjs,ts} .
   awk '/^```/ { inside = /ts$/; next } inside' "$here/../../../docs/migrating.md" >nest.ts
@@ -105,7 +104,7 @@ run_suite() {
   node "$2.test.mjs"
 }
 
-need_node 18.17.0
+need_node
 case ${1:-}:$# in
   pack:2) pack "$(realpath -m -- "$2")" ;;
   test:3) run_suite "$(realpath -m -- "$2")" "$3" ;;

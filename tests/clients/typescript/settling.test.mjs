@@ -4,10 +4,10 @@ import assert from 'node:assert/strict';
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { randomUUID } from 'node:crypto';
 import { readFileSync } from 'node:fs';
+import { stripTypeScriptTypes } from 'node:module';
 import { after, before, describe, test } from 'node:test';
 import { App, ConflictError, NonRetryableError, NotFoundError, ReplayError, TaskCancelledError, TaskHeldError, Worker } from '@overwatch/client';
 import { LocalNode, replayTask, runTask } from '@overwatch/client/testing';
-import ts from 'typescript';
 import * as z from 'zod';
 import { aborted, collect, defer, PATIENT_NODE, PATIENT_WORKER, proxy, stepsProtocol, until } from './support.mjs';
 
@@ -304,7 +304,7 @@ describe('entities', { concurrency: true }, () => {
     };
     const app = createApp();
     const [, code] = /### Entities\n\n```ts\n(.*?)```/s.exec(readFileSync('typescript.md', 'utf8'));
-    const ask = new Function('app', 'answer', 'NonRetryableError', `${ts.transpile(code, { target: 'es2022' })}; return ask;`)(app, answer, NonRetryableError);
+    const ask = new Function('app', 'answer', 'NonRetryableError', `${stripTypeScriptTypes(code)}; return ask;`)(app, answer, NonRetryableError);
     await start(t, app);
     const turns = [];
     let next = 0;

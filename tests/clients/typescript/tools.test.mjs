@@ -9,8 +9,8 @@ import { promisify } from 'node:util';
 import { NestFactory } from '@nestjs/core';
 import { Client } from '@overwatch/client';
 import { LocalNode } from '@overwatch/client/testing';
-import { generateText, stepCountIs, tool, wrapLanguageModel } from 'ai';
-import { MockLanguageModelV3 } from 'ai/test';
+import { generateText, isStepCount, tool, wrapLanguageModel } from 'ai';
+import { MockLanguageModelV4 } from 'ai/test';
 import { buildSync } from 'esbuild';
 import * as z from 'zod';
 import { AppModule, Comments, CommentsModule, Database, History, Queues } from './nest.js';
@@ -156,8 +156,8 @@ test("the manual's tool loop of the AI SDK survives kills, a retry and a replay"
     return reply('tool-calls', { type: 'tool-call', toolCallId: String(Math.random()), toolName: 'search', input });
   };
   const names = {
-    generateText, stepCountIs, tool, wrapLanguageModel,
-    model: new MockLanguageModelV3({ doGenerate }), prompt: 'What is a queue?', inputSchema: z.object({ words: z.string() }),
+    generateText, isStepCount, tool, wrapLanguageModel,
+    model: new MockLanguageModelV4({ doGenerate }), prompt: 'What is a queue?', inputSchema: z.object({ words: z.string() }),
     search: async ({ words }) => (words ? `found ${words}` : Promise.reject(new Error('no words'))),
   };
   const [code, ...others] = codeBlocks(readFileSync('entities.md', 'utf8'));
@@ -165,5 +165,5 @@ test("the manual's tool loop of the AI SDK survives kills, a retry and a replay"
   const { app, task, check } = await exampleApp(t, node);
   task('agent', new Function(...Object.keys(names), `return async (ctx) => {${code} return text; };`)(...Object.values(names)));
   await start(t, app);
-  assert.equal(await (await check('agent', {}, [])).result(), 'no words; found queue');
+  assert.equal(await (await check('agent', {}, [])).result(), 'Error: no words; found queue');
 });
