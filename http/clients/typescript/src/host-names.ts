@@ -47,7 +47,7 @@ export class HostName {
       answer.then(resolve, () => resolve(undefined)).then(() => clearTimeout(timer));
     });
     const addresses = inTime ?? (this.#answer.length ? this.#known() : await answer);
-    return [...addresses].sort((a, b) => this.#failed.indexOf(a) - this.#failed.indexOf(b));
+    return addresses.toSorted((a, b) => this.#failed.indexOf(a) - this.#failed.indexOf(b));
   }
 
   /** The addresses for an outage. The one that last worked is first, unless the name has moved since. */

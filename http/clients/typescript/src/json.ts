@@ -1,11 +1,5 @@
 // JSON with exact 64-bit integers. The native functions do the work unless a value needs a bigint.
 
-import { randomUUID } from 'node:crypto';
-
-const MARK = randomUUID(); // prefixes an integer while it is a string; never leaves the process
-const MARKED = new RegExp(`"${MARK}(-?\\d+)"`, 'g');
-const STRING_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
-
 const fits64Bits = (value: bigint) => value >= -(2n ** 63n) && value < 2n ** 64n;
 
 /** It is not recursive, so that V8 inlines it and only containers cost a call. */
@@ -27,14 +21,13 @@ function containsUnsafeNumber(container: object): boolean {
 export function decode(text: string): unknown {
   const parsed: unknown = JSON.parse(text);
   if (!hasUnsafeNumber(parsed)) return parsed; // this takes less time than searching the text for long numbers
-  const marked = text.replace(STRING_OR_NUMBER, (token) =>
-    /^-?\d{16,20}$/.test(token) && !Number.isSafeInteger(Number(token)) && fits64Bits(BigInt(token))
-      ? `"${MARK}${token}"`
-      : token,
-  );
-  return JSON.parse(marked, (_, value) =>
-    typeof value === 'string' && value.startsWith(MARK) ? BigInt(value.slice(MARK.length)) : value,
-  );
+  return JSON.parse(text, readBigint);
+}
+
+function readBigint(_key: string, value: unknown, { source = '' }: { source?: string }): unknown {
+  if (typeof value !== 'number' || Number.isSafeInteger(value) || !/^-?\d{16,20}$/.test(source)) return value;
+  const exact = BigInt(source);
+  return fits64Bits(exact) ? exact : value;
 }
 
 /** Like `JSON.stringify`, but a bigint becomes an integer and `undefined` becomes `null`. */
@@ -42,12 +35,12 @@ export function encode(value: unknown): string {
   try {
     return JSON.stringify(value) ?? 'null';
   } catch {
-    return JSON.stringify(value, markBigint).replace(MARKED, '$1');
+    return JSON.stringify(value, writeBigint);
   }
 }
 
-function markBigint(key: string, value: unknown): unknown {
+function writeBigint(key: string, value: unknown): unknown {
   if (typeof value !== 'bigint') return value;
   if (!fits64Bits(value)) throw new RangeError(`"${key}": ${value} does not fit in 64 bits; send it as a string`);
-  return `${MARK}${value}`;
+  return JSON.rawJSON(String(value));
 }

@@ -98,7 +98,7 @@ export class MemorySteps implements StepStore {
   }
 
   get hasUndos(): boolean {
-    return this.#childUndos.size > 0 || [...this.#steps.values()].some((step) => step.kind === 'run' && isOwed(step));
+    return this.#childUndos.size > 0 || this.#steps.values().some((step) => step.kind === 'run' && isOwed(step));
   }
 
   /** Runs what the task owes, newest first, as a node does. `rollBack` runs a rollback task. */
@@ -192,7 +192,7 @@ export class MemorySteps implements StepStore {
     const known = this.#steps.get(labelOf(write));
     if (known && op === 'update') return [Object.assign(known, { final: final ?? known.final })];
     if (known && op === 'abandon') {
-      if (this.#ends.delete(labelOf(known))) this.#latestEnd = [...this.#ends.values()].reduce((a, b) => Math.max(a, b), 0);
+      if (this.#ends.delete(labelOf(known))) this.#latestEnd = this.#ends.values().reduce((a, b) => Math.max(a, b), 0);
       return [Object.assign(known, { status: 'cancelled', note: write.note ?? known.note })];
     }
     if (op === 'begin') return [this.#put({ kind, name, status: 'started', undo, in_doubt: true, note: write.note })];

@@ -17,7 +17,7 @@ export function identityInStep(content: readonly unknown[]): string | undefined 
   const scope = scopes.getStore();
   if (scope?.key === undefined) return undefined;
   const digest = createHash('sha256').update(encode([scope.key, scope.place, ...content])).digest('base64url');
-  const counts = sends.get(scope) ?? new Map<string, number>();
-  sends.set(scope, counts.set(digest, (counts.get(digest) ?? 0) + 1));
+  const counts = sends.getOrInsertComputed(scope, () => new Map());
+  counts.set(digest, (counts.get(digest) ?? 0) + 1);
   return `${digest}.${counts.get(digest)}`;
 }

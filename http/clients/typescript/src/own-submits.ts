@@ -32,7 +32,7 @@ export function idOfOwnSubmit(name: string, tasks: readonly Fields[], read: Read
   const identity = identityInStep([name, tasks.map(contentOf)]);
   if (identity === undefined) return undefined;
   return chooseId(steps.records, identity, scope.key, read).then((id) => {
-    submitted.set(scope, (submitted.get(scope) ?? new Set()).add(id));
+    submitted.getOrInsertComputed(scope, () => new Set()).add(id);
     return id;
   });
 }

@@ -53,7 +53,7 @@ export class ProcessPool {
 
   /** Takes the attempt from a child that is still starting, and which goes on with that. Returns whether it has. */
   takeBack(key: string): boolean {
-    const child = [...this.#children].find((each) => each.key === key);
+    const child = this.#children.values().find((each) => each.key === key);
     if (child?.startingSince === undefined || performance.now() - child.startingSince > MOST_START_MS) return false;
     child.key = undefined;
     return true;

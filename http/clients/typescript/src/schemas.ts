@@ -124,7 +124,7 @@ export function writeValue(value: unknown, root: string, schema?: Schema): Event
 function flatten(value: unknown): unknown {
   if (types.isSet(value)) return [...value];
   if (types.isUint8Array(value)) return Buffer.from(value).toString('base64');
-  if (types.isMap(value) && [...value.keys()].every((key) => typeof key === 'string')) return Object.fromEntries(value);
+  if (types.isMap(value) && value.keys().every((key) => typeof key === 'string')) return Object.fromEntries(value);
   return undefined;
 }
 

@@ -85,7 +85,7 @@ export class Defers {
   #updateDelay(): void {
     const { records } = this;
     const name = this.#stored;
-    const isNeeded = name !== undefined && [...this.#tries].some(({ isOverdue }) => isOverdue || records.host.stopped);
+    const isNeeded = name !== undefined && this.#tries.values().some(({ isOverdue }) => isOverdue || records.host.stopped);
     if (isNeeded === (this.#renewal !== undefined)) return;
     const write = (duration: number): void => {
       this.#delays = this.#delays.then(() => records.writeAlone(encode({ kind: 'run', name, op: 'update', duration })));

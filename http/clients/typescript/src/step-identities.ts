@@ -11,7 +11,7 @@ const ITEM_NAME_BYTES = 240; // it leaves room for the index of a map's member
 const HASH_DIGITS = 32;
 
 function nameWithItem(given: string, item: unknown): string {
-  const isText = typeof item === 'string' && Buffer.from(item).toString() === item; // no lone surrogate
+  const isText = typeof item === 'string' && item.isWellFormed();
   if (!isText && typeof item !== 'bigint' && !Number.isSafeInteger(item)) {
     throw new ReplayError(`the item of step '${given}' is ${inspect(item)}; give a string or an integer`);
   }

@@ -14,9 +14,7 @@ let intercepting = false;
 /** From now on, the attempt's unhandled rejections go to the returned map, by promise, instead of to the process. */
 export function containRejections(run: object): Unhandled {
   if (!intercepting) intercept();
-  const unhandled = byRun.get(run) ?? new Map();
-  byRun.set(run, unhandled);
-  return unhandled;
+  return byRun.getOrInsertComputed(run, () => new Map());
 }
 
 /** Rejects calls of an attempt that has already reported its own error, so nobody has to handle `reason`. */
@@ -40,7 +38,7 @@ function intercept(): void {
         byPromise.set(second, new Map([[second, first]]));
         return true;
       }
-      const run = scopes.getStore()?.run; // Node.js restores the context of the promise
+      const run = scopes.getStore()?.run; // Node.js restores the context in which the promise was rejected
       const unhandled = run && byRun.get(run);
       if (unhandled) {
         if (run.ended) console.error(`overwatch: unhandled rejection after task ${run.ctx.id} ended:`, first);

@@ -174,7 +174,7 @@ export class Scheduler implements Replay {
   get canContinue(): boolean {
     const isPlain = (call: Call) => this.#isOpen(call) && !call.inserted && CONTINUABLE.includes(call.kind);
     const isAtRest = this.#open.size === this.#blocked.size && !this.#running.size && !this.holdsOutcomes;
-    return isAtRest && !this.journal.isAhead && !this.refusal && [...this.#blocked.keys()].every(isPlain);
+    return isAtRest && !this.journal.isAhead && !this.refusal && this.#blocked.keys().every(isPlain);
   }
 
   /**

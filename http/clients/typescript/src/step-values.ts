@@ -22,7 +22,7 @@ export class Values {
 
   /** Whether the handler and a step publish one name. Only its stored note tells which of them came last. */
   get hasSharedName(): boolean {
-    return [...this.#counts.keys()].some((name) => this.records.get('value', name)?.note?.in_step);
+    return this.#counts.keys().some((name) => this.records.get('value', name)?.note?.in_step);
   }
 
   /** Resolves when the value is stored. Of replayed ones, only the last is stored, with the next write and if it differs. */

@@ -71,7 +71,7 @@ export class Waits implements SignalWaits {
   learn(record: StoredStep): void {
     const { kind, status, signal = '', note } = record;
     if (kind !== 'wait' || note?.base === undefined || (status !== 'completed' && status !== 'waiting')) return;
-    this.#reserved.set(signal, (this.#reserved.get(signal) ?? new Set()).add(record));
+    this.#reserved.getOrInsertComputed(signal, () => new Set()).add(record);
   }
 
   /** Whether the handler has received a signal. */

@@ -70,8 +70,7 @@ export class TaskWaits {
   #join(id: string, signal: AbortSignal): Promise<TaskInfo> {
     signal.throwIfAborted();
     const group = this.#groupOf.get(id) ?? this.#openGroup();
-    const waiters = group.waiters.get(id) ?? new Set();
-    group.waiters.set(id, waiters);
+    const waiters = group.waiters.getOrInsertComputed(id, () => new Set());
     this.#groupOf.set(id, group);
     return new Promise((resolve, reject) => {
       const waiter = { resolve, reject };
