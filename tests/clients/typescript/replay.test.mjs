@@ -24,9 +24,14 @@ const PLANTED_BUGS = {
     finds: /^undo/,
     change: ({ in_doubt, ...write }) => (write.op === 'begin' ? [] : [in_doubt ? { ...write, undo: undefined } : write]),
   },
-  'every wait takes the first signal': { finds: /^signal/, change: (write) => [write.position ? { ...write, position: 1 } : write] },
+  'every wait takes the first signal': {
+    finds: /^signal/,
+    strict: false, // a strict task refuses the repeated signal before the ledger sees it
+    change: (write) => [write.position ? { ...write, position: 1 } : write],
+  },
   'a retry starts a failed child anew': {
     finds: /^repeat/,
+    strict: false, // a strict task's child keeps its keys when its payload changes
     change: (write, id) => [write.task ? { ...write, task: { ...write.task, payload: { ...write.task.payload, id } } } : write],
   },
 };
@@ -160,7 +165,7 @@ describe('generated handlers', { concurrency: true }, () => {
 
   for (const [index, [name, bug]] of Object.entries(PLANTED_BUGS).entries()) {
     test(`reveal a planted bug: ${name}`, async (t) => {
-      const explore = await explorer(t, node, `bug-${index}`, { change: bug.change });
+      const explore = await explorer(t, node, `bug-${index}`, { change: bug.change, strict: bug.strict });
       const violations = [];
       const isFound = () => violations.some((violation) => bug.finds.test(violation));
       for (let seed = 1; seed <= BUG_SEEDS && !isFound(); seed += BUG_BATCH) {

@@ -82,7 +82,7 @@ export async function proxy(t, target) {
       state.served.push(request);
       response.on('error', () => outgoing.destroy());
       if (state.lose(request)) outgoing.destroy();
-      else if (state.edit) text(response).then((json) => outgoing.writeHead(response.statusCode).end(state.edit(json)), () => {});
+      else if (state.edit) text(response).then((json) => outgoing.writeHead(response.statusCode).end(state.edit(json, request)), () => {});
       else response.pipe(outgoing.writeHead(response.statusCode, response.headers));
     });
     outgoing.on('close', () => forwarded.destroy());
@@ -94,8 +94,15 @@ export async function proxy(t, target) {
 /** A `proxy` through which each task looks as if an earlier version had begun it with lenient steps. */
 export async function lenientProxy(t, target) {
   const mark = { number: 0, kind: 'mark', name: 'values', status: 'completed' };
-  const addMark = (_, page) => (page?.total === 0 ? { ...page, steps: [mark] } : page);
-  const edit = (json) => (json.includes('"total":0') ? JSON.stringify(JSON.parse(json, addMark)) : json.replaceAll('"resumed":false', '"resumed":true'));
+  const edit = (json, { url, body }) => {
+    if (!url.endsWith('/workers/steps')) return json.replaceAll('"resumed":false', '"resumed":true');
+    const reply = JSON.parse(json);
+    const asked = JSON.parse(body).attempts;
+    // A retry that has dropped every record has no steps either, although its total counts them.
+    const empty = reply.attempts?.filter(({ total, steps }, index) => total === 0 || (asked[index].after === 0 && steps?.length === 0)) ?? [];
+    for (const page of empty) page.steps = [mark];
+    return empty.length ? JSON.stringify(reply) : json;
+  };
   return Object.assign(await proxy(t, target), { edit });
 }
 
