@@ -1,6 +1,8 @@
 find_package(GTest REQUIRED)
 include(GoogleTest)
 overwatch_find(rapidcheck rapidcheck.h rapidcheck)
+target_compile_options(dep_rapidcheck INTERFACE
+  $<$<CXX_COMPILER_ID:Clang>:--warning-suppression-mappings=${CMAKE_CURRENT_SOURCE_DIR}/warnings.ignore>)
 
 overwatch_headers(overwatch_test_headers HEADERS ${common_headers} <gmock/gmock.h>)
 target_link_libraries(overwatch_test_headers PRIVATE GTest::gmock)

@@ -113,9 +113,12 @@ protected:
     return {
       {"kill " + one, true, [=] { kill(one); }, {}},
       {"freeze " + one, true, [=] { freeze(one); }, {}},
-      {"stop " + one, true, [=] { process(one).stop(); }, {}},
-      {"lose the disk of " + one, true, [=] { all_->nodes().lose_disk(one); }, {}},
-      {"hand over leadership", true, [=] { all_->nodes().ask(one, "/cluster/partitions/0/transfer", {}, "POST"); }, {}},
+      {"stop " + one, true, [=, this] { process(one).stop(); }, {}},
+      {"lose the disk of " + one, true, [=, this] { all_->nodes().lose_disk(one); }, {}},
+      {"hand over leadership",
+       true,
+       [=, this] { all_->nodes().ask(one, "/cluster/partitions/0/transfer", {}, "POST"); },
+       {}},
       {"kill a minority", true, for_each_of(any_nodes(minority()), kill), {}},
       {"freeze a majority", false, for_each_of(any_nodes(minority() + 1), freeze), {}},
       {"kill a majority", false, for_each_of(any_nodes(minority() + 1), kill), {}},
@@ -130,10 +133,10 @@ protected:
     auto others = all_->names_but(one);
     auto other = others[any(others.size())];
     return {
-      {"cut off " + one, true, for_each_of(others, [=](const auto& x) { cut(one, x), cut(x, one); }), {}},
-      {"nobody hears " + one, true, for_each_of(others, [=](const auto& x) { cut(one, x); }), {}},
-      {one + " hears nobody", true, for_each_of(others, [=](const auto& x) { cut(x, one); }), {}},
-      {"cut between " + one + " and " + other, true, [=] { cut(one, other), cut(other, one); }, {}},
+      {"cut off " + one, true, for_each_of(others, [=, this](const auto& x) { cut(one, x), cut(x, one); }), {}},
+      {"nobody hears " + one, true, for_each_of(others, [=, this](const auto& x) { cut(one, x); }), {}},
+      {one + " hears nobody", true, for_each_of(others, [=, this](const auto& x) { cut(x, one); }), {}},
+      {"cut between " + one + " and " + other, true, [=, this] { cut(one, other), cut(other, one); }, {}},
       {"lossy links", true, for_each_of(all_->names(), [this](const auto& x) { all_->network().lose(x, 10); }), {}},
     };
   }

@@ -63,16 +63,16 @@ void played_clients::request(simulated_node& node, const gateway_actor& front, R
     open_.erase(number);
     return world_.net.living(life) != nullptr;
   };
-  node.call([=](caf::event_based_actor* self) {
+  node.call([=, this](caf::event_based_actor* self) {
     on_reply_of<Reply>(
       self->request(caf::actor_cast<caf::actor>(front), request_patience, message),
-      [=](Reply& reply) {
+      [=, this](Reply& reply) {
         if (!is_alive())
           return;
         ++answered;
         done(reply);
       },
-      [=](const caf::error& error) {
+      [=, this](const caf::error& error) {
         if (!is_alive())
           return;
         ++refused;

@@ -37,7 +37,7 @@ time_zone zone(const std::string& name) { return *time_zone::find(name); }
 timestamp utc(const std::string& text) {
   std::istringstream in{text};
   date::sys_seconds result;
-  in >> date::parse("%F %T", result);
+  in >> std::chrono::parse("%F %T", result);
   EXPECT_FALSE(in.fail()) << text;
   return result;
 }

@@ -1,6 +1,5 @@
 #include "actors/automation/open_hours.hpp"
 
-#include <date/date.h>
 #include <gtest/gtest.h>
 #include <rapidcheck.h>
 
@@ -21,8 +20,8 @@ time_zone zone_named(const std::string& name) { return *time_zone::find(name); }
 
 timestamp utc_of(const std::string& text) {
   std::istringstream in{text};
-  date::sys_seconds result;
-  in >> date::parse("%F %T", result);
+  std::chrono::sys_seconds result;
+  in >> std::chrono::parse("%F %T", result);
   EXPECT_FALSE(in.fail()) << text;
   return result;
 }

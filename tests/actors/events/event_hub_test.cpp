@@ -55,7 +55,7 @@ protected:
   /// A reader that waits; `*` of the result is its answer.
   std::shared_ptr<std::optional<event_batch>> wait_for(event_request x) {
     auto answer = std::make_shared<std::optional<event_batch>>();
-    system_.spawn([=](caf::event_based_actor* reader) {
+    system_.spawn([=, this](caf::event_based_actor* reader) {
       reader->request(hub, caf::infinite, x).then([=](event_batch& batch) { *answer = std::move(batch); });
     });
     settle();

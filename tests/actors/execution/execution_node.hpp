@@ -52,9 +52,9 @@ public:
     options.slots = slots;
     options.clock = [this] { return time(); };
     options.make_worker = [this, x](caf::actor_system& system, uint64_t number, pool_actor owner) {
-      auto worker = system.spawn([=](worker_actor::pointer) -> worker_actor::behavior_type {
+      auto worker = system.spawn([=, this](worker_actor::pointer) -> worker_actor::behavior_type {
         return {
-          [=](const work& given) {
+          [=, this](const work& given) {
             for (const auto& context : given.attempts) {
               x->running.push_back({context, number, owner});
               ++begun[{context->task().id, context->attempt()}];

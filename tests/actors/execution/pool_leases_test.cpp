@@ -67,14 +67,14 @@ protected:
   caf::actor connect(board& x) {
     auto scheduler = caf::actor_cast<caf::strong_actor_ptr>(links.scheduler);
     auto pool = caf::actor_cast<caf::strong_actor_ptr>(x.handle);
-    auto end_of_pool = system_.spawn([=](caf::event_based_actor*) -> caf::behavior {
+    auto end_of_pool = system_.spawn([=, this](caf::event_based_actor*) -> caf::behavior {
       return {passing<assignment_batch>(back, scheduler, pool), passing<lease_grant>(back, scheduler, pool),
               passing<stop_attempt>(back, scheduler, pool), passing<deadline_change>(back, scheduler, pool)};
     });
     auto as_pool = caf::actor_cast<caf::strong_actor_ptr>(end_of_pool);
-    auto end_of_scheduler = system_.spawn([=](caf::event_based_actor*) -> caf::behavior {
+    auto end_of_scheduler = system_.spawn([=, this](caf::event_based_actor*) -> caf::behavior {
       return {
-        [=](const pool_offer& y, const caf::strong_actor_ptr&) {
+        [=, this](const pool_offer& y, const caf::strong_actor_ptr&) {
           there.pass([=] { caf::send_as(end_of_pool, caf::actor_cast<caf::actor>(scheduler), y, as_pool); });
         },
         passing<lease_request>(there, as_pool, scheduler),

@@ -108,7 +108,7 @@ TEST_F(GatewayTest, WhatIsInFlightIsBounded) {
     submit_request x;
     for (size_t i = 0; i < count; ++i)
       x.tasks.push_back(task("task"));
-    system_.spawn([=, &answers](caf::event_based_actor* client) {
+    system_.spawn([=, this, &answers](caf::event_based_actor* client) {
       client->request(gateway_handle, caf::infinite, x)
         .then([&](const submit_reply&) { answers.push_back(ec::none); },
               [&](const caf::error& error) { answers.push_back(describe(error).code); });
@@ -133,7 +133,7 @@ TEST_F(GatewayTest, BytesInFlightAreBounded) {
   for (int i = 0; i < 2; ++i) {
     auto x = task("task");
     x.payload = std::make_shared<const std::string>("{\"text\":\"" + std::string(80'000, 'x') + "\"}");
-    system_.spawn([=, &answers](caf::event_based_actor* client) {
+    system_.spawn([=, this, &answers](caf::event_based_actor* client) {
       client->request(gateway_handle, caf::infinite, submit_request{{x}})
         .then([&](const submit_reply&) { answers.push_back(ec::none); },
               [&](const caf::error& error) { answers.push_back(describe(error).code); });

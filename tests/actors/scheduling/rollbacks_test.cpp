@@ -22,12 +22,7 @@ protected:
       auto i = tasks.find(id);
       then(i != tasks.end() ? &i->second : nullptr);
     };
-    return {look_up,
-            [] { return newest_format; },
-            [](const std::string&) { return false; },
-            std::chrono::steady_clock::now,
-            now,
-            no_nodes().hold};
+    return {look_up, [](const std::string&) { return false; }, std::chrono::steady_clock::now, now, no_nodes().hold};
   }
 
   void add_completed(uint64_t n, std::vector<std::string> files = {}) {

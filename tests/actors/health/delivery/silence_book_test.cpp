@@ -1,6 +1,5 @@
 #include "actors/health/delivery/silence_book.hpp"
 
-#include <date/date.h>
 #include <gtest/gtest.h>
 
 using namespace std::chrono_literals;
@@ -11,8 +10,8 @@ class SilenceBookTest : public ::testing::Test {
 protected:
   static timestamp at(const std::string& text) {
     std::istringstream in{text};
-    date::sys_time<std::chrono::microseconds> time;
-    in >> date::parse("%F %R", time);
+    std::chrono::sys_time<std::chrono::microseconds> time;
+    in >> std::chrono::parse("%F %R", time);
     return time;
   }
 
