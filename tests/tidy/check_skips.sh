@@ -46,7 +46,7 @@ print_output() {
 summary=()
 failed=()
 while IFS= read -r line || [[ -n $line ]]; do
-  if ((${#summary[@]} == 0)) && ! [[ $line =~ ^[0-9]+%\ tests\ passed, ]]; then
+  if ((${#summary[@]} == 0)) && ! [[ $line =~ ^[0-9]+%\ tests\ passed ]]; then
     printf '%s\n' "$line"
     continue
   fi
