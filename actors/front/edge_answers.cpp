@@ -256,24 +256,38 @@ void edge_answers::with_node(const std::string& node, std::function<void(edge_no
 }
 
 caf::result<edge_record> edge_answers::change(const change_edge_request& x) {
+  constexpr uint32_t tries = 8;
   auto promise = gateway_.self->make_response_promise<edge_record>();
-  auto store = [this, promise, x](edge_node_document& node, uint64_t version) mutable {
+  store_change(x, tries, promise);
+  return promise;
+}
+
+// The node's logins and disconnects write the same document, so it may have changed since it was read.
+void edge_answers::store_change(const change_edge_request& x, uint32_t tries,
+                                caf::typed_response_promise<edge_record> promise) {
+  auto store = [this, promise, x, tries](edge_node_document& node, uint64_t version) mutable {
     auto& terms = node.record.terms;
     terms = {x.labels.value_or(terms.labels), x.offline.value_or(terms.offline), x.any_work.value_or(terms.any_work)};
     if (auto fault = check_terms(terms)) {
       promise.deliver(make_error(fault));
       return;
     }
-    gateway_.change(
-      put_command{document_kind::edge, edge_document_name(edge_node_prefix, x.node), encode(node), version},
-      [promise, by = x.by, record = node.record](const command_result&) mutable {
-        log_line(severity::info, "edge", "edge node changed", {{"node", record.node}, {"by", by}});
+    auto stored = [this, promise, x, tries, record = node.record](const propose_reply& reply) mutable {
+      const auto& fault = reply.results.front().error;
+      if (fault.field == "/version" && tries > 1) {
+        store_change(x, tries - 1, promise);
+      } else if (fault) {
+        promise.deliver(make_error(fault));
+      } else {
+        log_line(severity::info, "edge", "edge node changed", {{"node", record.node}, {"by", x.by}});
         promise.deliver(std::move(record));
-      },
+      }
+    };
+    gateway_.propose(
+      {put_command{document_kind::edge, edge_document_name(edge_node_prefix, x.node), encode(node), version}}, stored,
       promise);
   };
   with_node(x.node, store, promise);
-  return promise;
 }
 
 // The token that it joined with goes too, because it may still be on the device. A fleet token is in the image of all

@@ -19,6 +19,7 @@ public:
   caf::result<edge_receipt> put(put_edge_document_request& x);
 
 private:
+  void store_change(const change_edge_request& x, uint32_t tries, caf::typed_response_promise<edge_record> promise);
   using record_promise = caf::typed_response_promise<edge_record>;
 
   void with_node(const std::string& node, std::function<void(edge_node_document&, uint64_t version)> then,

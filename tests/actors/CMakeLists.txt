@@ -164,6 +164,7 @@ overwatch_test(actors
     state/step_replay_test.cpp
     state/steps_test.cpp
     front/retry_answers_test.cpp
+    front/edge_answers_test.cpp
     front/edge_runs_test.cpp
     front/handler_table_test.cpp
     log/failure_search_test.cpp
