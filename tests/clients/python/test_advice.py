@@ -30,7 +30,8 @@ class AdviceTest(NodeTestCase):
         return functools.partial(self.effects.append, text)
 
     def hold(self, handler: Handler, advice: str) -> None:
-        self.handler, self.handle = handler, self.task.submit()
+        self.handler = handler
+        self.handle = self.task.submit()
         self.assertRaisesRegex(overwatch.TaskHeldError, advice, self.handle.result, WAIT)
 
     def deploy(self, handler: Handler) -> list[str]:

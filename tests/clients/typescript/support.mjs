@@ -98,10 +98,10 @@ export async function lenientProxy(t, target) {
     if (!url.endsWith('/workers/steps')) return json.replaceAll('"resumed":false', '"resumed":true');
     const reply = JSON.parse(json);
     const asked = JSON.parse(body).attempts;
-    // A retry that has dropped every record has no steps either, although its total counts them.
-    const empty = reply.attempts?.filter(({ total, steps }, index) => total === 0 || (asked[index].after === 0 && steps?.length === 0)) ?? [];
-    for (const page of empty) page.steps = [mark];
-    return empty.length ? JSON.stringify(reply) : json;
+    // Not only an empty page needs it: a retry can begin with nothing but signals.
+    const firstPages = reply.attempts?.filter(({ steps }, index) => steps && asked[index].after === 0) ?? [];
+    for (const page of firstPages) page.steps.unshift(mark);
+    return firstPages.length ? JSON.stringify(reply) : json;
   };
   return Object.assign(await proxy(t, target), { edit });
 }
