@@ -547,16 +547,10 @@ void scheduler_state::react(const task_change& change, uint64_t index) {
 
 // Clients get their results, and what this scheduler proposed itself may have been refused.
 void scheduler_state::settle_commands(const applied_entry& entry) {
-  auto first_start = lead_->entries.answer_clients(entry);
-  for (size_t i = 0; i < entry.results.size(); ++i) {
+  for (size_t i = lead_->entries.answer_clients(entry); i < entry.results.size(); ++i) {
     const auto& result = entry.results[i];
-    if (i >= first_start)
-      lead_->starts.settle(result.id, !result.error);
-    if (!result.error)
-      continue;
-    if (i < first_start)
-      lead_->waiting.refuse(result.id);
-    else
+    lead_->starts.settle(result.id, !result.error);
+    if (result.error)
       lead_->running.refuse_start(result.id);
   }
 }

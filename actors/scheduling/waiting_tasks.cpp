@@ -4,6 +4,7 @@
 #include "actors/state/values/wait_reason.hpp"
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 namespace overwatch {
@@ -52,7 +53,6 @@ void waiting_tasks::follow(const task_change& change, uint64_t index) {
 void waiting_tasks::place(const task_change& change, uint64_t index) {
   const auto& spec = *change.spec;
   const auto& state = change.state;
-  let_go_.erase(spec.id);
   if (!state.waits_for.empty()) {
     if (is_woken_here(state.waits_for))
       parked_.insert(state.waits_for, {parked_rank(spec, state), spec.id}, index);
@@ -121,48 +121,18 @@ void waiting_tasks::follow(const applied_entry& entry) {
     release(reason);
 }
 
-// Who waits for a scope waits for all that overlaps with it, and a gate lets everybody through. Of what is left only
-// one task can take.
-void waiting_tasks::release(const std::string& reason) {
-  parked_.release(reason, wait_reason::from_text(reason).is_limit() ? 1 : parked_tasks::all);
-}
+// Who waits for a scope waits for all that overlaps with it, and a gate lets everybody through.
+void waiting_tasks::release(const std::string& reason) { parked_.release(reason, parked_tasks::all); }
 
-// Of the rate keys that have some again.
-void waiting_tasks::add_tokens(timestamp now) {
-  while (!rates_by_time_.empty() && rates_by_time_.begin()->first <= now) {
-    auto reasons = std::move(rates_by_time_.begin()->second);
-    rates_by_time_.erase(rates_by_time_.begin());
-    for (const auto& reason : reasons) {
-      auto& wait = rates_.at(reason);
-      auto interval = rate_bucket::interval(wait.rate);
-      auto tokens = std::min<int64_t>(wait.rate.limit, 1 + (now - wait.next) / interval);
-      parked_.release(reason, static_cast<uint32_t>(tokens));
-      if (parked_.waits_for(reason)) {
-        wait.next += interval * tokens;
-        rates_by_time_[wait.next].insert(reason);
-      } else {
-        rates_.erase(reason);
-      }
-    }
-  }
+void waiting_tasks::forget_rates(timestamp now) {
+  for (; !rates_by_time_.empty() && rates_by_time_.begin()->first <= now; rates_by_time_.erase(rates_by_time_.begin()))
+    for (const auto& reason : rates_by_time_.begin()->second)
+      rates_.erase(reason);
 }
 
 std::vector<task_id> waiting_tasks::let_go(timestamp now) {
-  add_tokens(now);
-  std::vector<task_id> ids;
-  for (auto& [id, reason] : parked_.take(max_let_go)) {
-    let_go_[id] = std::move(reason);
-    ids.push_back(id);
-  }
-  return ids;
-}
-
-void waiting_tasks::refuse(const task_id& id) {
-  auto gone = let_go_.find(id);
-  if (gone == let_go_.end())
-    return;
-  parked_.release(gone->second, 1);
-  let_go_.erase(gone);
+  forget_rates(now);
+  return parked_.take(max_let_go) | std::views::keys | std::ranges::to<std::vector>();
 }
 
 // -- time and pages ------------------------------------------------------------

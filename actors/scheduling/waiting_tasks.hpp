@@ -9,7 +9,6 @@
 #include <optional>
 #include <set>
 #include <string>
-#include <unordered_map>
 #include <vector>
 
 namespace overwatch {
@@ -44,11 +43,8 @@ public:
   /// The reason holds no more.
   void release(const std::string& reason);
 
-  /// Takes those that may try again now; each counts as gone until it is refused.
+  /// Takes those that may try again now.
   std::vector<task_id> let_go(timestamp now);
-
-  /// It could not try again, so the next one may.
-  void refuse(const task_id& id);
 
   /// Takes the timers that are due.
   std::vector<timer_queue::timer> take_due(timestamp now) { return timers_.take_due(now, max_let_go); }
@@ -85,15 +81,14 @@ public:
 private:
   void place(const task_change& change, uint64_t index);
   void move(const task_change& change, uint64_t index);
-  void add_tokens(timestamp now);
+  void forget_rates(timestamp now);
   bool is_woken_here(const std::string& reason) const;
 
   ready_queue ready_;
   timer_queue timers_;
   parked_tasks parked_;
   paused_tenants paused_;
-  std::unordered_map<task_id, std::string> let_go_; // by what they waited for
-  std::map<std::string, rate_wait> rates_;          // without tokens
+  std::map<std::string, rate_wait> rates_; // without tokens
   std::map<timestamp, std::set<std::string>> rates_by_time_;
 };
 

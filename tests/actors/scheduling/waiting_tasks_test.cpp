@@ -91,26 +91,24 @@ TEST_F(WaitingTasksTest, QueuedTasksAreReadyUntilTheyStartOrEnd) {
   EXPECT_EQ(next(), 3u);
 }
 
-TEST_F(WaitingTasksTest, WhatIsFreedIsForOneOnly) {
+TEST_F(WaitingTasksTest, OnlyTheStateMachineWakesTheTasksOfALimit) {
   auto reason = wait_reason{wait_cause::concurrency, "db"}.text();
   park(1, reason);
-  park(2, reason);
-  EXPECT_EQ(let_go(), ids{});
   free(reason);
-  EXPECT_EQ(let_go(), ids{1});
-  EXPECT_EQ(let_go(), ids{}) << "it has it";
+  EXPECT_EQ(let_go(), ids{});
 }
 
-TEST_F(WaitingTasksTest, OneThatCouldNotTryAgainMakesRoomForTheNext) {
-  auto reason = wait_reason{wait_cause::exclusive, "can0"}.text();
-  park(1, reason);
-  park(2, reason);
-  free(reason);
-  EXPECT_EQ(let_go(), ids{1});
-  subject.refuse({1, 1}); // it was cancelled meanwhile
-  EXPECT_EQ(let_go(), ids{2});
-  subject.refuse({7, 1}); // nobody let it go
-  EXPECT_EQ(let_go(), ids{});
+TEST_F(WaitingTasksTest, TasksThatAnEarlierFormatHasParkedForALimitAreAllLetGo) {
+  role_report stored;
+  stored.parked = {wait_reason{wait_cause::exclusive, "can0"}.text()};
+  subject.expect(stored);
+  ASSERT_EQ(subject.wanted_pages().parked.size(), 1U);
+  parked_page page;
+  page.reason = stored.parked.front();
+  page.tasks = {{1, {1, 1}}, {2, {2, 1}}};
+  page.exhausted = true;
+  subject.add_page(page);
+  EXPECT_EQ(let_go(), (ids{1, 2}));
 }
 
 TEST_F(WaitingTasksTest, GateThatOpensLetsAllGo) {
@@ -121,21 +119,17 @@ TEST_F(WaitingTasksTest, GateThatOpensLetsAllGo) {
   EXPECT_EQ(let_go(), (ids{1, 2}));
 }
 
-TEST_F(WaitingTasksTest, TokensComeWithTime) {
+TEST_F(WaitingTasksTest, TheNextTokenOfARateIsKnownUntilItComes) {
   auto reason = wait_reason{wait_cause::rate, "mail"}.text();
-  for (uint64_t n = 1; n <= 5; ++n)
-    park(n, reason);
   applied_entry wait;
-  wait.rate_waits = {{reason, now + 10s, {"mail", 2, 20s}}}; // one in 10 s, two at most
+  wait.rate_waits = {{reason, now + 10s, {"mail", 2, 20s}}};
   subject.follow(wait);
-  EXPECT_EQ(subject.next_time(), now + 10s);
+  let_go();
   EXPECT_EQ(subject.next_token(reason), now + 10s);
-  EXPECT_EQ(let_go(), ids{});
   now += 10s;
-  EXPECT_EQ(let_go(), ids{1});
-  EXPECT_EQ(subject.next_time(), now + 10s);
-  now += 10s;
-  EXPECT_EQ(let_go(), ids{2});
+  let_go();
+  EXPECT_FALSE(subject.next_token(reason));
+  EXPECT_FALSE(subject.next_time());
 }
 
 TEST_F(WaitingTasksTest, TimesComeInTheirOrder) {
