@@ -26,8 +26,9 @@ findings old_formats(const files& tree) {
   const auto names = old_format_names(tree);
   if (names.empty())
     return {{"actors/state/values/format.hpp", 0, "has no format up to 16; update this rule if they have moved"}};
-  // A name, or a comparison of a format with a number from 1 to 16.
-  const std::regex use{"\\b(" + names + R"()\b|\bformat(_|\(\)|_of\(\w*\))? *([<>]=?|[=!]=) *([1-9]|1[0-6])\b)"};
+  // A name, or a comparison of a format with a number from 2 to 16. The number 1 also stands for a backup that
+  // does not state its format.
+  const std::regex use{"\\b(" + names + R"()\b|\bformat(_|\(\)|_of\(\w*\))? *([<>]=?|[=!]=) *([2-9]|1[0-6])\b)"};
   findings result;
   for (const auto& file : tree) {
     if (!is_cpp(file) || is_below(file.path, "actors/state") || is_below(file.path, "tests"))

@@ -10,6 +10,10 @@
 /// differ in everything that this file names.
 namespace overwatch {
 
+/// Stored tasks can still have these fields, which nothing reads.
+inline constexpr further_field<bool> has_counted_turn{138};
+inline constexpr further_field<bool> was_interrupted{139};
+
 /// The place of every task that is queued in a replay of those formats. Ids order equal places.
 inline constexpr uint64_t former_place = first_arrival - 1;
 
@@ -20,8 +24,8 @@ inline bool has_older_number(const task_state& x) { return x.order != 0 && arriv
 inline void forget_former_position(task_spec& spec, task_state& state) {
   if (has_older_number(state))
     state.order += former_place - arrival_in_order(state.order);
-  spec.further.take(further_field<bool>{138}); // `has_counted_turn`
-  spec.further.take(further_field<bool>{139}); // `was_interrupted`
+  spec.further.take(has_counted_turn);
+  spec.further.take(was_interrupted);
 }
 
 /// The ranges of keys in which those formats stored their turns and ready queues.

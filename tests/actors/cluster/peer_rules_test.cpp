@@ -62,9 +62,9 @@ TEST(PeerRulesTest, AdjacentVersionsOverlap) {
 TEST(PeerRulesTest, WhoDoesNotKnowTheFormatOfTheClusterIsRefused) {
   auto x = hello_of_b();
   auto view = view_of_a();
-  x.format = first_format;
+  x.format = newest_format;
   EXPECT_EQ(refusal_text(x, view), "");
-  view.format = newest_format;
+  view.format = newest_format + 1;
   EXPECT_THAT(refusal_text(x, view), HasSubstr("upgrade \"b\""));
   x.format = newest_format + 1;
   EXPECT_EQ(refusal_text(x, view), "");

@@ -97,7 +97,8 @@ TEST_F(RefoundingTest, WhatWasSaidOfTheOldNodesIsForgotten) {
   ASSERT_TRUE(refound());
   partition_state now{old_.db, here};
   EXPECT_FALSE(now.documents().find(document_kind::node, "c"));
-  EXPECT_EQ(now.settings(), (std::map<std::string, std::string>{{"retention", "60"}}));
+  EXPECT_EQ(now.settings(),
+            (std::map<std::string, std::string>{{"format", std::to_string(newest_format)}, {"retention", "60"}}));
 }
 
 TEST_F(RefoundingTest, AnEdgeNodeKeepsItsDrainAndNoCommandOfARolloutStartsAgain) {

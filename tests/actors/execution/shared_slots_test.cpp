@@ -1,6 +1,7 @@
 #include "actors/execution/slot_keeper.hpp"
 #include "runtime/replication/make_raft_log.hpp"
 #include "tests/actors/execution/execution_node.hpp"
+#include "tests/support/mirrored_format.hpp"
 
 #include <caf/event_based_actor.hpp>
 
@@ -27,6 +28,8 @@ protected:
     replicating.partition = 1;
     replica_links below{db.get(), links.journal, links.reader, links.events, links.metrics};
     second_replica = keep(system_.spawn(replica, replicating, below, second, make_raft_log));
+    settle();
+    caf::anon_send(second_replica, mirrored_format(time()));
     slot_keeper_options keeping;
     keeping.node = "here";
     keeping.places = common.places = std::make_shared<running_limit>(node_limit);

@@ -1125,6 +1125,12 @@ namespace {
 /// A worker with two slots for each of the types a, b and c, and a concurrency of 2.
 class WorkerConcurrencyTest : public WorkerPrefetchTest {
 protected:
+  void SetUp() override {
+    WorkerPrefetchTest::SetUp();
+    caf::anon_send(sessions, leader_in_sight{0, caf::actor_cast<caf::strong_actor_ptr>(links.scheduler)});
+    settle();
+  }
+
   void attach_bounded(uint32_t prefetch = 0, uint32_t slots = 2) {
     attach_request request{{{"all", {{"a", slots}, {"b", slots}, {"c", slots}}, {}, {}}, {}}, 60s, {}, prefetch};
     request.capacity.concurrency = 2;
@@ -1161,6 +1167,27 @@ protected:
     auto oldest = held.at(0);
     held.erase(held.begin());
     EXPECT_FALSE(finish(worker, done(oldest)));
+  }
+
+  /// The tenant `wide` has all types. `narrow` and `other` share one of them.
+  void expect_equal_shares(uint32_t prefetch, bool other_has_locks) {
+    attach_bounded(prefetch);
+    for (size_t i = 0; i < 90; ++i)
+      for (const std::string tenant : {"wide", "narrow", "other"})
+        submit(tenant, [&](task_spec& x) {
+          x.task_type = std::string(1, tenant == "wide" ? "abc"[i % 3] : 'a');
+          x.fairness_key = tenant;
+          if (tenant == "other" && other_has_locks)
+            x.resources.exclusive = {std::to_string(i)};
+        });
+    keep_claiming();
+    std::map<std::string, int> starts;
+    for (int i = 0; i < 90; ++i) {
+      ++starts[held.at(0).task.spec->fairness_key];
+      finish_oldest();
+    }
+    EXPECT_LE(starts["wide"], 40);
+    EXPECT_GE(std::min(starts["narrow"], starts["other"]), 25);
   }
 
   std::string held_types() const {
@@ -1240,26 +1267,9 @@ TEST_F(WorkerConcurrencyTest, PrefetchedAttemptsLeaveNoSlotIdle) {
   EXPECT_EQ(held_types(), "aaab") << "the second slot is used, and the prefetch is exhausted";
 }
 
-// The tasks of `locked` cannot be prefetched, and share their type with those of `narrow`.
-TEST_F(WorkerConcurrencyTest, MoreTypesEarnATenantNoMorePrefetchedTasks) {
-  attach_bounded(8);
-  for (size_t i = 0; i < 90; ++i)
-    for (const std::string tenant : {"wide", "narrow", "locked"})
-      submit(tenant, [&](task_spec& x) {
-        x.task_type = std::string(1, tenant == "wide" ? "abc"[i % 3] : 'a');
-        x.fairness_key = tenant;
-        if (tenant == "locked")
-          x.resources.exclusive = {std::to_string(i)};
-      });
-  keep_claiming();
-  std::map<std::string, int> starts;
-  for (int i = 0; i < 90; ++i) {
-    ++starts[held.at(0).task.spec->fairness_key];
-    finish_oldest();
-  }
-  EXPECT_LE(starts["wide"], 40);
-  EXPECT_GE(std::min(starts["narrow"], starts["locked"]), 25);
-}
+TEST_F(WorkerConcurrencyTest, MoreTypesEarnATenantNoMorePrefetchedTasks) { expect_equal_shares(8, false); }
+
+TEST_F(WorkerConcurrencyTest, MoreTypesEarnATenantNoMoreStartsThanOneWithLocks) { expect_equal_shares(0, true); }
 
 TEST_F(WorkerConcurrencyTest, OffersEndSoonAfterTheLastClaim) {
   attach_bounded();

@@ -1,5 +1,6 @@
 #include "tests/support/deterministic_node.hpp"
 #include "tests/support/single_log.hpp"
+#include "tests/support/mirrored_format.hpp"
 
 #include <caf/event_based_actor.hpp>
 
@@ -63,6 +64,8 @@ protected:
     subject_ = system_.spawn(replica, options, below, caf::actor_cast<scheduler_actor>(silent),
                              [this](const log_setup&) { return std::make_unique<drowsy_log>(log_); });
     spawned_.push_back(caf::actor_cast<caf::actor>(subject_));
+    settle();
+    caf::anon_send(subject_, mirrored_format(time()));
     settle();
     log_->asleep = true;
   }

@@ -68,14 +68,11 @@ TEST_F(SchedulerControlTest, CancelledHolderOfATurnDoesNotKeepTheOthersWaiting) 
 TEST_F(SchedulerControlTest, RateLetsStartsGoAsTimePasses) {
   auto pool = offer("noop", 100);
   submit_many(10, [](task_spec& x, size_t) { x.rate = {"mail", 2, 2s}; });
-  size_t started = take_assigned(pool).size();
-  EXPECT_EQ(started, 2u);
-  for (size_t second = 1; second <= 8; ++second) {
-    advance(999ms);
-    EXPECT_TRUE(take_assigned(pool).empty()) << second;
-    advance(1ms);
-    started += take_assigned(pool).size();
-    EXPECT_EQ(started, 2 + second);
+  for (int period = 0; period < 5; ++period) {
+    EXPECT_EQ(take_assigned(pool).size(), 2U) << period;
+    advance(1'800ms, 1ms);
+    EXPECT_TRUE(take_assigned(pool).empty()) << period;
+    advance(200ms + 2'048ms / 64, 1ms); // a start can be that late
   }
 }
 

@@ -41,6 +41,7 @@ protected:
     role_report leads;
     leads.leads = true;
     leads.epoch = 1;
+    leads.settings = {{std::string{format_setting}, std::to_string(newest_format)}};
     say(std::move(leads));
   }
 

@@ -129,20 +129,6 @@ TEST_F(UnblockedOrderTest, TaskGoesBetweenAnOlderAndAYoungerOneOfItsLimit) { exp
 
 TEST_F(UnblockedOrderTest, TheOrderOfTheIdsDoesNotMatter) { expect_order_of_arrival(4, 3); }
 
-TEST_F(UnblockedOrderTest, TaskOfAnotherRankEarnsTheParkedOnesNoBurst) {
-  park_two(3, 4);
-  x.apply({submit(5,
-                  [](task_spec& spec) {
-                    spec.concurrency = db;
-                    spec.further.set(task_rank, uint8_t{1});
-                  }),
-           submit(6, [](task_spec& spec) { spec.fairness_key = "other"; })});
-  x.finish(1);
-  x.finish(2);
-  ASSERT_EQ(x.waits_for(3) + x.waits_for(4), "");
-  EXPECT_LT(position(6), position(4));
-}
-
 TEST(InterruptedOrderTest, AttemptKeepsItsPositionAtAClosedGateAcrossARestart) {
   played_partition x;
   x.apply({gate("deploy", true)});

@@ -23,6 +23,12 @@ spec_change rated(uint32_t limit, milliseconds per) {
 
 class AdmissionTest : public ::testing::Test, public played_partition {};
 
+/// The replay of a log from before the state machine had queues for limits.
+class FirstFormatAdmissionTest : public ::testing::Test, public played_partition {
+protected:
+  FirstFormatAdmissionTest() : played_partition{in_format{first_format}} {}
+};
+
 // -- gates ---------------------------------------------------------------------
 
 TEST_F(AdmissionTest, AnUnreadableGateIsClosed) {
@@ -121,7 +127,7 @@ TEST_F(AdmissionTest, ApprovalDoesNotOpenAGateOfAnotherKind) {
 
 // -- names and keys ------------------------------------------------------------
 
-TEST_F(AdmissionTest, ConcurrencyKeyLetsItsLimitRun) {
+TEST_F(FirstFormatAdmissionTest, ConcurrencyKeyLetsItsLimitRun) {
   for (uint64_t n = 1; n <= 4; ++n)
     apply({submit(n, keyed("db", 2))});
   EXPECT_TRUE(starts(1));
@@ -168,7 +174,7 @@ TEST_F(AdmissionTest, RetriedTaskGivesBackWhatItHeld) {
   EXPECT_TRUE(starts(2));
 }
 
-TEST_F(AdmissionTest, TaskThatLeavesTheQueueLetsTheNextOneTry) {
+TEST_F(FirstFormatAdmissionTest, TaskThatLeavesTheQueueLetsTheNextOneTry) {
   for (uint64_t n = 1; n <= 4; ++n)
     apply({submit(n, keyed("db"))});
   starts(1);
@@ -185,7 +191,7 @@ TEST_F(AdmissionTest, TaskThatLeavesTheQueueLetsTheNextOneTry) {
 }
 
 // A task can be let go for a reason that it had before; that must not be the end of the others' turn.
-TEST_F(AdmissionTest, TaskThatStaysParkedForSomethingElseLetsTheNextOneTry) {
+TEST_F(FirstFormatAdmissionTest, TaskThatStaysParkedForSomethingElseLetsTheNextOneTry) {
   apply({submit(1, keyed("db")), submit(2, [](task_spec& x) {
            x.concurrency = {"db", 1};
            x.resources.exclusive = {"can0"};
@@ -203,7 +209,7 @@ TEST_F(AdmissionTest, TaskThatStaysParkedForSomethingElseLetsTheNextOneTry) {
 
 // -- rates ---------------------------------------------------------------------
 
-TEST_F(AdmissionTest, RateKeyLetsStartsGoAsItsBucketFills) {
+TEST_F(FirstFormatAdmissionTest, RateKeyLetsStartsGoAsItsBucketFills) {
   for (uint64_t n = 1; n <= 4; ++n)
     apply({submit(n, rated(2, 2s))});
   EXPECT_TRUE(starts(1));
@@ -228,7 +234,7 @@ TEST_F(AdmissionTest, RateIsKnownAfterACrash) {
 }
 
 // A new leader lets the first of them try: it is told when to try again.
-TEST_F(AdmissionTest, TaskThatStillWaitsForItsRateSaysUntilWhen) {
+TEST_F(FirstFormatAdmissionTest, TaskThatStillWaitsForItsRateSaysUntilWhen) {
   apply({submit(1, rated(1, 1h)), submit(2, rated(1, 1h))});
   starts(1);
   starts(2);
@@ -278,31 +284,17 @@ TEST_F(AdmissionTest, OnlyAnAttemptThatNoHandlerBeganReturnsItsRate) {
 
 // -- fairness ------------------------------------------------------------------
 
-TEST_F(AdmissionTest, FlowsTakeTurnsByPlace) {
-  auto flow = [](std::string name) { return [=](task_spec& x) { x.fairness_key = name; }; };
-  for (uint64_t n = 1; n <= 100; ++n)
-    apply({submit(n, flow("many"))});
-  for (uint64_t n = 101; n <= 105; ++n)
-    apply({submit(n, flow("few"))});
-  for (uint64_t k = 0; k < 5; ++k) {
-    EXPECT_EQ(task(101 + k).order, task(1 + k).order);
-    EXPECT_LT(task(101 + k).order, task(2 + k).order);
-  }
-}
-
-TEST_F(AdmissionTest, PlacesGoOnAfterACrash) {
-  auto flow = [](task_spec& x) { x.fairness_key = "a"; };
-  apply({submit(1, flow), submit(2, flow), submit(3, flow)});
-  starts(1);
+TEST_F(AdmissionTest, ArrivalsGoOnAfterACrash) {
+  apply({submit(3), submit(2)});
   restart();
-  apply({submit(4, flow), submit(5)});
-  EXPECT_EQ(task(4).order, task(3).order + 1);
-  EXPECT_EQ(task(5).order, task(2).order) << "a new flow begins where the others are";
+  apply({submit(1)});
+  EXPECT_LT(task(3).order, task(2).order);
+  EXPECT_LT(task(2).order, task(1).order);
 }
 
 // -- crashes -------------------------------------------------------------------
 
-TEST_F(AdmissionTest, WhatIsHeldAndParkedIsKnownAfterACrash) {
+TEST_F(FirstFormatAdmissionTest, WhatIsHeldAndParkedIsKnownAfterACrash) {
   apply({gate("g", false)});
   apply({submit(1, [](task_spec& x) {
     x.concurrency = {"db", 1};

@@ -131,12 +131,13 @@ TEST_F(DependenciesTest, ChildrenAreLetGoInOneOrder) {
   auto before = [&] { return std::vector{task(5).order, task(7).order, task(9).order}; };
   crash();
   finish(1);
-  EXPECT_EQ(before(), (std::vector<uint64_t>{2, 3, 4}));
+  const auto first = task(5).order;
+  EXPECT_EQ(before(), (std::vector{first, first + 1, first + 2}));
   played_partition undisturbed;
   undisturbed.apply({submit(1)});
   undisturbed.apply({submit(9, child), submit(5, child), submit(7, child)});
   undisturbed.complete(1);
-  EXPECT_EQ(undisturbed.task(5).order, 2u);
+  EXPECT_EQ(undisturbed.task(5).order, first);
 }
 
 } // namespace overwatch::test

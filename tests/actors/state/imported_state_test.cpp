@@ -40,13 +40,14 @@ TEST(ImportedStateTest, WhatHadEndedIsStoredAsItWas) {
   EXPECT_EQ(stats.counts[0].status, task_status::failed);
   EXPECT_EQ(stats.submitted + stats.completed, 0u) << "it was not done here";
   x.flush();
-  EXPECT_EQ(x.count_keys(keys::log_lines_of(id_of(1)), key_space::series), 2u);
+  const auto output = keys::output_index(0, id_of(1));
+  EXPECT_TRUE(x.db.get(key_space::state, output));
   x.crash();
   EXPECT_EQ(x.state->find(id_of(1))->result, "{\"old\":true}");
   auto keys_with_it = x.stored_keys();
   x.apply({remove_command{id_of(1)}});
   x.flush();
-  EXPECT_EQ(x.count_keys(keys::log_lines_of(id_of(1)), key_space::series), 0u);
+  EXPECT_FALSE(x.db.get(key_space::state, output));
   EXPECT_LT(x.stored_keys(), keys_with_it);
   EXPECT_FALSE(x.state->find(id_of(1)));
 }

@@ -33,9 +33,10 @@ std::map<std::pair<mirrored_kind, std::string>, std::string> values_of(const par
 
 } // namespace
 
+/// Like every new partition, it has no format before the mirror brings one.
 class MirroredStateTest : public ::testing::Test, public played_partition {
 public:
-  MirroredStateTest() : played_partition{1, 3} {}
+  MirroredStateTest() : played_partition{in_format{first_format}, 1, 3} {}
 
   submit_command waiting(uint64_t n, const std::string& gate) {
     return {overwatch::test::task(n,
@@ -98,8 +99,9 @@ TEST_F(MirroredStateTest, NewsThatDoNotFollowAreRefused) {
 
 TEST_F(MirroredStateTest, ControlPartitionMirrorsNoOther) {
   played_partition control{0, 3};
+  const auto before = values_of(*control.state);
   EXPECT_EQ(control.code(all({2, 10}, {mirrored_gate("g", false)})), ec::invalid);
-  EXPECT_TRUE(control.state->mirrored().values.empty());
+  EXPECT_EQ(values_of(*control.state), before);
 }
 
 TEST_F(MirroredStateTest, OnlyWhatDecidesCrosses) {
@@ -117,7 +119,7 @@ TEST_F(MirroredStateTest, OnlyWhatDecidesCrosses) {
   EXPECT_EQ(said.mark, (mirror_mark{0, 1}));
   apply({all(said.mark, said.values)});
   EXPECT_EQ(values_of(*state), values_of(*control.state));
-  EXPECT_EQ(values_of(*state).size(), 3u);
+  EXPECT_EQ(values_of(*state).size(), 4u) << "the gate, the node, the retention and the format";
   gate_record small;
   ASSERT_TRUE(decode(*state->documents().find(document_kind::gate, "g")->value, small));
   EXPECT_FALSE(small.open);

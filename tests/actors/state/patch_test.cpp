@@ -35,10 +35,11 @@ TEST_F(PatchTest, FieldsThatAreNotNamedStay) {
 
 TEST_F(PatchTest, OtherPriorityIsAPlaceAtTheEndOfItsQueue) {
   apply({submit(1), submit(2, [](task_spec& x) { x.importance = priority::high; }), submit(3)});
+  const auto before = task(1).order;
   auto entry = apply({patch_command{id_of(1), priority::high, {}, {}, {}}});
-  EXPECT_EQ(task(1).order, task(2).order + 1);
+  EXPECT_GT(task(1).order, task(3).order);
   EXPECT_EQ(entry.changes.at(0).old->importance, priority::normal);
-  EXPECT_EQ(entry.changes.at(0).old_order, 1u);
+  EXPECT_EQ(entry.changes.at(0).old_order, before);
   uint64_t high = 0;
   for (const auto& x : state->stats().counts)
     high += x.importance == priority::high ? x.count : 0;
@@ -114,7 +115,7 @@ TEST_F(PatchTest, NothingOfTheOldFieldsStaysInTheStore) {
   EXPECT_EQ(state->find(id_of(1))->spec.importance, priority::critical);
   time += 2min;
   EXPECT_EQ(code(promote_command{id_of(1)}), ec::none);
-  EXPECT_EQ(task(1).order, 1u);
+  EXPECT_TRUE(starts(1));
 }
 
 } // namespace overwatch::test

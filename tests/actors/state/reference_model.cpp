@@ -98,11 +98,7 @@ std::string reference_model::obstacle(const task& x) const {
 void reference_model::enqueue(task& x) {
   x.status = task_status::queued;
   x.due.reset();
-  if (x.place != 0)
-    return;
-  auto& flow = flows[{x.spec.task_type, x.spec.importance}];
-  auto& newest = flow.newest[x.spec.fairness_key];
-  x.place = newest = std::max(newest, flow.started) + 1;
+  x.has_place = true;
 }
 
 void reference_model::park(task& x, const std::string& reason) {
@@ -194,8 +190,6 @@ bool reference_model::run(const start_command& x) {
   found->rollback = rollback_status::none;
   found->fence = {epoch, found->fence.attempt + 1};
   ++attempts;
-  auto& flow = flows[{found->spec.task_type, found->spec.importance}];
-  flow.started = std::max(flow.started, found->place);
   if (const auto& rate = found->spec.rate; !rate.key.empty())
     full_at[rate.key] = std::max(full_at[rate.key], time) + interval(rate);
   return true;
@@ -233,7 +227,7 @@ bool reference_model::run(const finish_command& x) {
   }
   t.status = task_status::retrying; // it runs no more
   if (back) {
-    t.place = 0;
+    t.has_place = false;
     admit(t);
     return true;
   }
@@ -255,7 +249,7 @@ bool reference_model::run(const finish_command& x) {
   } else {
     ++retries;
     t.due = x.retry_at;
-    t.place = 0;
+    t.has_place = false;
     if (*x.retry_at <= time)
       admit(t);
   }

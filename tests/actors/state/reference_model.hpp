@@ -22,7 +22,7 @@ struct reference_model {
     uint32_t failures = 0;
     uint32_t lost_in_a_row = 0;
     bool cancel_requested = false;
-    uint64_t place = 0;
+    bool has_place = false;
     std::optional<timestamp> due;
     std::string waits_for;
     std::set<task_id> parents; // unfinished ones
@@ -50,11 +50,6 @@ struct reference_model {
     timestamp until;
   };
 
-  struct flow_places {
-    uint64_t started = 0;
-    std::map<std::string, uint64_t> newest;
-  };
-
   /// Applies one command at `at`; true when it is accepted.
   bool apply(const command& x, timestamp at);
 
@@ -67,7 +62,6 @@ struct reference_model {
   std::map<std::string, held_key> unique;
   std::map<std::string, cached> cache;
   std::map<std::string, timestamp> full_at; // by rate key
-  std::map<std::pair<std::string, priority>, flow_places> flows;
   std::map<task_id, workflow_record> workflows;
   uint64_t versions = 0;
   uint64_t epoch = 0;

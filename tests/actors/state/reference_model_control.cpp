@@ -50,8 +50,8 @@ bool reference_model::run(const patch_command& x) {
     t.spec.deadline = *x.deadline;
   if (x.tags)
     t.spec.tags = *x.tags;
-  if (moved && t.place != 0) {
-    t.place = 0;
+  if (moved && t.has_place) {
+    t.has_place = false;
     if (before == task_status::queued)
       enqueue(t);
   }
@@ -65,7 +65,7 @@ bool reference_model::run(const patch_command& x) {
     t.waits_for.clear();
     t.status = task_status::pending;
     t.due = at;
-    t.place = 0;
+    t.has_place = false;
   } else if (before == task_status::pending && t.waits_for.empty()) {
     admit(t);
   }

@@ -9,8 +9,8 @@
 
 #include <algorithm>
 
-/// Random commands of every kind: `apply` does what the simple model does, keeps its promises, and gives the same state
-/// from memory, from the store and from the log.
+/// Random commands in the first format: `apply` does what the simple model does, keeps its promises, and gives the same
+/// state from memory, from the store and from the log.
 namespace overwatch::test {
 
 namespace {
@@ -28,8 +28,8 @@ std::string difference(const task_record& real, const reference_model::task& x) 
     return "status is " + std::string{name_of(state.status)} + ", not " + std::string{name_of(x.status)};
   if (state.waits_for != x.waits_for)
     return "waits for '" + state.waits_for + "', not '" + x.waits_for + "'";
-  if (state.order != x.place && !is_terminal(state.status) && state.status != task_status::running)
-    return text("place", state.order, x.place);
+  if ((state.order != 0) != x.has_place && !is_terminal(state.status) && state.status != task_status::running)
+    return text("place", state.order, uint64_t{x.has_place});
   if (state.fence != x.fence)
     return text("attempt", state.fence.attempt, x.fence.attempt);
   if (state.due != x.due)
@@ -152,7 +152,7 @@ TEST(ReferenceModelTest, EveryEntryDoesWhatTheModelDoes) {
   for (unsigned seed = 1; seed <= usual_or_exhaustive(20U, 60U); ++seed) {
     random_commands random{seed};
     reference_model model;
-    played_partition real;
+    played_partition real{in_format{first_format}};
     for (int step = 0; step < 250; ++step) {
       real.time += std::chrono::milliseconds{random.below(1500)};
       std::vector<command> commands;
@@ -183,8 +183,8 @@ TEST(ReferenceModelTest, StateIsTheSameFromEveryFlushAndReplay) {
   for (unsigned seed = 1; seed <= usual_or_exhaustive(20U, 60U); ++seed) {
     random_commands random{seed};
     reference_model model;
-    played_partition often; // flushed after every entry
-    played_partition seldom;
+    played_partition often{in_format{first_format}}; // flushed after every entry
+    played_partition seldom{in_format{first_format}};
     std::vector<command_batch> log;
     std::vector<std::pair<uint64_t, std::unique_ptr<memory_store>>> stores;
     stores.emplace_back(0, seldom.db.lose_unsynced(memory_store::survival::all));

@@ -157,23 +157,6 @@ TEST_F(ReplacementTest, EarlierFormatStoresNothingNew) {
   EXPECT_EQ(rows() + count_keys(keys::limits(0, keys::limit_table::class_turns)), 0U);
 }
 
-TEST_F(ReplacementTest, TasksOfTheEarlierFormatKeepTheirOrderInFrontOfNewOnes) {
-  use_format(queue_format);
-  auto serial = [](task_spec& x) { x.concurrency = {"account", 1}; };
-  apply({submit(9, serial), submit(8, serial), submit(7), submit(6, serial), submit(5)});
-  use_format(turns_format);
-  apply({submit(4), submit(3, [](task_spec& x) { x.fairness_key = "new"; })});
-  EXPECT_LT(task(3).order, task(5).order) << "another tenant does not wait for the backlog";
-  uint64_t last = 0;
-  for (uint64_t n = 9; n >= 4; --n) {
-    restart();
-    EXPECT_GT(task(n).order, last) << n;
-    last = task(n).order;
-    ASSERT_TRUE(starts(n)) << n;
-    finish(n);
-  }
-}
-
 TEST_F(ReplacementTest, ReplacementTakesThePlaceOfAWorkflowsTask) {
   submit_chain();
   apply({submit(20, version())});

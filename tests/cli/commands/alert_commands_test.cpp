@@ -108,7 +108,6 @@ TEST(AlertsTest, OneRefusalDoesNotKeepTheOthers) {
 TEST(AlertsTest, StatusHasThemInOneLine) {
   stub_node node;
   node.on("GET /status", {200, R"({"running":true,"health_status":"healthy"})"});
-  EXPECT_THAT(run_command({"status", "--url", node.url()}).out, testing::Not(HasSubstr("alerts"))); // of an older node
   node.on("GET /alerts?limit=1", {503, "{}"});
   node.on("GET /alerts?limit=1", {200, R"({"alerts":[)" + slow_web + R"(}],"next":null,"open":2})"});
   const auto unknown = run_command({"status", "--url", node.url()});

@@ -6,28 +6,15 @@
 
 namespace overwatch::cli {
 
-namespace {
-
-/// Drains a node whose worker is busy when it is first asked, and returns the progress that was shown.
-std::string progress_of_drain(int protocol) {
+TEST(DrainWaitTest, WaitsForTheTasksOfTheNodeButNotForThoseOfItsWorkers) {
   stub_node node;
   node.on("POST /cluster/nodes/c/drain", {200, "{}"});
-  node.on("GET /cluster", {200, R"({"nodes":[{"name":"a","protocol":12},{"name":"b","protocol":13},
-    {"name":"c","protocol":)" + std::to_string(protocol) +
-                                  "}]}"});
-  node.on("GET /pools", {200, R"({"pools":[{"node":"c","busy":0},{"node":"c","worker":"w","busy":2},
-    {"node":"a","worker":"v","busy":5}]})"});
-  node.on("GET /pools", {200, R"({"pools":[{"node":"c","busy":0},{"node":"a","worker":"v","busy":5}]})"});
+  node.on("GET /pools", {200, R"({"pools":[{"node":"c","busy":1},{"node":"c","worker":"w","busy":2},
+    {"node":"a","busy":5}]})"});
+  node.on("GET /pools", {200, R"({"pools":[{"node":"c","busy":0},{"node":"c","worker":"w","busy":2}]})"});
   const auto run = run_command({"cluster", "drain", "c", "--wait", "--url", node.url()});
   EXPECT_EQ(run.code, 0) << run.err;
-  return run.err;
-}
-
-} // namespace
-
-TEST(DrainWaitTest, WaitsForWorkersOnlyIfTheNodeWouldInterruptThem) {
-  EXPECT_EQ(progress_of_drain(12), "waiting for the tasks on c: 2 running\n");
-  EXPECT_EQ(progress_of_drain(13), "");
+  EXPECT_EQ(run.err, "waiting for the tasks on c: 1 running\n");
 }
 
 } // namespace overwatch::cli

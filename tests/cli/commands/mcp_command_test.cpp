@@ -54,8 +54,7 @@ TEST(McpCommandTest, FailuresAreAnswers) {
   const auto away = run_agent("http://127.0.0.1:" + unused.text(), list + "\n");
   EXPECT_EQ(away.code, 0);
   EXPECT_THAT(away.out, AllOf(HasSubstr(R"("id":1,"error")"), HasSubstr("overwatch start")));
-  stub_node node; // of a version that does not know agents
-  EXPECT_THAT(run_agent(node.url(), list).out, HasSubstr("upgrade"));
+  stub_node node;
   node.on("POST /mcp",
           {401, R"({"error":{"code":"unauthorized","message":"a key is needed","errors":[]},"detail":"x"})"});
   EXPECT_THAT(run_agent(node.url(), list).out, HasSubstr("a key is needed"));

@@ -40,7 +40,7 @@ boost::json::value put_of_web(std::vector<std::string> arguments) {
 
 TEST(MonitorsTest, AreListedWithWhatIsWrong) {
   stub_node node;
-  node.on("GET /monitors",
+  node.on("GET /monitors?uptime=true",
           {200, R"({"monitors":[)" + web +
                   R"(,{"name":"x","kind":"system","target":"","paused":true,"status":"no_data","resources":[]}]})"});
   const auto run = run_command({"monitors", "--url", node.url()});

@@ -19,8 +19,8 @@ const std::string on_sundays =
 
 TEST(SilenceTest, AreListed) {
   stub_node node;
-  node.on("GET /silences", {200, R"({"silences":[)" + on_sundays + "]}"});
-  node.on("GET /silences", {200, R"({"silences":[]})"});
+  node.on("GET /silences?matches=true", {200, R"({"silences":[)" + on_sundays + "]}"});
+  node.on("GET /silences?matches=true", {200, R"({"silences":[]})"});
   EXPECT_EQ(run_command({"silence", "--url", node.url()}).out,
             "SILENCE  NOW  OF                            WHEN                           BY   REASON\n"
             "nightly  -    monitor=* metric=cpu_percent  sun 02:00-04:00 Europe/Berlin  ann  window \\x1b\n");

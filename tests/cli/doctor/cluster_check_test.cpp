@@ -28,7 +28,7 @@ TEST(DoctorClusterTest, SaysWhoIsDownBehindAndOld) {
   const auto x = answering({{"/cluster", R"({"node":"a","nodes":[
     {"name":"a","status":"up","version":"2"},{"name":"b","status":"up","version":"1","draining":true},
     {"name":"c","status":"down","since":"2026-01-01T00:00:00Z","problem":"refused"}],
-    "partitions":[{"partition":0,"leader":"a","leads":true,"last_index":50000,"members":[{"node":"b","match_index":8}]},
+    "partitions":[{"partition":0,"leader":"a","leads":true,"members":[{"node":"b","behind":true,"missing_entries":49992}]},
     {"partition":1,"leader":null,"leaderless_since":"2026-01-01T00:00:00Z"}]})"}});
   EXPECT_THAT(found_by(check_cluster, x),
               ElementsAre(StartsWith("note: b is drained"),

@@ -51,6 +51,13 @@ boost::json::value fleet_content(const rest_reply& reply) {
   return content_of(reply);
 }
 
+// A repetition does not help while the cluster waits for its last upgrade.
+void refuse_if_too_old(const rest_reply& reply) {
+  constexpr long unavailable = 503;
+  if (reply.status == unavailable && reply.body.contains(": upgrade "))
+    throw command_failure{exit_code::refused, failure_of(reply).what()};
+}
+
 fleet_targets targets_of_rollout(const boost::json::value& rollout) {
   fleet_targets result;
   for (const auto& node : list_of(rollout, "nodes")) {
@@ -116,7 +123,9 @@ boost::json::value create_rollout(const console& console, const rest_client& cli
   fleet_progress progress{console};
   for (auto is_repeated = false;; is_repeated = true) {
     try {
-      return fleet_content(client.send("POST", "/rollouts", body));
+      const auto reply = client.send("POST", "/rollouts", body);
+      refuse_if_too_old(reply);
+      return fleet_content(reply);
     } catch (const command_failure& failure) {
       if (failure.code == exit_code::unreachable && !is_repeated) // probably a wrong URL
         throw;

@@ -23,11 +23,15 @@ protected:
     x.orders = versions[node];
     x.all = x.orders == 0;
     auto reply = plan.hear(x, now);
-    if (reply.changed) {
-      versions[node] = reply.version;
+    if (reply.changed)
       orders[node].clear();
+    if (reply.changed || !loses_changes) {
+      versions[node] = reply.version;
       for (const auto& monitor : reply.monitors)
-        orders[node].insert(monitor.name);
+        if (!reply.changed && monitor.definition.paused)
+          orders[node].erase(monitor.name);
+        else
+          orders[node].insert(monitor.name);
     }
     return reply;
   }
@@ -43,6 +47,7 @@ protected:
   timestamp now{1'700'000'000s};
   monitor_book monitors;
   watch_plan plan{"n1", monitors, now};
+  bool loses_changes = false;
   std::map<std::string, uint64_t> versions;
   std::map<std::string, std::set<std::string>> orders;
 };
@@ -54,6 +59,7 @@ TEST_F(WatchPlanTest, ANodeWithThePreviousOrdersGetsOnlyTheChanges) {
   put("new", monitor_kind::service);
   put("elsewhere", monitor_kind::service, "n2");
   monitors.set("7", std::nullopt);
+  loses_changes = true;
   const auto changes = hear("n1");
   EXPECT_FALSE(changes.changed);
   ASSERT_EQ(changes.monitors.size(), 2U);
@@ -61,7 +67,7 @@ TEST_F(WatchPlanTest, ANodeWithThePreviousOrdersGetsOnlyTheChanges) {
   EXPECT_TRUE(changes.monitors[0].definition.paused);
   EXPECT_EQ(changes.monitors[1].name, "new");
   EXPECT_FALSE(changes.monitors[1].definition.paused);
-  const auto all = hear("n1"); // as if that reply had been lost
+  const auto all = hear("n1");
   EXPECT_TRUE(all.changed);
   EXPECT_EQ(all.version, changes.version);
   EXPECT_TRUE(looks("n1", "new") && !looks("n1", "7"));
@@ -99,9 +105,10 @@ TEST_F(WatchPlanTest, OrdersAreSaidOnceForEachChange) {
   EXPECT_TRUE(hear("n1").changed);
   EXPECT_FALSE(hear("n1").changed);
   put("far", monitor_kind::service, "n2");
-  EXPECT_FALSE(hear("n1").changed) << "it is none of its own";
+  EXPECT_TRUE(hear("n1").monitors.empty()) << "it is none of its own";
   put("near", monitor_kind::service, "n1");
-  EXPECT_TRUE(hear("n1").changed);
+  EXPECT_EQ(hear("n1").monitors.size(), 1U);
+  EXPECT_TRUE(hear("n1").monitors.empty());
   EXPECT_TRUE(looks("n1", "near"));
 }
 
