@@ -21,7 +21,7 @@ struct actors_request {
   std::string node; ///< empty: the node that is asked
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, actors_request& x) {
+Inspector::result_type inspect(Inspector& f, actors_request& x) {
   return in_envelope(f, {}, x.node);
 }
 
@@ -38,7 +38,7 @@ struct actor_group {
   std::vector<std::string> silent_for{}; ///< what these serve
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, actor_group& x) {
+Inspector::result_type inspect(Inspector& f, actor_group& x) {
   return in_envelope(f, {}, x.depth, x.kind, x.count, x.serves, x.restarts, x.wait, x.busy, x.unanswered, x.silent_for);
 }
 
@@ -47,7 +47,7 @@ struct actors_reply {
   std::vector<actor_group> groups; ///< depth first
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, actors_reply& x) {
+Inspector::result_type inspect(Inspector& f, actors_reply& x) {
   return in_envelope(f, {}, x.node, x.groups);
 }
 

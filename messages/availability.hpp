@@ -26,8 +26,7 @@ inline constexpr std::array<std::string_view, 11> availability_metrics{"up",
 
 /// The empty name stands for the check as a whole.
 inline bool measures_availability(std::string_view metric) {
-  return metric.empty() ||
-         std::find(availability_metrics.begin(), availability_metrics.end(), metric) != availability_metrics.end();
+  return metric.empty() || std::ranges::find(availability_metrics, metric) != availability_metrics.end();
 }
 
 /// True for a metric that announces a future failure, and that users of the service do not notice until then.
@@ -43,7 +42,7 @@ inline bool is_outage(const metric_reading& x) {
 /// False for a resource without data, because its availability is unknown.
 inline bool is_outage(const resource_state& x) {
   return x.status == health_status::unhealthy || (x.status == health_status::critical && x.readings.empty()) ||
-         std::any_of(x.readings.begin(), x.readings.end(), [](const auto& one) { return is_outage(one); });
+         std::ranges::any_of(x.readings, [](const auto& one) { return is_outage(one); });
 }
 
 /// True if the alert reports that its resource does not work, or that it is unknown whether it does.

@@ -44,7 +44,7 @@ struct receiver_delivery {
   task_id task{};                    ///< the notification in progress; nil: none
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, receiver_delivery& x) {
+Inspector::result_type inspect(Inspector& f, receiver_delivery& x) {
   return in_envelope(f, {}, x.receiver, x.state, x.muted_by, x.error, x.accepted, x.accepted_at, x.due_at, x.task);
 }
 
@@ -56,7 +56,7 @@ struct alert_deliveries {
   std::vector<std::string> tags{};            ///< likewise
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, alert_deliveries& x) {
+Inspector::result_type inspect(Inspector& f, alert_deliveries& x) {
   return in_envelope(f, {2, 1}, x.alert, x.receivers, x.reopens_at, x.description, x.tags);
 }
 
@@ -66,7 +66,7 @@ struct receiver_status {
   std::string error{};                      ///< why it fails
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, receiver_status& x) {
+Inspector::result_type inspect(Inspector& f, receiver_status& x) {
   return in_envelope(f, {}, x.name, x.failing_since, x.error);
 }
 
@@ -78,7 +78,7 @@ struct deliveries_request {
   std::vector<task_id> alerts;
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, deliveries_request& x) {
+Inspector::result_type inspect(Inspector& f, deliveries_request& x) {
   return in_envelope(f, {}, x.alerts);
 }
 
@@ -87,7 +87,7 @@ struct deliveries_reply {
   std::vector<alert_deliveries> alerts;   ///< in the order of the request; unknown alerts are left out
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, deliveries_reply& x) {
+Inspector::result_type inspect(Inspector& f, deliveries_reply& x) {
   return in_envelope(f, {}, x.receivers, x.alerts);
 }
 
@@ -98,7 +98,7 @@ struct report_repetition_request {
   std::string error; ///< empty: the receiver accepted them
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, report_repetition_request& x) {
+Inspector::result_type inspect(Inspector& f, report_repetition_request& x) {
   return in_envelope(f, {}, x.receiver, x.error);
 }
 
@@ -108,7 +108,7 @@ struct retry_deliveries_request {
   std::string receiver; ///< empty: all
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, retry_deliveries_request& x) {
+Inspector::result_type inspect(Inspector& f, retry_deliveries_request& x) {
   return in_envelope(f, {}, x.receiver);
 }
 
@@ -125,7 +125,7 @@ struct resolve_alert_request {
   milliseconds lasting = default_resolve_time; ///< from `min_resolve_time` to `max_resolve_time`
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, resolve_alert_request& x) {
+Inspector::result_type inspect(Inspector& f, resolve_alert_request& x) {
   return in_envelope(f, {}, x.id, x.by, x.reason, x.lasting);
 }
 

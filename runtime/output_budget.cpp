@@ -70,7 +70,7 @@ dropped_output drop_oldest_output(store& db, uint64_t bytes, const std::function
     partitions.push_back({partition, scan_kind(db, partition, 'f')});
   dropped_output result;
   while (result.bytes < bytes && !stop()) {
-    const auto oldest = std::min_element(partitions.begin(), partitions.end());
+    const auto oldest = std::ranges::min_element(partitions, std::less{});
     if (oldest == partitions.end() || !oldest->at->valid())
       break;
     const auto dropped = drop_output_of(db, oldest->partition, keys::id_of(oldest->at->key()));

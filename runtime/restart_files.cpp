@@ -45,8 +45,7 @@ struct restart_file {
     ::unlink(path(data_dir).c_str());
     const auto expected = header(cluster);
     Content result;
-    if (bytes.compare(0, expected.size(), expected) == 0 &&
-        decode(std::string_view{bytes}.substr(expected.size()), result))
+    if (bytes.starts_with(expected) && decode(std::string_view{bytes}.substr(expected.size()), result))
       return result;
     log_line(severity::warning, "node",
              "ignored a file of the last stop: it is unreadable, or from another cluster or release", {{"file", name}});

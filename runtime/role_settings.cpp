@@ -25,8 +25,8 @@ namespace {
 void set_slot_ranges(node_setup& x, const settings& config) {
   x.slot_ranges.clear();
   for (const auto& [task_type, most] : config.tasks.most_slots) {
-    const auto own = std::find_if(x.pools.begin(), x.pools.end(),
-                                  [&wanted = task_type](const auto& one) { return one.task_type == wanted; });
+    const auto own =
+      std::ranges::find_if(x.pools, [&wanted = task_type](const auto& one) { return one.task_type == wanted; });
     if (own == x.pools.end())
       log_line(severity::warning, "config",
                "tasks.most-slots: no handler on this node serves the task type " + task_type);

@@ -29,7 +29,7 @@ constexpr uint64_t max_examined_tasks = 5'000;
 constexpr uint64_t max_exact_count = 100;
 
 bool is_users_document(document_kind kind, std::string_view name, const std::string& value) {
-  const auto begins_with = [&](std::string_view prefix) { return name.substr(0, prefix.size()) == prefix; };
+  const auto begins_with = [&](std::string_view prefix) { return name.starts_with(prefix); };
   switch (kind) {
   case document_kind::key:
     return !begins_with(machine_report_prefix);

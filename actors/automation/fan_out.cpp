@@ -67,7 +67,7 @@ fan_out::fan_out(schedule_change change, const std::vector<schedule_target>& tar
   auto is_for_cluster = [this](const schedule_target& x) {
     return change_.only_node.empty() ? slot_.by_hand || !x.fires_itself : x.node == change_.only_node;
   };
-  is_left_to_edges_ = !targets.empty() && std::none_of(targets.begin(), targets.end(), is_for_cluster);
+  is_left_to_edges_ = !targets.empty() && std::ranges::none_of(targets, is_for_cluster);
   if (is_left_to_edges_ || slot_.how != slot_outcome::submitted)
     return;
   if (targets.empty())
@@ -121,7 +121,7 @@ submission fan_out::task_for(const node_task& x) const {
   spec->unique_for.reset(); // the key must be free once the task has ended
   if (!slot_.by_hand && record.definition.overlap == overlap_policy::queue)
     spec->resources.exclusive.push_back(node_key(record.name, "queue", node));
-  if (awaited_retries_.count(node) > 0)
+  if (awaited_retries_.contains(node))
     spec->resources.exclusive.push_back(retry_lock_of({record.name, node}));
   return {std::move(spec), std::move(task.payload)};
 }

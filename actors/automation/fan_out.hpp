@@ -42,7 +42,7 @@ public:
   void submitted(const std::vector<command_result>& results);
 
   const schedule_change& change() const { return change_; }
-  bool is_target(const std::string& node) const { return targets_.count(node) > 0; }
+  bool is_target(const std::string& node) const { return targets_.contains(node); }
 
   /// What became of the slot on the nodes whose task was submitted or skipped.
   const std::map<std::string, schedule_slot>& slots_of_nodes() const { return slots_of_nodes_; }

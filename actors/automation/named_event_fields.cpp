@@ -8,7 +8,7 @@ namespace overwatch {
 namespace {
 
 bool script_names_field(const std::string& script, const std::string& field) {
-  const auto has = [&script](const std::string& text) { return script.find(text) != std::string::npos; };
+  const auto has = [&script](const std::string& text) { return script.contains(text); };
   return has('.' + field) || has('"' + field + '"') || has('\'' + field + '\'');
 }
 
@@ -17,7 +17,7 @@ bool script_passes_event_on(const std::string& script) {
   constexpr std::string_view after_whole_value = ",;)}[";
   for (auto at = script.find(word); at != std::string::npos; at = script.find(word, at + 1))
     if (const auto next = script.find_first_not_of(" \t\r\n", at + word.size());
-        next != std::string::npos && after_whole_value.find(script[next]) != std::string_view::npos)
+        next != std::string::npos && after_whole_value.contains(script[next]))
       return true;
   return false;
 }

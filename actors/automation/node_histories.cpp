@@ -6,6 +6,7 @@
 #include "messages/front_bytes.hpp"
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 namespace overwatch {
@@ -34,14 +35,14 @@ void sanitize_slots(std::vector<schedule_slot>& slots, timestamp now) {
 // An entry gathers consecutive slots, so the one that follows the newest known entry may include it.
 std::vector<schedule_slot> newly_left_out(const std::vector<schedule_slot>& known,
                                           const std::vector<schedule_slot>& reported) {
-  const auto last = std::find_if(known.begin(), known.end(), is_left_out);
-  auto is_gathered = last != known.end() && std::none_of(reported.begin(), reported.end(),
-                                                         [&](const auto& x) { return x.time == last->time; });
+  const auto last = std::ranges::find_if(known, is_left_out);
+  auto is_gathered =
+    last != known.end() && std::ranges::none_of(reported, [&](const auto& x) { return x.time == last->time; });
   std::vector<schedule_slot> result;
-  for (auto x = reported.rbegin(); x != reported.rend(); ++x) {
-    if (!is_left_out(*x) || (last != known.end() && x->time <= last->time))
+  for (const auto& x : std::views::reverse(reported)) {
+    if (!is_left_out(x) || (last != known.end() && x.time <= last->time))
       continue;
-    auto& added = result.emplace_back(*x);
+    auto& added = result.emplace_back(x);
     if (std::exchange(is_gathered, false) && added.how == last->how && added.count > last->count)
       added.count -= last->count;
   }
@@ -100,14 +101,13 @@ std::vector<schedule_slot> node_histories::merge(const node_history_key& key, st
   auto news = newly_left_out(known, reported);
   const auto oldest = reported.back().time;
   for (const auto& x : known) {
-    auto same = std::find_if(reported.begin(), reported.end(),
-                             [&](const auto& y) { return !x.task.is_nil() && y.task == x.task; });
+    auto same = std::ranges::find_if(reported, [&](const auto& y) { return !x.task.is_nil() && y.task == x.task; });
     if (same != reported.end())
       same->note = x.note;
     else if (!x.task.is_nil() || x.time < oldest)
       reported.push_back(x);
   }
-  std::stable_sort(reported.begin(), reported.end(), [](const auto& x, const auto& y) { return x.time > y.time; });
+  std::ranges::stable_sort(reported, [](const auto& x, const auto& y) { return x.time > y.time; });
   store(key, std::move(reported));
   return news;
 }

@@ -10,8 +10,8 @@ namespace overwatch {
 namespace {
 
 bool has_unfinished_run(const node_history& x) {
-  return std::any_of(x.history.begin(), x.history.end(),
-                     [](const auto& slot) { return !slot.task.is_nil() && !slot.by_hand && slot.note.empty(); });
+  return std::ranges::any_of(
+    x.history, [](const auto& slot) { return !slot.task.is_nil() && !slot.by_hand && slot.note.empty(); });
 }
 
 } // namespace

@@ -12,6 +12,7 @@
 
 #include <algorithm>
 #include <map>
+#include <ranges>
 #include <string_view>
 
 namespace overwatch {
@@ -49,7 +50,7 @@ std::string with_run_node(const std::string& note, const std::string& node) {
 /// Empty unless it is a failure that names its node.
 std::string failed_node_of(const schedule_slot& x) {
   auto run = read_run_note(x.note);
-  if (!run || run->status != name_of(task_status::failed) || run->error.rfind(before_run_node, 0) != 0)
+  if (!run || run->status != name_of(task_status::failed) || !run->error.starts_with(before_run_node))
     return {};
   return run->error.substr(before_run_node.size(), run->error.find(": ") - before_run_node.size());
 }
@@ -61,7 +62,7 @@ bool hides_failures(const std::string& note) {
 }
 
 auto end_of_standing_failures(std::vector<schedule_slot>& history) {
-  return std::find_if(history.begin(), history.end(), [](const auto& x) { return hides_failures(x.note); });
+  return std::ranges::find_if(history, [](const auto& x) { return hides_failures(x.note); });
 }
 
 // Puts the run behind the newest standing failure of each other node, and in front of all other failures.
@@ -78,14 +79,14 @@ void record_node_success(std::vector<schedule_slot>& history, std::vector<schedu
   if (!has_failure)
     return;
   std::rotate(history.begin(), slot, std::next(slot));
-  std::stable_partition(history.begin(), history.end(), [&](const auto& x) {
+  std::ranges::stable_partition(history, [&](const auto& x) {
     return std::any_of(standing.begin(), standing.end(), [&](const auto& y) { return y.second == x.task; });
   });
 }
 
 void record_retry(schedule_record& record, const ended_run& retry) {
   const auto runs = retryable_runs(record);
-  if (std::find(runs.begin(), runs.end(), retry.retry_of) == runs.end() || slot_of(record, retry.id) != nullptr)
+  if (std::ranges::find(runs, retry.retry_of) == runs.end() || slot_of(record, retry.id) != nullptr)
     return;
   auto slot = *slot_of(record, retry.retry_of);
   slot.time += std::chrono::microseconds{1}; // the history of an edge node is sorted by time
@@ -99,7 +100,7 @@ void record_retry(schedule_record& record, const ended_run& retry) {
     return;
   }
   std::rotate(history.begin(), std::next(history.begin()),
-              std::find_if(history.begin(), history.end(), [&](const auto& x) { return x.task == retry.retry_of; }));
+              std::ranges::find_if(history, [&](const auto& x) { return x.task == retry.retry_of; }));
 }
 
 } // namespace
@@ -114,7 +115,7 @@ ended_run ended_run_of(const task_record& task, const std::vector<log_entry>& ou
   } else if (state.status == task_status::cancelled) {
     note.error = front_bytes(state.cancel_reason, max_run_error_bytes);
   }
-  auto by_hand = spec.unique_key.find(":hand-") != std::string::npos;
+  auto by_hand = spec.unique_key.contains(":hand-");
   auto slot = spec.scheduled_at.value_or(spec.created_at);
   return {spec.id,
           write_run_note(note),
@@ -145,9 +146,9 @@ ended_run deleted_run(const task_id& id) { return {id, write_run_note({"unknown"
 
 std::vector<task_id> unrecorded_runs(const schedule_record& record) {
   std::vector<task_id> result;
-  for (auto i = record.history.rbegin(); i != record.history.rend(); ++i)
-    if (!i->task.is_nil() && i->note.empty())
-      result.push_back(i->task);
+  for (const auto& slot : std::views::reverse(record.history))
+    if (!slot.task.is_nil() && slot.note.empty())
+      result.push_back(slot.task);
   return result;
 }
 
@@ -173,7 +174,7 @@ void record_run(schedule_record& record, const ended_run& run) {
   if (!run.retry_of.is_nil())
     return record_retry(record, run);
   auto& history = record.history;
-  auto slot = std::find_if(history.begin(), history.end(), [&](const auto& x) { return x.task == run.id; });
+  auto slot = std::ranges::find_if(history, [&](const auto& x) { return x.task == run.id; });
   if (slot == history.end()) {
     if (run.is_retry || run.created_at < record.created_at)
       return;
@@ -207,7 +208,7 @@ std::vector<ended_run> standing_failures(const schedule_record& record) {
     if (hides_failures(x.note))
       break;
     const auto node = failed_node_of(x);
-    if (node.empty() || std::any_of(result.begin(), result.end(), [&](const auto& y) { return y.node == node; }))
+    if (node.empty() || std::ranges::any_of(result, [&](const auto& y) { return y.node == node; }))
       continue;
     auto run = *read_run_note(x.note);
     run.error.erase(0, before_run_node.size() + node.size() + 2);

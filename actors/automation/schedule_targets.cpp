@@ -20,7 +20,7 @@ bool runs_after_boot(const schedule_definition& x, const std::string& node, time
 
 // A setting alone also puts a node on the scheduler's list, without capacity and labels.
 bool node_census::is_complete() const {
-  return std::all_of(servers.begin(), servers.end(), [this](const auto& name) {
+  return std::ranges::all_of(servers, [this](const auto& name) {
     return std::any_of(resources.begin(), resources.end(), [&](const auto& x) { return x.node == name && x.cpus > 0; });
   });
 }

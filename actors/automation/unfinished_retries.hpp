@@ -26,7 +26,7 @@ public:
 
   /// A task from the store.
   void load(const task_record& x) {
-    if (followed_.count(x.spec.id) == 0)
+    if (!followed_.contains(x.spec.id))
       set(x.spec, x.state, false);
   }
 

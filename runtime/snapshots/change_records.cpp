@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <ranges>
 #include <set>
 #include <utility>
 
@@ -34,14 +35,14 @@ change_records::change_records(const std::string& store) : directory_{store + "/
     fail("open", directory_);
   for (const auto& name : names_in(directory.get(), directory_)) {
     const auto bytes = read_rest(open_file(directory.get(), name).get());
-    if (paths_since x; name.find('.') == std::string::npos && bytes && decoder{*bytes}(x.started, x.paths))
+    if (paths_since x; !name.contains('.') && bytes && decoder{*bytes}(x.started, x.paths))
       records_.emplace(name, std::move(x));
   }
 }
 
 void change_records::add_snapshot(const std::string& name, timestamp started, std::vector<std::string> scopes,
                                   bool is_open) {
-  if (snapshots_.count(name) > 0)
+  if (snapshots_.contains(name))
     return;
   latest_ = std::max(started, latest_ + std::chrono::microseconds{1});
   snapshots_.emplace(name, paths_since{latest_, std::move(scopes), is_open});
@@ -56,8 +57,7 @@ void change_records::remove_snapshot(const std::string& name) {
   }
   std::vector<std::string> unneeded;
   for (const auto& record : records_)
-    if (std::none_of(snapshots_.begin(), snapshots_.end(),
-                     [&](const auto& x) { return follows(record.second, x.second); }))
+    if (std::ranges::none_of(snapshots_, [&](const auto& x) { return follows(record.second, x.second); }))
       unneeded.push_back(record.first);
   for (const auto& record : unneeded)
     erase_record(record);
@@ -74,7 +74,7 @@ bool change_records::needs_record(const std::string& name) const {
   if (!is_open(name))
     return false;
   const auto& own = snapshots_.at(name);
-  return std::any_of(snapshots_.rbegin(), snapshots_.rend(), [&](const auto& x) {
+  return std::ranges::any_of(std::views::reverse(snapshots_), [&](const auto& x) {
     return follows(own, x.second) && recorded_after(x.first).size() < max_per_snapshot;
   });
 }
@@ -88,8 +88,8 @@ void change_records::close(const std::string& name, const std::vector<std::strin
 
 bool change_records::has_later_snapshot(const std::string& name) const {
   const auto own = snapshots_.find(name);
-  return own != snapshots_.end() && std::any_of(snapshots_.begin(), snapshots_.end(),
-                                                [&](const auto& x) { return follows(x.second, own->second); });
+  return own != snapshots_.end() &&
+         std::ranges::any_of(snapshots_, [&](const auto& x) { return follows(x.second, own->second); });
 }
 
 void change_records::add_restore(const std::string& name, const std::vector<std::string>& paths) {
@@ -107,7 +107,7 @@ void change_records::write_record(const std::string& name, timestamp time, const
   paths_since record{time, {}};
   for (const auto& scope : scopes) {
     const auto is_in_scope = [&](const std::string& path) { return is_within(path, scope) || is_within(scope, path); };
-    if (const auto found = std::find_if(paths.begin(), paths.end(), is_in_scope); found != paths.end())
+    if (const auto found = std::ranges::find_if(paths, is_in_scope); found != paths.end())
       record.paths.push_back(*found);
   }
   if (record.paths.empty()) {

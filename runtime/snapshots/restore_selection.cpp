@@ -11,7 +11,7 @@ namespace overwatch::snapshots {
 bool restorer::has_selected_below(const std::string& path) const {
   const auto prefix = path + '/';
   const auto next = only_->lower_bound(prefix);
-  return next != only_->end() && next->rfind(prefix, 0) == 0;
+  return next != only_->end() && next->starts_with(prefix);
 }
 
 // Returns whether nothing is left at the path.

@@ -35,7 +35,7 @@ struct kept_until {
 };
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, kept_until& x) {
+Inspector::result_type inspect(Inspector& f, kept_until& x) {
   return f(x.time);
 }
 

@@ -12,7 +12,7 @@ constexpr size_t max_named_captures = 10;
 
 // One of `xs` that is also in `ys`; null if there is none.
 const std::string* common_path(const path_set& xs, const path_set& ys) {
-  const auto found = std::find_if(xs.begin(), xs.end(), [&ys](const std::string& x) { return ys.count(x) > 0; });
+  const auto found = std::ranges::find_if(xs, [&ys](const std::string& x) { return ys.contains(x); });
   return found != xs.end() ? &*found : nullptr;
 }
 
@@ -21,7 +21,7 @@ bool is_all_rewritten(const changes_since_work& x) {
   for (const auto& task : x.by_tasks)
     for (const auto& path : task.paths)
       rest.erase(path);
-  return std::includes(x.by_others.begin(), x.by_others.end(), rest.begin(), rest.end());
+  return std::ranges::includes(x.by_others, rest);
 }
 
 } // namespace
@@ -46,7 +46,7 @@ undo_decision decide_undo(const changes_since_work& x, undo_cause cause) {
                                                       : undo_outcome::restored_with_alert;
   for (const auto& task : x.by_tasks)
     for (const auto& scope : task.scopes)
-      for (auto path = x.work.lower_bound(scope); path != x.work.end() && path->rfind(scope, 0) == 0; ++path)
+      for (auto path = x.work.lower_bound(scope); path != x.work.end() && path->starts_with(scope); ++path)
         if (is_within(*path, scope))
           return {undo_conflict::task_changed_scope, in_doubt, *path, {task.capture}};
   if (const auto* path = common_path(x.by_others, x.work))

@@ -14,7 +14,7 @@ constexpr uint32_t work_record_version = 1;
 
 void erase_paths(path_set& from, const path_set& paths) {
   for (auto i = from.begin(); i != from.end();)
-    i = paths.count(*i) > 0 ? from.erase(i) : std::next(i);
+    i = paths.contains(*i) ? from.erase(i) : std::next(i);
 }
 
 // A `SELECT` or a `git status` changes these parts of a database or a repository.
@@ -43,8 +43,8 @@ bool work_record::overlaps(const std::vector<std::string>& scopes) const { retur
 
 path_set work_record::own_part(const path_set& paths) const {
   path_set result;
-  std::copy_if(paths.begin(), paths.end(), std::inserter(result, result.end()),
-               [this](const std::string& x) { return includes(x); });
+  std::ranges::copy_if(paths, std::inserter(result, result.end()),
+                       [this](const std::string& x) { return includes(x); });
   return result;
 }
 
@@ -60,7 +60,7 @@ void work_record::notice(const path_set& paths, const path_stamps& current, cons
   entry found{workflow_runs_ ? author::workflow : author::other};
   for (const auto& path : paths) {
     const auto seen = seen_.find(path);
-    if (restoring_.count(path) == 0 &&
+    if (!restoring_.contains(path) &&
         stamp_at(current, path) != (seen != seen_.end() ? seen->second : stamp_at(captured(), path)))
       found.paths.insert(path);
   }
@@ -90,8 +90,8 @@ void work_record::add_attempt(const change& x, const attempt_traits& traits, con
 }
 
 std::vector<work_record::entry>::iterator work_record::find_attempt(const std::string& capture) {
-  return std::find_if(later_.begin(), later_.end(),
-                      [&capture](const entry& x) { return x.capture == capture && x.by != author::restore; });
+  return std::ranges::find_if(later_,
+                              [&capture](const entry& x) { return x.capture == capture && x.by != author::restore; });
 }
 
 // The restored paths are again what they were before that attempt, so only a change before it can still be unnoticed.
@@ -152,7 +152,7 @@ work_record::plan work_record::plan_undo(undo_cause cause, const capture_filter&
                                          const path_stamps& captured,
                                          const std::function<std::string(const std::string&)>& main_file) const {
   const auto add_to = [&main_file](path_set& to, const path_set& paths) {
-    std::transform(paths.begin(), paths.end(), std::inserter(to, to.end()), main_file);
+    std::ranges::transform(paths, std::inserter(to, to.end()), main_file);
   };
   changes_since_work since;
   path_set reverted;
@@ -175,7 +175,7 @@ work_record::plan work_record::plan_undo(undo_cause cause, const capture_filter&
   erase_paths(since.by_others, reverted);
   auto selected = since.work;
   for (const auto& path : selected)
-    if (captured.count(path) == 0 && is_directory_stamp(stamp_at(seen_, path)))
+    if (!captured.contains(path) && is_directory_stamp(stamp_at(seen_, path)))
       since.work.erase(path);
   plan result{decide_undo(since, cause), {}};
   if (!restores_files(result.decision.outcome))
@@ -186,7 +186,7 @@ work_record::plan work_record::plan_undo(undo_cause cause, const capture_filter&
   erase_paths(selected, by_tasks);
   for (const auto* all : {&seen_, &captured})
     for (const auto& [path, stamp] : *all)
-      if (selected.count(main_file(path)) > 0)
+      if (selected.contains(main_file(path)))
         result.paths.insert(path);
   return result;
 }

@@ -28,7 +28,7 @@ work_records::work_records(const std::string& store) : directory_{work_directory
     fail("open", directory_);
   for (const auto& name : names_in(directory.get(), directory_)) {
     const auto bytes = read_rest(open_file(directory.get(), name).get(), max_record_bytes);
-    if (auto x = bytes && name.find('.') == std::string::npos ? work_record::from_bytes(*bytes) : std::nullopt)
+    if (auto x = bytes && !name.contains('.') ? work_record::from_bytes(*bytes) : std::nullopt)
       records_.emplace(name, std::move(*x));
     else
       ::unlinkat(directory.get(), name.c_str(), 0);

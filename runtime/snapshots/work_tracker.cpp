@@ -25,8 +25,8 @@ std::string main_file_of(const std::string& path, const path_stamps& captured, c
   std::string database;
   if (!is_sqlite_companion(path, database))
     return path;
-  if (current.count(database) == 0)
-    return captured.count(database) > 0 ? database : path;
+  if (!current.contains(database))
+    return captured.contains(database) ? database : path;
   const auto directory = open_directory(directory_of(database), O_PATH);
   const auto file = directory ? open_file(directory.get(), name_of(database)) : owned_fd{};
   return file && is_sqlite_database(file.get()) ? database : path;
@@ -57,7 +57,7 @@ path_stamps work_tracker::observe(const std::string& name, work_record& x,
   for (const auto& other : links_.running_after(name)) {
     const auto before = links_.read_manifest(other);
     for (const auto& scope : scope_paths_of(before))
-      for (auto i = current.lower_bound(scope); i != current.end() && i->first.rfind(scope, 0) == 0;)
+      for (auto i = current.lower_bound(scope); i != current.end() && i->first.starts_with(scope);)
         i = is_within(i->first, scope) ? current.erase(i) : std::next(i);
     current.merge(stamps_of(before));
   }
@@ -102,7 +102,7 @@ void work_tracker::end_all_attempts() {
 std::vector<std::string> work_tracker::overlapping(const std::string& name,
                                                    const std::vector<std::string>& scopes) const {
   auto result = records_.select([&scopes](const work_record& x) { return x.overlaps(scopes); });
-  result.erase(std::remove(result.begin(), result.end(), name), result.end());
+  std::erase(result, name);
   return result;
 }
 

@@ -16,7 +16,7 @@ rocksdb::Status check_backup_contents(const rocksdb::BackupEngineReadOnlyBase& e
     return status;
   for (const auto& one : info.file_details) {
     const auto file = std::filesystem::path{path} / one.relative_filename;
-    if (file.extension() != ".sst" || checked.count(file.filename()) > 0)
+    if (file.extension() != ".sst" || checked.contains(file.filename()))
       continue;
     if (auto status = check_table_blocks(files, file); !status.ok())
       return status;

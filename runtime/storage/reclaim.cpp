@@ -285,7 +285,7 @@ void add_rewrite_units(const liveness& entries, std::vector<rewrite_unit>& out) 
   const auto is_newer = [&](const rewrite_unit& x) {
     return x.newest_entry > entries.oldest_view->GetSequenceNumber();
   };
-  out.erase(std::remove_if(out.begin(), out.end(), is_newer), out.end());
+  std::erase_if(out, is_newer);
 }
 
 // False if a compaction has replaced the files.

@@ -94,7 +94,7 @@ std::string owner_record_key(uint64_t number, std::string_view owner) {
 
 std::string visible_end(std::string_view last) { return std::string{std::min(last, owner_prefix)}; }
 
-bool is_recipe(std::string_view stored) { return stored.substr(0, recipe_mark.size()) == recipe_mark; }
+bool is_recipe(std::string_view stored) { return stored.starts_with(recipe_mark); }
 
 std::string literal_recipe(std::string_view value) {
   std::string recipe{recipe_mark};

@@ -94,7 +94,7 @@ bool store_scrubber::check(const std::string& file) {
   const auto status = check_table_blocks(*make_watched_files(watch, bytes), path);
   pace(1);
   // A compaction may have deleted the file meanwhile.
-  if (status.ok() || pause_until({}) || live_tables(db_).count(file) == 0)
+  if (status.ok() || pause_until({}) || !live_tables(db_).contains(file))
     return false;
   if (damaged_file() != file)
     options_.on_damage(file, status.ToString());

@@ -82,7 +82,7 @@ void read_manifest_size(rocksdb::DB& db, synced_sizes& sizes) {
   if (!db.GetLiveFiles(files, &bytes, false).ok())
     return;
   for (std::string_view name : files)
-    if (name.substr(0, prefix.size()) == prefix) {
+    if (name.starts_with(prefix)) {
       sizes.manifest_number = leading_number(name.substr(prefix.size()));
       sizes.manifest_bytes = bytes;
     }

@@ -157,7 +157,7 @@ bool value_sweep::outwait_readers(const std::function<bool()>& stop) {
   waiting_.push_back({{}, store_.database().renew_pin()});
   const auto has_ended = [](const released_files& x) { return x.readers.expired(); };
   for (int i = 0; i < reader_checks && !stop(); ++i) {
-    if (std::all_of(waiting_.begin(), waiting_.end(), has_ended)) {
+    if (std::ranges::all_of(waiting_, has_ended)) {
       waiting_.pop_back();
       return true;
     }
@@ -187,7 +187,7 @@ std::vector<value_sweep::value_file> value_sweep::list_files() {
   for (const auto& level : family.levels)
     for (const auto& file : level.files)
       files.push_back({shared_value_number(file.smallestkey), shared_value_number(file.largestkey), file.size});
-  std::sort(files.begin(), files.end(), [](const auto& x, const auto& y) { return x.first < y.first; });
+  std::ranges::sort(files, [](const auto& x, const auto& y) { return x.first < y.first; });
   const auto before = std::exchange(known_, {});
   uint64_t bytes = 0;
   for (const auto& file : files) {

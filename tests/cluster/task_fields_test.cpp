@@ -133,7 +133,7 @@ TEST_F(TaskFieldsOnANodeTest, ShowMcpAndTheFiltersHaveEveryField) {
 
   for (const auto& field : task_fields()) {
     const auto refusal = client_->get("/tasks?" + std::string{field.name} + "=1").body;
-    EXPECT_EQ(refusal.find("extra_forbidden") == std::string::npos, field.is(taken_by::filters)) << field.name;
+    EXPECT_EQ(!refusal.contains("extra_forbidden"), field.is(taken_by::filters)) << field.name;
   }
 }
 

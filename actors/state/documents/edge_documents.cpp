@@ -17,7 +17,7 @@ std::string edge_worker(std::chrono::seconds offline) {
 }
 
 std::optional<std::chrono::seconds> offline_allowance_of(std::string_view worker) {
-  if (worker.substr(0, edge_worker_prefix.size()) != edge_worker_prefix)
+  if (!worker.starts_with(edge_worker_prefix))
     return std::nullopt;
   const auto* end = worker.data() + worker.size();
   uint32_t seconds = 0;
@@ -29,8 +29,8 @@ std::optional<std::chrono::seconds> offline_allowance_of(std::string_view worker
 
 bool holds_cluster_name(const task_spec& x) {
   const auto& names = x.resources.exclusive;
-  auto is_shared = [](const std::string& name) { return name.rfind(adapter_name_prefix, 0) != 0; };
-  return std::any_of(names.begin(), names.end(), is_shared) || !x.concurrency.key.empty() || !x.snapshot.keys.empty();
+  auto is_shared = [](const std::string& name) { return !name.starts_with(adapter_name_prefix); };
+  return std::ranges::any_of(names, is_shared) || !x.concurrency.key.empty() || !x.snapshot.keys.empty();
 }
 
 bool needs_cluster(const task_spec& x) {
@@ -44,7 +44,7 @@ bool targets_node(const schedule_definition& x, const std::string& node,
     return false;
   const auto& where = x.task.spec->placement;
   auto is_named = where.node.empty() ? x.task.spec->further.get(on_each_node).value_or(false) : where.node == node;
-  return is_named && std::includes(labels.begin(), labels.end(), where.labels.begin(), where.labels.end());
+  return is_named && std::ranges::includes(labels, where.labels);
 }
 
 } // namespace overwatch

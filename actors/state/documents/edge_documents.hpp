@@ -40,13 +40,13 @@ struct first_edge_fields {
   edge_record& record;
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, first_edge_fields& fields) {
+Inspector::result_type inspect(Inspector& f, first_edge_fields& fields) {
   auto& x = fields.record;
   return f(x.node, x.terms, x.joined_at, x.version, x.server, x.online, x.since, x.running, x.clock_offset, x.dropped);
 }
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, edge_node_document& x) {
+Inspector::result_type inspect(Inspector& f, edge_node_document& x) {
   first_edge_fields first{x.record};
   return f(first, x.epoch, x.first_hash, x.key, x.generation, x.renewed_at, x.incarnation, x.rivalries,
            x.remembers_since, x.record.cloned_at, x.record.disk_full);
@@ -61,7 +61,7 @@ struct edge_token_document {
   bool fleet = false;               ///< see `create_join_token_request`; `used_by` then has the names of its nodes
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, edge_token_document& x) {
+Inspector::result_type inspect(Inspector& f, edge_token_document& x) {
   return f(x.terms, x.node, x.uses, x.expires_at, x.used_by, x.fleet);
 }
 
@@ -74,7 +74,7 @@ struct edge_certificate {
   std::string fingerprint;
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, edge_certificate& x) {
+Inspector::result_type inspect(Inspector& f, edge_certificate& x) {
   return f(x.pem, x.fingerprint);
 }
 

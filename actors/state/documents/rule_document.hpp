@@ -21,7 +21,7 @@ struct rule_cursor {
   }
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, rule_cursor& x) {
+Inspector::result_type inspect(Inspector& f, rule_cursor& x) {
   return f(x.position, x.counted_to, x.waiting, x.lost);
 }
 
@@ -31,7 +31,7 @@ struct rule_document {
   std::optional<rule_cursor> cursor{}; ///< none: the rule reads no events, or begins with the next one
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, rule_document& x) {
+Inspector::result_type inspect(Inspector& f, rule_document& x) {
   inspect(f, x.record); // not nested, because older records lack their last fields
   return f(x.cursor);
 }

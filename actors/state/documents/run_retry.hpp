@@ -21,7 +21,7 @@ struct run_group {
 };
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, run_group& x) {
+Inspector::result_type inspect(Inspector& f, run_group& x) {
   return f(x.schedule, x.node);
 }
 
@@ -52,7 +52,7 @@ inline void join_run_group(task_spec& retry, const std::string& name, const docu
   }
   retry.further.set(retried_run, group);
   for (const auto& inherited : {retry_lock_of({name, {}}), retry_lock_of({name, retry.placement.node})})
-    locks.erase(std::remove(locks.begin(), locks.end(), inherited), locks.end());
+    std::erase(locks, inherited);
   const auto is_serial = exists && schedule.definition.overlap != overlap_policy::allow;
   // The lock also covers backoffs and durable waits, unless the task would then keep locks of its own as well.
   if (locks_of(retry).empty()) {

@@ -56,8 +56,7 @@ bool is_service_endpoint(service_protocol protocol, const std::string& text) {
   case service_protocol::ping:
     return strings::is_alphanumeric_or(text, ".-_") || !plain_address(text).empty();
   case service_protocol::unix_socket:
-    return text.rfind('/', 0) == 0 && text.size() < sizeof(sockaddr_un::sun_path) &&
-           text.find('\0') == std::string::npos;
+    return text.starts_with('/') && text.size() < sizeof(sockaddr_un::sun_path) && !text.contains('\0');
   case service_protocol::dns:
     break;
   }
@@ -93,7 +92,7 @@ std::string targets_of_option(const std::string& name, service_protocol protocol
 caf::error check_header_option(const std::string& option, const std::string& name, const std::string& value) {
   if (!strings::is_alphanumeric_or(name, "!#$%&'*+-.^_`|~"))
     return service_option_error(option, "must end in a header name, such as X-Api-Key");
-  if (std::any_of(value.begin(), value.end(), [](unsigned char c) { return std::iscntrl(c) != 0 && c != '\t'; }))
+  if (std::ranges::any_of(value, [](unsigned char c) { return std::iscntrl(c) != 0 && c != '\t'; }))
     return service_option_error(option, "must not contain line breaks or other control characters");
   return {};
 }
@@ -101,7 +100,7 @@ caf::error check_header_option(const std::string& option, const std::string& nam
 caf::error read_http_request(const monitor_definition& x, http_question& request) {
   request.redirects = static_cast<long>(number_option(x, "redirects"));
   request.body = text_option(x, "body");
-  request.method = request.body.empty() || x.options.count("method") > 0 ? text_option(x, "method") : "POST";
+  request.method = request.body.empty() || x.options.contains("method") ? text_option(x, "method") : "POST";
   if (!request.body.empty() && (request.method == "GET" || request.method == "HEAD"))
     return wrong_option(x, "method", "one that has a body, such as POST");
   auto has_type = false;
@@ -159,7 +158,7 @@ caf::error read_escaped_option(const monitor_definition& x, const std::string& n
     const auto rest = std::string_view{text}.substr(i + 1, 3);
     const auto* end = rest.data() + rest.size();
     uint8_t byte = 0;
-    if (!rest.empty() && letters.find(rest.front()) != std::string_view::npos) {
+    if (!rest.empty() && letters.contains(rest.front())) {
       out += meanings[letters.find(rest.front())];
       ++i;
     } else if (rest.size() == 3 && rest.front() == 'x' && std::from_chars(rest.data() + 1, end, byte, 16).ptr == end) {
@@ -180,7 +179,7 @@ caf::error read_socket_options(const monitor_definition& x, service_check& check
     return error;
   const auto& proxy = check.request.proxy = text_option(x, proxy_option);
   constexpr std::array schemes{"http://", "https://", "socks4://", "socks4a://", "socks5://", "socks5h://"};
-  const auto has_scheme = std::any_of(schemes.begin(), schemes.end(), [&](auto y) { return proxy.rfind(y, 0) == 0; });
+  const auto has_scheme = std::ranges::any_of(schemes, [&](auto y) { return proxy.starts_with(y); });
   if (proxy.empty() || (has_scheme && proxy.find_first_of(std::string_view{" \0", 2}) == std::string::npos &&
                         !parsed_url{"http" + proxy.substr(proxy.find(':'))}.host().empty()))
     return {};
@@ -212,8 +211,8 @@ caf::error read_dns_question(const monitor_definition& x, service_check& check) 
 } // namespace
 
 caf::expected<service_check> read_service_check(const monitor_definition& x) {
-  const auto* scheme = std::find_if(service_schemes.begin(), service_schemes.end(),
-                                    [&x](const auto& one) { return x.target.rfind(one.prefix, 0) == 0; });
+  const auto* scheme =
+    std::ranges::find_if(service_schemes, [&x](const auto& one) { return x.target.starts_with(one.prefix); });
   if (scheme == service_schemes.end() || !is_service_endpoint(scheme->protocol, x.target.substr(scheme->prefix.size())))
     return wrong_target(x, "https://host/path, http://host:port/path, tcp://host:port, tls://host:port, unix:/PATH (up "
                            "to 107 bytes), ping:HOST or dns:NAME");
@@ -238,7 +237,7 @@ caf::expected<service_check> read_service_check(const monitor_definition& x) {
   if (auto error = read_socket_options(x, result))
     return error;
   auto& request = result.request;
-  request.measures_whole_body = has_threshold_for(x, "body_bytes") && x.options.count("metric.body_bytes") == 0;
+  request.measures_whole_body = has_threshold_for(x, "body_bytes") && !x.options.contains("metric.body_bytes");
   if (request.measures_whole_body && (result.protocol != service_protocol::http || request.method == "HEAD"))
     return make_error(ec::invalid, "body_bytes needs an HTTP response with a body; remove this threshold",
                       "/limits/body_bytes");

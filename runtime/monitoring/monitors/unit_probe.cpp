@@ -47,7 +47,7 @@ class unit_probe : public probe {
 public:
   unit_probe(const monitor_definition& x, std::shared_ptr<process_table> table)
     : target_{x.target}, is_pattern_{x.target.find_first_of("*?[") != std::string::npos},
-      may_be_idle_{number_option(x, "least") == 0}, least_{x.options.count("least") > 0
+      may_be_idle_{number_option(x, "least") == 0}, least_{x.options.contains("least")
                                                              ? static_cast<size_t>(number_option(x, "least"))
                                                              : 0},
       table_{std::move(table)}, new_meter_{x} {}
@@ -99,16 +99,16 @@ private:
   // The list is read after systemd's state, so that it has the processes of a unit that has just started.
   process_list_ptr read_processes(const std::vector<unit_state>& units, milliseconds limit) {
     auto list = table_->read();
-    if (!before_ && std::any_of(units.begin(), units.end(), is_unit_running)) {
+    if (!before_ && std::ranges::any_of(units, is_unit_running)) {
       before_ = table_->read(milliseconds{0});
       ::poll(nullptr, 0, static_cast<int>(std::min(least_cpu_span, limit / 5).count()));
     }
     const auto is_newer = [&list](const unit_state& x) {
       return std::max(x.started_at, x.active_at) > list->time.time_since_epoch() ||
-             (x.main != 0 && list->processes.count(x.main) == 0);
+             (x.main != 0 && !list->processes.contains(x.main));
     };
-    const auto is_outdated = least_ > 0 || std::any_of(units.begin(), units.end(), is_newer) ||
-                             (before_ && list->time - before_->time < least_cpu_span);
+    const auto is_outdated =
+      least_ > 0 || std::ranges::any_of(units, is_newer) || (before_ && list->time - before_->time < least_cpu_span);
     return is_outdated ? table_->read(milliseconds{0}) : list;
   }
 

@@ -19,7 +19,7 @@ struct metric_head {
   std::string tail;      ///< encoded; see `metric_history::tail`
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, metric_head& x) {
+Inspector::result_type inspect(Inspector& f, metric_head& x) {
   return f(x.unit, x.newest_ms, x.tail);
 }
 
@@ -33,7 +33,7 @@ struct metric_record {
   int64_t aggregated_ms = 0;        ///< when that last happened
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, metric_record& x) {
+Inspector::result_type inspect(Inspector& f, metric_record& x) {
   return f(x.head, x.version, x.replicated, x.outbox, x.last_samples, x.aggregated_ms);
 }
 
@@ -44,7 +44,7 @@ struct batch_mark {
   int64_t sample_ms = 0; ///< the time of one of its samples; the mark expires with it
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, batch_mark& x) {
+Inspector::result_type inspect(Inspector& f, batch_mark& x) {
   return f(x.stream, x.number, x.sample_ms);
 }
 

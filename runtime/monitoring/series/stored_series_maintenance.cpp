@@ -47,9 +47,7 @@ std::vector<int64_t> expired_blocks(const store_reader& db, key_space space, con
   return result;
 }
 
-void append_points(std::vector<point>& to, std::vector<point> more) {
-  std::move(more.begin(), more.end(), std::back_inserter(to));
-}
+void append_points(std::vector<point>& to, std::vector<point> more) { std::ranges::move(more, std::back_inserter(to)); }
 
 } // namespace
 
@@ -73,7 +71,7 @@ void stored_series::merge_block(const std::string& name, series_block block, std
   }
   batch.put(key_space::series, std::move(key), std::move(bytes));
   auto is_same = [&](const series_block& x) { return x.level == block.level && x.end_ms == block.end_ms; };
-  if (block.level > 0 && std::none_of(record.outbox.begin(), record.outbox.end(), is_same))
+  if (block.level > 0 && std::ranges::none_of(record.outbox, is_same))
     record.outbox.push_back(std::move(block));
 }
 
@@ -120,12 +118,12 @@ bool stored_series::aggregate(const std::string& name, metric& x, int64_t now_ms
   auto is_pruned = [this](const series_block& block) {
     return trusted_ms_ && block.end_ms <= expired_ms(*trusted_ms_, series_levels[block.level]);
   };
-  next.outbox.erase(std::remove_if(next.outbox.begin(), next.outbox.end(), is_pruned), next.outbox.end());
+  std::erase_if(next.outbox, is_pruned);
 
   auto& last = next.last_samples;
   last.insert(last.end(), x.samples.begin(), x.samples.end());
   last = {last.end() - static_cast<std::ptrdiff_t>(std::min(last.size(), remembered_samples)), last.end()};
-  std::sort(last.begin(), last.end());
+  std::ranges::sort(last, std::less{});
 
   batch.put(key_space::series, local_.head(name), encode(next));
   if (!write(batch))

@@ -23,8 +23,7 @@ std::string_view secret_mask::feed(std::string_view bytes) {
 std::string_view secret_mask::finish() { return release(pending_.size()); }
 
 std::string secret_mask::hide(std::string_view text) const {
-  if (std::none_of(secrets_.begin(), secrets_.end(),
-                   [&](const std::string& secret) { return text.find(secret) != std::string_view::npos; }))
+  if (std::ranges::none_of(secrets_, [&](const std::string& secret) { return text.contains(secret); }))
     return std::string{text};
   secret_mask whole;
   whole.secrets_ = secrets_;
@@ -33,9 +32,8 @@ std::string secret_mask::hide(std::string_view text) const {
 }
 
 bool secret_mask::finds_quoted_secret(std::string_view text) const {
-  return std::any_of(secrets_.begin(), secrets_.end(), [&](const std::string& secret) {
-    return secret.find('"') != std::string::npos && text.find(secret) != std::string_view::npos;
-  });
+  return std::ranges::any_of(secrets_,
+                             [&](const std::string& secret) { return secret.contains('"') && text.contains(secret); });
 }
 
 // The first position from which `pending_` is the beginning of a secret, but not all of it.

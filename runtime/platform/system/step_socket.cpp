@@ -118,7 +118,7 @@ private:
       for (size_t i = 0; i < silent.size(); ++i)
         if (waited[i].revents != 0)
           dispatch(std::move(silent[i]));
-      silent.erase(std::remove_if(silent.begin(), silent.end(), [](const owned_fd& x) { return !x; }), silent.end());
+      std::erase_if(silent, [](const owned_fd& x) { return !x; });
       if (waited.back().revents == 0)
         continue;
       if (owned_fd connection{::accept4(socket_.get(), nullptr, nullptr, SOCK_CLOEXEC)}; connection)

@@ -33,7 +33,7 @@ struct step_alternative {
   milliseconds duration{0};
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, step_alternative& x) {
+Inspector::result_type inspect(Inspector& f, step_alternative& x) {
   return f(x.kind, x.name, x.duration);
 }
 
@@ -47,7 +47,7 @@ struct step_call {
   std::vector<step_alternative> alternatives{}; ///< of a call of kind `mark`, which waits for the first of them
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, step_call& x) {
+Inspector::result_type inspect(Inspector& f, step_call& x) {
   return f(x.kind, x.name, x.command, x.duration, x.input, x.retry, x.alternatives);
 }
 
@@ -58,7 +58,7 @@ struct step_reply {
   std::string key{};     ///< not empty: run the command with this idempotency key
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, step_reply& x) {
+Inspector::result_type inspect(Inspector& f, step_reply& x) {
   return f(x.exit_status, x.output, x.message, x.key);
 }
 
@@ -70,7 +70,7 @@ struct step_report {
   bool timed_out = false;
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, step_report& x) {
+Inspector::result_type inspect(Inspector& f, step_report& x) {
   return f(x.error, x.output, x.overflowed, x.exit_status, x.timed_out);
 }
 

@@ -9,7 +9,7 @@ namespace overwatch {
 cgroup_threads read_cgroup_threads(const std::vector<procfs::mount>& mounts, const std::string& membership) {
   cgroup_threads result;
   for (const auto& mount : mounts) {
-    const auto is_first = mount.type == "cgroup" && ("," + mount.options + ",").find(",pids,") != std::string::npos;
+    const auto is_first = mount.type == "cgroup" && ("," + mount.options + ",").contains(",pids,");
     if (mount.type != "cgroup2" && !is_first)
       continue;
     auto group = procfs::parse_cgroup_path(membership, is_first ? "pids" : "").value_or("/");

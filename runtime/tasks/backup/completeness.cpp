@@ -56,21 +56,21 @@ std::vector<backup_part> parts_in_file_list(const manifest& x, chunk_table& chun
   const auto empty = sources.missing();
   std::vector<backup_part> result;
   for (const auto& source : x.sources)
-    result.push_back({source, std::find(empty.begin(), empty.end(), source) == empty.end(), has_failures});
+    result.push_back({source, std::ranges::find(empty, source) == empty.end(), has_failures});
   auto wanted = dumps;
   if (has_dump_directory && has_failures)
     wanted.insert(expected_dumps.begin(), expected_dumps.end());
   if (has_dump_directory && wanted.empty())
     wanted.insert(postgres_directory);
   for (const auto& name : wanted)
-    result.push_back({name, dumps.count(name) > 0, has_failures});
+    result.push_back({name, dumps.contains(name), has_failures});
   return result;
 }
 
 void keep_by_rules(const keep_rules& rules, const std::vector<manifest>& all, const std::vector<size_t>& chosen,
                    std::vector<bool>& keep) {
   std::vector<timestamp> times(chosen.size());
-  std::transform(chosen.begin(), chosen.end(), times.begin(), [&](size_t i) { return all[i].started; });
+  std::ranges::transform(chosen, times.begin(), [&](size_t i) { return all[i].started; });
   const auto kept = kept_by(rules, times);
   for (size_t i = 0; i < chosen.size(); ++i)
     keep[chosen[i]] = keep[chosen[i]] || kept[i];
@@ -128,7 +128,7 @@ std::vector<manifest> read_evaluated_backups(const repository& which, const stop
     } catch (const backup_failed&) {
       continue; // it is damaged, newer than this release, or has just been pruned
     }
-  if (std::any_of(all.begin(), all.end(), needs_inferred_parts))
+  if (std::ranges::any_of(all, needs_inferred_parts))
     infer_parts(which, all, stop);
   return all;
 }
@@ -140,8 +140,7 @@ std::vector<bool> backups_to_keep(const keep_rules& rules, const std::vector<man
   std::vector<bool> keep(all.size(), false);
   for (const auto& [key, group] : groups) {
     std::vector<size_t> complete;
-    std::copy_if(group.begin(), group.end(), std::back_inserter(complete),
-                 [&](size_t i) { return is_complete(all[i]); });
+    std::ranges::copy_if(group, std::back_inserter(complete), [&](size_t i) { return is_complete(all[i]); });
     keep_by_rules(rules, all, complete, keep);
     keep_by_rules(rules, all, group, keep);
     keep_newest_copies(all, group, keep);

@@ -35,7 +35,7 @@ struct stored_expectation {
   std::vector<std::string> roots; // one for each point; stored in `stored_expectations`
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, stored_expectation& x) {
+Inspector::result_type inspect(Inspector& f, stored_expectation& x) {
   return f(x.destination, x.source, x.points);
 }
 
@@ -43,7 +43,7 @@ struct stored_expectations {
   std::vector<stored_expectation> all; // in the order of their last change
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, stored_expectations& x) {
+Inspector::result_type inspect(Inspector& f, stored_expectations& x) {
   std::vector<std::vector<std::string>> roots; // a last field, which 0.7.0 neither writes nor reads
   for (const auto& one : x.all)
     roots.push_back(one.roots);
@@ -89,8 +89,7 @@ std::string location_in(const procfs::mount& x, const std::string& path) {
 // If its disk is not mounted, a bind mount shows the same path within the file system below: `/mnt/nas/photos` instead
 // of `/photos`. Devices and other roots change with every boot or container, so they prove nothing.
 bool has_gained_prefix(const std::string& before, const std::string& root) {
-  return !before.empty() && root.size() > before.size() &&
-         (before == "/" || root.compare(root.size() - before.size(), before.size(), before) == 0);
+  return !before.empty() && root.size() > before.size() && (before == "/" || root.ends_with(before));
 }
 
 } // namespace
@@ -147,11 +146,11 @@ expected_mounts::points expected_mounts::mount_of(const std::string& path) const
   return {};
 }
 
-bool expected_mounts::is_known(const std::string& source) const { return expected_.count(source) > 0; }
+bool expected_mounts::is_known(const std::string& source) const { return expected_.contains(source); }
 
 void expected_mounts::expect(const std::string& source, const std::string& point,
                              const std::vector<std::string>& accepted) {
-  if (std::none_of(accepted.begin(), accepted.end(), [&](const auto& x) { return normal_path(x) == point; }))
+  if (std::ranges::none_of(accepted, [&](const auto& x) { return normal_path(x) == point; }))
     expected_[source].try_emplace(point);
 }
 
@@ -189,8 +188,7 @@ expected_mounts::check_source(const std::string& name, const std::vector<std::st
       if (!is_within(x.point, path) || !is_mounted(x.point))
         continue;
       has_file_.emplace(x.point, false);
-      if (std::find(passing_mount_types.begin(), passing_mount_types.end(), x.type) == passing_mount_types.end() &&
-          !is_skipped(x.point))
+      if (std::ranges::find(passing_mount_types, x.type) == passing_mount_types.end() && !is_skipped(x.point))
         below.merge(mount_of(x.point));
     }
   }
@@ -236,9 +234,8 @@ std::string expected_mounts::save(bool is_complete) const {
       next.points.push_back(point);
       next.roots.push_back(root);
     }
-    const auto found = std::find_if(all.begin(), all.end(), [&](const auto& x) {
-      return x.destination == next.destination && x.source == next.source;
-    });
+    const auto found = std::ranges::find_if(
+      all, [&](const auto& x) { return x.destination == next.destination && x.source == next.source; });
     if (found != all.end() && found->points == next.points && found->roots == next.roots)
       continue;
     has_changed = true;

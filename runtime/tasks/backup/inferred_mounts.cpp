@@ -71,8 +71,8 @@ void expect_former_mounts(const repository& to, const create_options& options, p
       const auto overlaps = [&](const auto& path) { return is_within(point, path) || is_within(path, point); };
       // A match of a pattern disappears with its mount.
       const auto fixed_part = name.substr(0, name.find_first_of("*?["));
-      if (std::any_of(paths.begin(), paths.end(), overlaps) ||
-          (fixed_part != name && last->sources == options.sources && point.rfind(fixed_part, 0) == 0))
+      if (std::ranges::any_of(paths, overlaps) ||
+          (fixed_part != name && last->sources == options.sources && point.starts_with(fixed_part)))
         options.mounts->expect(name, point, accepted);
     }
 }
@@ -105,8 +105,7 @@ void forget_mounts_without_files(const repository& to, const create_options& opt
   for (const auto& [name, paths] : sources) {
     std::set<std::string> below;
     for (const auto& point : options.mounts->unconfirmed_losses(name))
-      if (!paths.empty() &&
-          std::none_of(paths.begin(), paths.end(), [&](const auto& path) { return is_within(path, point); }))
+      if (!paths.empty() && std::ranges::none_of(paths, [&](const auto& path) { return is_within(path, point); }))
         below.insert(point);
     for (const auto& point : without_stored_files(to, std::move(below), options.stop))
       options.mounts->forget(name, point);

@@ -15,7 +15,7 @@ void part_tally::note_file(std::string_view path) { mark_parts_around(path, &bac
 void part_tally::note_failure(const std::string& path) {
   mark_parts_around(path, &backup_part::has_failures);
   const auto below = path == "/" ? path : path + '/';
-  for (auto i = by_path_.lower_bound(below); i != by_path_.end() && i->first.compare(0, below.size(), below) == 0; ++i)
+  for (auto i = by_path_.lower_bound(below); i != by_path_.end() && i->first.starts_with(below); ++i)
     parts_[i->second].has_failures = true;
 }
 

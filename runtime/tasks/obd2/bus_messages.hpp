@@ -18,7 +18,7 @@
 namespace overwatch::vehicles {
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, vehicle_memory& x) {
+Inspector::result_type inspect(Inspector& f, vehicle_memory& x) {
   return f(caf::meta::type_name("vehicle_memory"), x.protocol, x.vin, x.units, x.parameters, x.one_by_one);
 }
 
@@ -109,57 +109,57 @@ vehicles::session_outcome to_outcome(const bus_reply& x);
 void add_bus_messages(caf::actor_system_config& config);
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, call_terms& x) {
+Inspector::result_type inspect(Inspector& f, call_terms& x) {
   return f(caf::meta::type_name("call_terms"), x.adapter, x.least_volts, x.stay_connected, x.known, x.pid_files);
 }
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, diagnose_operation&) {
+Inspector::result_type inspect(Inspector& f, diagnose_operation&) {
   return f(caf::meta::type_name("diagnose_operation"));
 }
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, check_operation& x) {
+Inspector::result_type inspect(Inspector& f, check_operation& x) {
   return f(caf::meta::type_name("check_operation"), x.values, x.codes_due, x.known_count);
 }
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, watch_operation& x) {
+Inspector::result_type inspect(Inspector& f, watch_operation& x) {
   return f(caf::meta::type_name("watch_operation"), x.values, x.every, x.lasting);
 }
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, clear_operation&) {
+Inspector::result_type inspect(Inspector& f, clear_operation&) {
   return f(caf::meta::type_name("clear_operation"));
 }
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, raw_operation& x) {
+Inspector::result_type inspect(Inspector& f, raw_operation& x) {
   return f(caf::meta::type_name("raw_operation"), x.lines);
 }
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, bus_progress& x) {
+Inspector::result_type inspect(Inspector& f, bus_progress& x) {
   return f(caf::meta::type_name("bus_progress"), x.percent, x.text, x.values);
 }
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, bus_request& x) {
+Inspector::result_type inspect(Inspector& f, bus_request& x) {
   return f(caf::meta::type_name("bus_request"), x.terms, x.operation, x.deadline, x.listener);
 }
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, bus_reply& x) {
+Inspector::result_type inspect(Inspector& f, bus_reply& x) {
   return f(caf::meta::type_name("bus_reply"), x.state, x.problem, x.result);
 }
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, bus_cancel&) {
+Inspector::result_type inspect(Inspector& f, bus_cancel&) {
   return f(caf::meta::type_name("bus_cancel"));
 }
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, bus_renewal& x) {
+Inspector::result_type inspect(Inspector& f, bus_renewal& x) {
   return f(caf::meta::type_name("bus_renewal"), x.deadline);
 }
 

@@ -20,7 +20,7 @@ constexpr size_t max_open_bytes = task_limits::result_bytes + 4;
 std::string masked_json_string(std::string_view literal, const secret_mask& secrets) {
   const auto written = literal.substr(1, literal.size() - 2);
   boost::json::value parsed;
-  const bool has_escapes = written.find('\\') != std::string_view::npos && !parse_json(literal, {}, parsed);
+  const bool has_escapes = written.contains('\\') && !parse_json(literal, {}, parsed);
   const auto text = has_escapes ? if_text(parsed).value_or(written) : written;
   for (const auto form : {text, written})
     if (const auto masked = secrets.hide(form); masked != form)

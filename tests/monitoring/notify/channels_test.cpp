@@ -183,6 +183,6 @@ TEST_F(AppriseTest, NoServiceTruncatesAMessage) {
       const auto sent = apprise_message_of(scheme + "://", x);
       EXPECT_LE(sent.text.size() + (title == 0 && !sent.title.empty() ? sent.title.size() + 4 : 0), text) << scheme;
       EXPECT_LE(sent.title.size(), title == 0 ? text : title) << scheme;
-      EXPECT_EQ(sent.text.find("more: overwatch alerts") != std::string::npos, x.alerts.size() > 1) << scheme;
+      EXPECT_EQ(sent.text.contains("more: overwatch alerts"), x.alerts.size() > 1) << scheme;
     }
 }

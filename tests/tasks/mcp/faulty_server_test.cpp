@@ -25,7 +25,7 @@ protected:
     if (over_http) {
       settings.argv.emplace_back("--http");
       program = std::make_unique<support::background_program>(settings.argv, directory.path() + "/output");
-      ASSERT_TRUE(support::eventually([this] { return program->output().find('\n') != std::string::npos; }));
+      ASSERT_TRUE(support::eventually([this] { return program->output().contains('\n'); }));
       settings.url = "http://127.0.0.1:" + std::to_string(std::stoi(program->output())) + "/mcp";
       settings.token = "t0ken-of-the-server";
     }
