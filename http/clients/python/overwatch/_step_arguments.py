@@ -70,7 +70,8 @@ class Arguments:
         except ConversionError:  # the payload was changed after `spec()`; the child reports that
             return spec, fingerprint
         varying = {x: spec.payload[x] for x in values if encoded[x] != again[x]}
-        for arguments in ({}, *_lenient_forms(spec, encoded)):
+        forms: list[Record] = [{}, *_lenient_forms(spec, encoded)]
+        for arguments in forms:
             form, older = _with_arguments(name, spec, arguments)
             if varying and (stored := self._claim(form, {x: values[x] for x in varying})):
                 return _with_arguments(name, form, stored)
