@@ -16,7 +16,9 @@ namespace overwatch {
 
 namespace {
 
-node_backup as_shown(const store_backup& x) { return {x.id, x.time, x.node, x.bytes, x.new_bytes, x.format}; }
+node_backup as_shown(const store_backup& x) {
+  return {x.id, x.time, x.node, x.bytes, x.new_bytes, x.format, x.damaged};
+}
 
 caf::expected<std::vector<node_backup>> list_backups(const std::string& from) {
   auto stored = list_store_backups(from);

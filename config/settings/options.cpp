@@ -290,7 +290,7 @@ std::vector<option> backups() {
     {"backup.destination", "", [](settings& s) -> value_ref { return &s.backup.destination; }, any_text, "", "", false,
      "default backup repository; created if missing, but its parent directory must exist", ""},
     {"backup.key-file", "", [](settings& s) -> value_ref { return &s.backup.key_file; }, any_text, "", "", false,
-     "file of at least 32 random bytes that encrypts the backups in backup.destination; empty: no encryption",
+     "file of at least 32 random bytes that encrypts every new repository of file backups; empty: no encryption",
      "backups cannot be restored without this file"},
     {"backup.level", "", [](settings& s) -> value_ref { return &s.backup.level; }, between(1, 19), "", "", false,
      "zstd compression level", "time"},

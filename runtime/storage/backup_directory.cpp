@@ -122,10 +122,12 @@ caf::expected<backup_record> backup_directory::read(uint32_t id) const {
   auto record = parse_record(*text);
   if (!record || record->backup.id != id)
     return make_error(ec::internal, "the record " + file.string() + " is damaged");
+  record->backup.damaged = ::access(damage_path(id).c_str(), F_OK) == 0;
   return std::move(*record);
 }
 
 caf::error backup_directory::write(const backup_record& x) const {
+  record_damage(x.backup.id, false); // RocksDB uses the id of a removed backup again
   return write_file(path_ / "records" / std::to_string(x.backup.id), to_text(x), 0600);
 }
 
@@ -136,7 +138,15 @@ caf::error backup_directory::remove(uint32_t id) const {
     return cannot("remove the record of backup " + std::to_string(id) + " from", path_,
                   failed ? failed.value() : errno);
   fs::remove_all(files_path(id), failed);
+  record_damage(id, false);
   return caf::none;
+}
+
+void backup_directory::record_damage(uint32_t id, bool is_damaged) const {
+  if (is_damaged)
+    write_atomically(damage_path(id), "", 0600);
+  else
+    ::unlink(damage_path(id).c_str());
 }
 
 uint64_t backup_directory::free_bytes() const {

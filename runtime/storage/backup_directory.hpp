@@ -37,10 +37,15 @@ public:
   caf::error write(const backup_record& x) const;
   caf::error remove(uint32_t id) const;
 
+  /// Sets what `read` reports as `damaged`. It has no effect where the directory cannot be written.
+  void record_damage(uint32_t id, bool is_damaged) const;
+
   uint64_t free_bytes() const;
 
 private:
   backup_directory(std::filesystem::path path, owned_fd lock) : path_{std::move(path)}, lock_{std::move(lock)} {}
+
+  std::filesystem::path damage_path(uint32_t id) const { return path_ / "records" / (std::to_string(id) + ".damaged"); }
 
   std::filesystem::path path_;
   owned_fd lock_;

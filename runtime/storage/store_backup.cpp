@@ -227,6 +227,7 @@ caf::expected<std::vector<verified_backup>> verify_store_backups(const std::stri
     auto damage = find_damage_in(**directory, opened, x, checked);
     if (watch.stop && watch.stop())
       return told_to_stop();
+    (*directory)->record_damage(x, !damage.empty());
     result.push_back({x, std::move(damage)});
   }
   return result;

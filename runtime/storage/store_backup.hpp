@@ -23,6 +23,7 @@ class store;
 ///     lock                     held by whoever works with the directory
 ///     engine/                  RocksDB's: sorted files are shared by all backups that need them
 ///     records/<id>             what a backup is, with checksums; a backup without a record was never completed
+///     records/<id>.damaged     the last verification has found it damaged
 ///     files/<id>/              the node's own small files
 ///
 /// A backup is one moment of the store: everything that was acknowledged before it began, nothing torn. Everything
@@ -43,7 +44,8 @@ struct store_backup {
   uint64_t files = 0;
   uint64_t new_bytes = 0; ///< that were not in an earlier backup
   uint64_t new_files = 0;
-  uint32_t format = 0; ///< that a reader must know, as in the `FORMAT` of a data directory
+  uint32_t format = 0;  ///< that a reader must know, as in the `FORMAT` of a data directory
+  bool damaged = false; ///< as its last verification has found
 };
 
 /// Makes one more backup. Copies what no earlier one has, and fails if that is damaged.
@@ -53,7 +55,8 @@ caf::expected<store_backup> create_store_backup(rocks_store& store, const std::s
 /// All complete ones, the oldest first. One whose record is damaged is an error of `verify_store_backups` only.
 caf::expected<std::vector<store_backup>> list_store_backups(const std::string& path);
 
-/// Reads a backup, or all, back and compares every byte's checksum: that of the copy, and that of the store.
+/// Reads a backup, or all, back and compares every byte's checksum: that of the copy, and that of the store. The
+/// result is recorded, unless the directory can only be read.
 struct verified_backup {
   uint32_t id = 0;
   std::string damage; ///< empty: it is good

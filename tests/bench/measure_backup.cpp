@@ -108,7 +108,7 @@ void measure_backup(const bench_options& options, report& results) {
                 backup::problem_list problems{from, "bench"};
                 backup::restore_options restoring;
                 restoring.target = at + "/restored";
-                backup::restore_backup(from, from.read_backup("latest"), restoring, problems);
+                backup::restore_backup(from, from.read_backup(from.backups().back()), restoring, problems);
               }));
   run("diff -r " + tree + " " + at + "/restored" + tree);
   fs::remove_all(at + "/restored");

@@ -25,6 +25,7 @@ struct node_backup {
   uint64_t bytes = 0;
   uint64_t new_bytes = 0; ///< that no earlier one has
   uint32_t format = 0;    ///< that a reader must know; releases up to 0.5.0 wrote 1
+  bool damaged = false;   ///< as its last verification has found
 };
 
 /// The outcome of `overwatch store compact`.

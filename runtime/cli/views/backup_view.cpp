@@ -45,10 +45,12 @@ std::string sources_of(const json::value& backup) {
   auto result = text_of(backup, "host") + ":";
   for (const auto& source : list_of(backup, "sources"))
     result += " " + text_of(source);
+  for (const auto& dump : list_of(backup, "dumps"))
+    result += " " + text_of(dump);
   return result;
 }
 
-void print_backups(const console& console, const json::value& result) {
+void print_backups(const console& console, const json::value& result, std::string_view field) {
   table rows{{{"BACKUP", false, true},
               {"STARTED", false, true},
               {"TOOK", true, true, 4},
@@ -57,15 +59,16 @@ void print_backups(const console& console, const json::value& result) {
               {"STORED", true, true, 2},
               {"SOURCES"},
               {"FLAWS"}}};
-  for (const auto& backup : list_of(result, "backups"))
-    rows.add({text_of(backup, "backup"),
-              short_time(text_of(backup, "started")),
-              is_true(backup, "damaged") ? "" : format_duration(number_of(backup, "duration_s").value_or(0)),
-              text_of(backup, "files"),
-              bytes_field(backup, "bytes"),
-              bytes_field(backup, "stored_bytes"),
-              sources_of(backup),
-              {flaws_of(backup), colour_of_flaws(backup)}});
+  for (const auto& backup : list_of(result, field))
+    rows.add(
+      {text_of(backup, "backup"),
+       short_time(text_of(backup, "started")),
+       find_field(backup, "started") == nullptr ? "" : format_duration(number_of(backup, "duration_s").value_or(0)),
+       text_of(backup, "files"),
+       bytes_field(backup, "bytes"),
+       bytes_field(backup, "stored_bytes"),
+       sources_of(backup),
+       {flaws_of(backup), colour_of_flaws(backup)}});
   if (rows.empty())
     console.out << "no backups\n";
   else
@@ -88,7 +91,7 @@ void print_entries(const console& console, const json::value& result) {
               short_time(text_of(x, "modified")), text_of(x, "kind"), text_of(x, "path")});
   rows.print(console);
   console.out << format_count(count_of(result, "total")) << " in backup " << printable(text_of(result, "backup"))
-              << '\n';
+              << (find_field(result, "host") == nullptr ? "" : " of " + printable(sources_of(result))) << '\n';
 }
 
 // `11 (10 unchanged)`
@@ -103,6 +106,8 @@ std::string files_of(const json::value& result) {
 void add_created(fact_list& facts, const json::value& result) {
   facts.add("size", bytes_field(result, "bytes"));
   facts.add("new", bytes_field(result, "new_bytes") + ", stored in " + bytes_field(result, "stored_bytes"));
+  if (find_field(result, "encrypted") != nullptr)
+    facts.add("encryption", is_true(result, "encrypted") ? "encrypted" : "not encrypted");
   facts.add("verified", is_true(result, "verified") ? "all checksums match" : "");
 }
 
@@ -171,8 +176,14 @@ bool print_backup(const console& console, const json::value& result) {
     if (find_field(result, "entries") != nullptr)
       print_entries(console, result);
     else
-      print_backups(console, result);
+      print_backups(console, result, "backups");
     print_problems(console, result);
+    return true;
+  }
+  if (const auto refusal = text_of(result, "refusal"); !refusal.empty()) {
+    console.err << "error: " << printable(refusal) << '\n';
+    if (!list_of(result, "candidates").empty())
+      print_backups(console, result, "candidates");
     return true;
   }
   // What its summary says in a sentence, each thing once and in the units of all other answers.
@@ -180,6 +191,10 @@ bool print_backup(const console& console, const json::value& result) {
   if (action == "verify")
     add_verified(facts, result);
   facts.add("backup", text_of(result, "backup"));
+  if (action == "restore" && find_field(result, "host") != nullptr) {
+    facts.add("sources", sources_of(result));
+    facts.add("started", short_time(text_of(result, "started")));
+  }
   facts.add("problems", flaws_of(result), colour_of_flaws(result));
   facts.add("fix", text_of(result, "fix"));
   facts.add("repository", text_of(result, "destination"));

@@ -1,8 +1,10 @@
 overwatch_library(backup LOOPS
   SOURCES
+    backup_coverage.cpp
     backup_request.cpp
     backup_results.cpp
     backup_run.cpp
+    backup_set.cpp
     chunk_table.cpp
     chunk_writer.cpp
     chunker.cpp
@@ -12,9 +14,11 @@ overwatch_library(backup LOOPS
     data_backup.cpp
     earlier_backup.cpp
     entry.cpp
+    exclusions.cpp
     expected_mounts.cpp
     file_bytes.cpp
     inferred_mounts.cpp
+    latest_backup.cpp
     listing.cpp
     manifest.cpp
     node_backup.cpp
@@ -28,6 +32,7 @@ overwatch_library(backup LOOPS
     restore_choice.cpp
     restore_places.cpp
     restore_preview.cpp
+    restore_space.cpp
     retention.cpp
     selection.cpp
     sqlite_copy.cpp

@@ -226,7 +226,6 @@ std::string parse_request(std::string_view payload, const settings& config, back
   in.texts("exclude", request.exclude, false);
   in.path("destination", request.destination);
   auto configured_place = request.destination == config.backup.destination;
-  request.key_file = configured_place ? config.backup.key_file : "";
   in.path("key_file", request.key_file);
   in.number("level", 1, 19, request.level);
   if (!configured_place || own_sources)
@@ -241,7 +240,7 @@ std::string parse_request(std::string_view payload, const settings& config, back
   in.flag("sqlite", request.sqlite);
   in.flag("check_space", request.check_space);
   in.texts("accept_unmounted", request.accept_unmounted, true);
-  request.backup = request.what == action::restore ? "latest" : "";
+  request.backup = request.what == action::restore ? latest_id : "";
   in.text("backup", request.backup);
   in.path("target", request.target);
   in.texts("paths", request.paths, false);

@@ -18,6 +18,9 @@ enum class action : uint8_t { create, list, verify, restore, prune };
 inline constexpr std::array<std::string_view, 5> action_names{"create", "list", "verify", "restore", "prune"};
 inline std::string_view name_of(action x) { return action_names[static_cast<size_t>(x)]; }
 
+/// In place of an id; see `choose_latest`.
+inline constexpr std::string_view latest_id = "latest";
+
 /// A database that pg_dump writes.
 struct postgres_source {
   std::string database;
@@ -33,7 +36,7 @@ struct backup_request {
   std::vector<std::string> sources;
   std::vector<std::string> exclude;
   std::string destination;
-  std::string key_file;
+  std::string key_file; ///< the payload's; empty: `backup.key-file` applies
   uint32_t level = 3;
   keep_rules keep;
   std::vector<postgres_source> postgresql;

@@ -74,14 +74,20 @@ json::object to_json(const prune_result& x) {
           {"garbage_bytes", x.garbage_bytes}};
 }
 
-void add(json::object& result, const manifest& x) {
-  const auto& c = x.counts;
+void add_origin(json::object& result, const manifest& x) {
   result["backup"] = x.id;
   result["host"] = x.host;
   result["sources"] = texts(x.sources);
+  if (const auto dumps = backup_set_of(x).dumps; !dumps.empty())
+    result["dumps"] = texts({dumps.begin(), dumps.end()});
+  result["started"] = iso_time(x.started);
+}
+
+void add(json::object& result, const manifest& x) {
+  const auto& c = x.counts;
+  add_origin(result, x);
   if (!x.excludes.empty())
     result["exclude"] = texts(x.excludes);
-  result["started"] = iso_time(x.started);
   result["finished"] = iso_time(x.finished);
   result["duration_s"] = seconds_between(x.started, x.finished);
   result["files"] = c.files;
@@ -121,6 +127,13 @@ void add(json::object& result, const restore_counts& x) {
   result["others"] = x.others;
   result["bytes"] = x.bytes;
   result["already_there"] = x.there;
+}
+
+std::string origin_of(const manifest& x) {
+  auto parts = x.sources;
+  parts.append_range(backup_set_of(x).dumps);
+  return x.id + " (host " + printable_path(x.host) + ", " + iso_time(x.started) + ", " +
+         valid_utf8(strings::join(parts, " "), reason_bytes) + ")";
 }
 
 std::string incompleteness_of(const manifest& x) {

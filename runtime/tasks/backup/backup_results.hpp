@@ -20,9 +20,15 @@ std::string size_text(uint64_t bytes);
 boost::json::object to_json(const problem_list& x);
 boost::json::object to_json(const prune_result& x);
 
+/// Which backup it is: its id, host, sources and time.
+void add_origin(boost::json::object& result, const manifest& x);
+
 void add(boost::json::object& result, const manifest& x);
 void add(boost::json::object& result, const verify_counts& x);
 void add(boost::json::object& result, const restore_counts& x);
+
+/// "ID (host web, 2026-11-22T09:30:15Z, /etc /home)".
+std::string origin_of(const manifest& x);
 
 /// Names what an incomplete backup lacks.
 std::string incompleteness_of(const manifest& x);

@@ -69,14 +69,15 @@ void estimate::visit(int, const std::string&, const std::string& path, const str
     bytes_ += std::min(static_cast<uint64_t>(st.st_size), allocated(st));
 }
 
-backup_run::backup_run(const repository& to, const create_options& options, chunk_writer& chunks,
-                       earlier_backup& before, const gear_table& gear, uint64_t planned, problem_list& problems)
-  : to_{to}, options_{options}, chunks_{chunks}, before_{before}, problems_{problems}, planned_{planned},
-    reader_{chunks, gear, options.stop,
-            [this](uint64_t bytes) {
-              counts_.read_bytes += bytes;
-              report();
-            }},
+backup_run::backup_run(const repository& to, const create_options& options, const exclusions& excludes,
+                       chunk_writer& chunks, earlier_backup& before, const gear_table& gear, uint64_t planned,
+                       problem_list& problems)
+  : to_{to}, options_{options}, excludes_{excludes}, chunks_{chunks}, before_{before}, problems_{problems},
+    planned_{planned}, reader_{chunks, gear, options.stop,
+                               [this](uint64_t bytes) {
+                                 counts_.read_bytes += bytes;
+                                 report();
+                               }},
     list_{[&chunks](std::string_view block) { return chunks.put(block); }} {}
 
 void backup_run::report() {
@@ -96,7 +97,7 @@ void backup_run::fail(const std::string& path, const std::string& reason, std::s
 void backup_run::miss(problem_kind kind, const std::string& path, const std::string& reason, int error) {
   if (kind == problem_kind::unreadable) {
     // Patterns do not exclude a source itself, but the exclusion that the error recommends must work.
-    if (std::find(options_.excludes.begin(), options_.excludes.end(), path) == options_.excludes.end())
+    if (!excludes_.names(path))
       fail(path, reason, fix_for_unreadable(path, error));
     return;
   }

@@ -38,8 +38,8 @@ private:
 /// Second pass: reads what changed, stores it, and writes the list.
 class backup_run : public walk_visitor {
 public:
-  backup_run(const repository& to, const create_options& options, chunk_writer& chunks, earlier_backup& before,
-             const gear_table& gear, uint64_t planned, problem_list& problems);
+  backup_run(const repository& to, const create_options& options, const exclusions& excludes, chunk_writer& chunks,
+             earlier_backup& before, const gear_table& gear, uint64_t planned, problem_list& problems);
 
   void enter(int directory, const std::string& path, const struct stat& st) override;
   void visit(int directory, const std::string& name, const std::string& path, const struct stat& st) override;
@@ -76,6 +76,7 @@ private:
 
   const repository& to_;
   const create_options& options_;
+  const exclusions& excludes_;
   chunk_writer& chunks_;
   earlier_backup& before_;
   problem_list& problems_;

@@ -41,6 +41,15 @@ chunk_table::chunk_table(int packs, std::string path, const vault& secret, const
   });
 }
 
+void chunk_table::forget_damaged_chunks(const std::set<std::string>& packs, const stop_check& stop) {
+  std::erase_if(places_, [&](const place& x) {
+    if (!packs.contains(packs_[x.pack].name))
+      return false;
+    check_stopped(stop);
+    return !content_at(x);
+  });
+}
+
 size_t chunk_table::find(const chunk_id& id) const {
   auto found = std::lower_bound(places_.begin(), places_.end(), id,
                                 [](const place& x, const chunk_id& wanted) { return x.chunk.id < wanted; });

@@ -4,6 +4,7 @@
 #include "runtime/tasks/backup/pack_file.hpp"
 
 #include <list>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -39,6 +40,9 @@ public:
 
   /// `packs` is the directory of packs and must outlive the table; `path` names it to people.
   chunk_table(int packs, std::string path, const vault& secret, const stop_check& stop);
+
+  /// Reads the chunks of the named packs, and drops the places whose content is damaged.
+  void forget_damaged_chunks(const std::set<std::string>& packs, const stop_check& stop);
 
   bool has(const chunk_id& id) const { return find(id) != places_.size(); }
 

@@ -2,6 +2,7 @@
 
 #include "config/fs/paths.hpp"
 #include "runtime/snapshots/places.hpp"
+#include "runtime/tasks/backup/backup_set.hpp"
 #include "runtime/tasks/backup/chunk_table.hpp"
 #include "runtime/tasks/backup/postgres_dump.hpp"
 #include "runtime/tasks/backup/tree_stream.hpp"
@@ -10,21 +11,12 @@
 #include <algorithm>
 #include <map>
 #include <set>
-#include <tuple>
 
 namespace overwatch::backup {
 
 namespace {
 
 using part_names = std::set<std::string>;
-
-part_names dumps_of(const manifest& x) {
-  part_names result;
-  for (const auto& part : x.parts)
-    if (is_within(part.name, postgres_directory))
-      result.insert(part.name);
-  return result;
-}
 
 // Such a manifest only counts what was unreadable, so every part without files is taken to be among that. It does not
 // name the dumps that failed either: those of the previous backup, `expected_dumps`, stand in for them.
@@ -115,7 +107,7 @@ void infer_parts(const repository& which, std::vector<manifest>& all, const stop
     } catch (const repository_damaged&) {
       continue; // verify reports it
     }
-    dumps = dumps_of(x);
+    dumps = backup_set_of(x).dumps;
     dumps.erase(postgres_directory);
   }
 }
@@ -133,16 +125,20 @@ std::vector<manifest> read_evaluated_backups(const repository& which, const stop
   return all;
 }
 
-std::vector<bool> backups_to_keep(const keep_rules& rules, const std::vector<manifest>& all) {
-  std::map<std::tuple<std::string, std::vector<std::string>, part_names>, std::vector<size_t>> groups;
+std::vector<bool> backups_to_keep(const keep_rules& rules, const std::vector<manifest>& all,
+                                  const std::set<std::string>& damaged) {
+  std::map<backup_set, std::vector<size_t>> groups;
   for (size_t i = 0; i < all.size(); ++i)
-    groups[{all[i].host, all[i].sources, dumps_of(all[i])}].push_back(i);
+    groups[backup_set_of(all[i])].push_back(i);
   std::vector<bool> keep(all.size(), false);
   for (const auto& [key, group] : groups) {
-    std::vector<size_t> complete;
-    std::ranges::copy_if(group, std::back_inserter(complete), [&](size_t i) { return is_complete(all[i]); });
-    keep_by_rules(rules, all, complete, keep);
+    auto intact = group;
+    std::erase_if(intact, [&](size_t i) { return damaged.contains(all[i].id); });
+    auto good = intact;
+    std::erase_if(good, [&](size_t i) { return !is_complete(all[i]); });
+    keep_by_rules(rules, all, good, keep);
     keep_by_rules(rules, all, group, keep);
+    keep_newest_copies(all, intact, keep);
     keep_newest_copies(all, group, keep);
   }
   return keep;

@@ -43,9 +43,9 @@ std::vector<root> roots_of(const source_list& sources, const create_options& opt
 
 std::string text_of_mb(uint64_t bytes) { return std::to_string((bytes + (1 << 20) - 1) >> 20) + " MB"; }
 
-walk_options walking(const repository& to, const create_options& options) {
+walk_options walking(const repository& to, const source_list& sources, const create_options& options) {
   walk_options result;
-  result.excludes = pattern_list{options.excludes};
+  result.excludes = exclusions{options.excludes, sources.spellings};
   result.one_file_system = options.one_file_system;
   struct stat st {};
   if (::stat(to.path().c_str(), &st) == 0)
@@ -68,8 +68,7 @@ void add_source(const std::string& name, const source_list& sources, const creat
   const auto& paths = sources.found.at(name);
   const auto failures_before = run.counts().unreadable;
   const auto is_skipped = [&](const std::string& directory) {
-    return std::find(options.excludes.begin(), options.excludes.end(), directory) != options.excludes.end() ||
-           std::any_of(paths.begin(), paths.end(), [&](const auto& path) {
+    return how.excludes.names(directory) || std::any_of(paths.begin(), paths.end(), [&](const auto& path) {
              return directory != path && is_within(directory, path) &&
                     (how.one_file_system || how.excludes.matches_below(path, directory));
            });
@@ -126,8 +125,9 @@ manifest create_backup(const repository& to, const create_options& options, prob
     for (const auto& path : sources.paths)
       options.check_source(path);
   auto roots = roots_of(sources, options);
-  auto how = walking(to, options);
+  auto how = walking(to, sources, options);
   chunk_table known{to.packs(), to.packs_path(), to.secret(), options.stop};
+  known.forget_damaged_chunks(to.known_damage(), options.stop); // so that this backup stores them again
   for (const auto& pack : known.packs())
     if (!pack.damage.empty())
       problems.add(problem_kind::damaged, pack.name, pack.damage);
@@ -153,7 +153,7 @@ manifest create_backup(const repository& to, const create_options& options, prob
   auto gear = to.secret().gear();
   chunk_writer chunks{known, to.packs(), to.aside(), to.secret(), writing};
   earlier_backup before{earlier, known};
-  backup_run run{to, options, chunks, before, gear, first.bytes(), problems};
+  backup_run run{to, options, how.excludes, chunks, before, gear, first.bytes(), problems};
   for (const auto& [name, paths] : sources.found)
     add_source(name, sources, options, how, run);
   for (const auto& x : options.dumps)
@@ -181,6 +181,7 @@ manifest create_backup(const repository& to, const create_options& options, prob
 
   result.counts = run.counts();
   result.parts = run.parts().parts();
+  result.failures = run.parts().failures();
   auto written = chunks.counts();
   result.counts.new_chunks = written.chunks;
   result.counts.new_bytes = written.bytes;

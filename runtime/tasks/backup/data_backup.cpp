@@ -1,11 +1,13 @@
 #include "runtime/tasks/backup/data_backup.hpp"
 
 #include "config/settings/cluster_nodes.hpp"
+#include "config/text/strings.hpp"
 #include "runtime/tasks/backup/backup_request.hpp"
 #include "runtime/tasks/backup/backup_results.hpp"
 #include "runtime/tasks/backup/completeness.hpp"
 #include "runtime/tasks/backup/failure.hpp"
 #include "runtime/tasks/backup/inferred_mounts.hpp"
+#include "runtime/tasks/backup/latest_backup.hpp"
 #include "runtime/tasks/backup/listing.hpp"
 #include "runtime/tasks/backup/node_backup.hpp"
 #include "runtime/tasks/backup/postgres_dump.hpp"
@@ -17,6 +19,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <ranges>
 
 namespace overwatch {
 
@@ -26,6 +29,7 @@ using namespace backup;
 namespace json = boost::json;
 
 constexpr std::chrono::milliseconds task_report_interval{200};
+constexpr size_t max_named_candidates = 10; // in the error of a restore without an id
 
 /// Why the backup is incomplete, in parentheses, and the fix.
 std::string first_cause(const problem_list& problems, const manifest& made) {
@@ -41,8 +45,8 @@ std::string first_cause(const problem_list& problems, const manifest& made) {
 class backup_attempt {
 public:
   backup_attempt(const attempt_context& ctx, const settings& config, backup_request request)
-    : ctx_{ctx}, request_{std::move(request)}, guard_{config}, mounts_file_{
-                                                                 expected_mounts_file(config.node.data_dir)} {
+    : ctx_{ctx}, request_{std::move(request)}, guard_{config}, configured_key_{config.backup.key_file},
+      mounts_file_{expected_mounts_file(config.node.data_dir)} {
     if (!config.backup.destination.empty())
       configured_.push_back(place_guard::resolve(config.backup.destination, "backup.destination"));
   }
@@ -57,6 +61,8 @@ public:
       check_mount(access.path);
     if (!request_.key_file.empty())
       access.secret = read_key_file(request_.key_file);
+    if (!configured_key_.empty())
+      access.default_secret = [this] { return read_key_file(configured_key_); };
     access.create = request_.what == action::create;
     access.exclusive = writes;
     access.unlocked = request_.what == action::list && request_.backup.empty();
@@ -135,6 +141,11 @@ private:
   }
 
   outcome create(const repository& to, problem_list& problems) {
+    const auto lacks_encryption = !configured_key_.empty() && !to.secret().sealed();
+    if (lacks_encryption && std::ranges::contains(configured_, to.path()))
+      throw backup_failed{"backup.destination '" + to.path() +
+                          "' is not encrypted, but backup.key-file is set; set backup.destination to a new directory, "
+                          "or unset backup.key-file. The existing backups can still be restored"};
     create_options options;
     options.sources = request_.sources;
     options.excludes = request_.exclude;
@@ -155,17 +166,22 @@ private:
       problems.add(problem_kind::note, mounts_file_, error);
     auto result = result_on(to);
     add(result, made);
+    result["encrypted"] = to.secret().sealed();
     auto summary = summary_of(made);
     if (!is_complete(made)) {
       summary += first_cause(problems, made) + ". No old backup was removed";
       if (const auto& first = problems.first_unreadable(); first && !first->fix.empty())
         result["fix"] = first->fix;
     } else if (request_.keep.any()) {
-      auto pruned = prune_repository(to, pruning(), problems);
+      auto own = pruning();
+      own.only = backup_set_of(made);
+      auto pruned = prune_repository(to, own, problems);
       result["pruned"] = to_json(pruned);
       if (!pruned.removed.empty())
         summary += "; " + std::to_string(pruned.removed.size()) + " old backups removed";
     }
+    if (lacks_encryption)
+      summary += "; NOT ENCRYPTED, because the repository was created without a key";
     return finish(std::move(result), summary, problems, is_complete(made));
   }
 
@@ -180,11 +196,19 @@ private:
     return options;
   }
 
+  /// Listing changes nothing, so where a restore would need an id, it shows the newest candidate.
+  std::string listed_backup(const repository& which) const {
+    if (request_.backup != latest_id)
+      return request_.backup;
+    const auto choice = choose_latest(which, host_name(), request_.paths, stop());
+    return choice.candidates.empty() ? which.backups().back() : choice.candidates.front().id;
+  }
+
   outcome list(const repository& which, problem_list& problems) {
     auto result = result_on(which);
     auto summary = request_.backup.empty()
                      ? list_backups(which, request_.limit, stop(), problems, result)
-                     : list_entries(which, request_.backup, request_.paths, request_.limit, stop(), result);
+                     : list_entries(which, listed_backup(which), request_.paths, request_.limit, stop(), result);
     return finish(std::move(result), summary, problems, true);
   }
 
@@ -212,13 +236,20 @@ private:
   outcome restore(const repository& from, problem_list& problems) {
     restore_options options;
     options.target = place_guard::resolve(request_.target, "payload.target");
-    guard_.check(options.target, "payload.target");
+    if (options.target == "/")
+      options.check_path = [this](const std::string& path) { guard_.check(path, "a path to restore in place"); };
+    else
+      guard_.check(options.target, "payload.target");
     options.paths = request_.paths;
     options.overwrite = request_.overwrite;
     options.dry_run = request_.dry_run;
     options.progress = progress(1, 99);
     options.stop = stop();
-    auto which = from.read_backup(request_.backup);
+    const auto choice = request_.backup == latest_id ? choose_latest(from, host_name(), request_.paths, stop())
+                                                     : latest_choice{{}, {from.read_backup(request_.backup)}};
+    if (!choice.doubt.empty())
+      return ask_for_id(from, choice, problems);
+    const auto& which = choice.candidates.front();
     const auto warning = incompleteness_warning(from, which);
     if (!warning.empty()) // first, because only the first problems are shown
       problems.add(problem_kind::incomplete, "backup " + which.id, warning);
@@ -232,13 +263,27 @@ private:
       throw backup_failed{error.what() + suffix, error.retryable()};
     }
     auto result = result_on(from);
-    result["backup"] = which.id;
+    add_origin(result, which);
     result["complete"] = warning.empty();
     result["target"] = printable_path(options.target);
     result["dry_run"] = request_.dry_run;
     add(result, counts);
     auto failed = problems.count(problem_kind::damaged) + problems.count(problem_kind::failed);
-    return finish(std::move(result), summary_of(counts, problems, request_.dry_run) + suffix, problems, failed == 0);
+    const auto summary = summary_of(counts, problems, request_.dry_run) + "; from backup " + origin_of(which) + suffix;
+    return finish(std::move(result), summary, problems, failed == 0);
+  }
+
+  outcome ask_for_id(const repository& from, const latest_choice& choice, const problem_list& problems) const {
+    auto result = result_on(from);
+    const auto refusal = "nothing was restored, because " + printable_path(choice.doubt) +
+                         ". Name a backup: `overwatch backup restore ID`, or payload.backup";
+    result["refusal"] = refusal;
+    const auto damaged = from.known_damage();
+    auto& listed = result["candidates"].emplace_array();
+    for (const auto& x : choice.candidates | std::views::take(request_.limit))
+      listed.push_back(list_entry(x, damaged));
+    const auto named = strings::join(choice.candidates | std::views::take(max_named_candidates), ", ", origin_of);
+    return finish(std::move(result), named.empty() ? refusal : refusal + ". Candidates: " + named, problems, false);
   }
 
   /// Empty if the backup is complete.
@@ -268,6 +313,7 @@ private:
   backup_request request_;
   place_guard guard_;
   std::vector<std::string> configured_;
+  std::string configured_key_; // the path of its file
   std::string mounts_file_;
   std::optional<expected_mounts> mounts_;
 };

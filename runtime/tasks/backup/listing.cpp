@@ -38,10 +38,19 @@ uint64_t stored_bytes(const repository& which, uint64_t& packs) {
 
 } // namespace
 
+json::object list_entry(const manifest& x, const std::set<std::string>& damaged) {
+  json::object result;
+  add(result, x);
+  if (damaged.contains(x.id))
+    result["damaged"] = true;
+  return result;
+}
+
 std::string list_backups(const repository& which, size_t limit, const stop_check& stop, problem_list& problems,
                          json::object& result) {
   auto ids = which.backups();
   std::vector<manifest> evaluated; // all backups, read only if a listed one needs them
+  const auto damaged = which.known_damage();
   json::array list;
   for (auto id = ids.rbegin(); id != ids.rend() && list.size() < limit; ++id) {
     try {
@@ -53,9 +62,7 @@ std::string list_backups(const repository& which, size_t limit, const stop_check
         if (found != evaluated.end())
           x = *found;
       }
-      json::object one;
-      add(one, x);
-      list.push_back(std::move(one));
+      list.push_back(list_entry(x, damaged));
     } catch (const repository_damaged& error) {
       problems.add(problem_kind::damaged, *id, error.what());
       list.push_back({{"backup", *id}, {"damaged", true}});
@@ -102,7 +109,7 @@ std::string list_entries(const repository& which, const std::string& id, const s
                        {"group", found.metadata.group},
                        {"modified", iso_time(time_of(found.metadata.modified))}});
   }
-  result["backup"] = x.id;
+  add_origin(result, x);
   result["total"] = total;
   result["entries"] = std::move(entries);
   return std::to_string(total) + " entries in backup " + x.id;

@@ -7,6 +7,9 @@
 
 namespace overwatch::backup {
 
+/// A backup as a list shows it. `damaged` is the repository's `known_damage`.
+boost::json::object list_entry(const manifest& x, const std::set<std::string>& damaged);
+
 /// Puts the newest backups into `result`, and what the repository takes. Returns a sentence.
 std::string list_backups(const repository& which, size_t limit, const stop_check& stop, problem_list& problems,
                          boost::json::object& result);

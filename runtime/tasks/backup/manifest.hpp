@@ -59,7 +59,8 @@ struct manifest {
   timestamp finished;
   backup_counts counts;
   std::vector<chunk_id> tree;
-  std::vector<backup_part> parts; ///< empty up to 0.5.0; see `infer_parts`
+  std::vector<backup_part> parts;    ///< empty up to 0.5.0; see `infer_parts`
+  std::vector<std::string> failures; ///< the paths that `counts.unreadable` counts; fewer if not all are known
 };
 
 /// The file's bytes: a mark, the manifest (sealed when the repository is), a hash of all before.

@@ -36,6 +36,7 @@ constexpr milliseconds catch_up_interval{50};
 struct node_request {
   std::string action = "create";
   std::string destination;
+  bool names_destination = false;
   std::optional<uint32_t> backup;
   keep_rules keep;
   bool verify = true;
@@ -87,6 +88,7 @@ std::string read_field(std::string_view key, const json::value& value, node_requ
   }
   if (key == "destination" && text != nullptr && !text->empty() && text->front() == '/') {
     x.destination = *text;
+    x.names_destination = true;
     return {};
   }
   if (key == "action" && text != nullptr) {
@@ -119,16 +121,19 @@ std::string parse(std::string_view payload, const settings& config, node_request
 }
 
 json::object to_json(const store_backup& x) {
-  return {{"backup", std::to_string(x.id)},
-          {"started", iso_time(x.time)},
-          {"host", x.node},
-          {"sources", json::array{"store"}},
-          {"files", x.files},
-          {"bytes", x.bytes},
-          {"new_bytes", x.new_bytes},
-          {"stored_bytes", x.new_bytes},
-          {"new_files", x.new_files},
-          {"format", x.format}};
+  json::object result{{"backup", std::to_string(x.id)},
+                      {"started", iso_time(x.time)},
+                      {"host", x.node},
+                      {"sources", json::array{"store"}},
+                      {"files", x.files},
+                      {"bytes", x.bytes},
+                      {"new_bytes", x.new_bytes},
+                      {"stored_bytes", x.new_bytes},
+                      {"new_files", x.new_files},
+                      {"format", x.format}};
+  if (x.damaged)
+    result["damaged"] = true;
+  return result;
 }
 
 /// Ends an attempt; thrown by what cannot go on.
@@ -149,7 +154,7 @@ public:
       configured.push_back(place_guard::resolve(usual, "backup.destination"));
     guard.check(path, "payload.destination", configured);
     request_.destination = path;
-    result_ = {{"action", request_.action}, {"source", "node"}, {"destination", path}};
+    result_ = {{"action", request_.action}, {"source", "node"}, {"destination", path}, {"encrypted", false}};
     if (request_.action == "list")
       return list();
     const auto mounts = check_mount();
@@ -157,7 +162,7 @@ public:
       return create(mounts);
     if (request_.action == "verify")
       return verify();
-    auto summary = prune();
+    auto summary = prune(std::nullopt);
     return finish(summary);
   }
 
@@ -210,7 +215,19 @@ private:
       }
   }
 
+  /// Whoever has configured a key expects encryption, so nothing starts to copy the store to a place of its own accord.
+  void require_chosen_destination() const {
+    if (config_.backup.key_file.empty() || request_.names_destination)
+      return;
+    const auto earlier = list_store_backups(request_.destination);
+    if (earlier ? earlier->empty() : describe(earlier.error()).code == ec::invalid)
+      throw backup_failed{"payload.destination is missing: backup.key-file does not encrypt backups of the store, so "
+                          "the first one needs an explicit destination, such as `--destination " +
+                          request_.destination + "`. Choose one that may hold unencrypted data"};
+  }
+
   outcome create(const expected_mounts& mounts) {
+    require_chosen_destination();
     ctx_.progress(0, "waiting to catch up with the partition leaders");
     wait_for_acknowledged();
     auto copied = request_.verify ? 60.0 : 95.0;
@@ -219,7 +236,7 @@ private:
     for (auto& [name, value] : to_json(made))
       result_[name] = value;
     auto summary = "backup " + std::to_string(made.id) + " of the node's store: " + size_text(made.bytes) +
-                   ", of which " + size_text(made.new_bytes) + " are new";
+                   ", of which " + size_text(made.new_bytes) + " are new; not encrypted";
     if (request_.verify) {
       auto verified = require(verify_store_backups(request_.destination, made.id, watch(copied, 95, "verifying")));
       result_["verified"] = true;
@@ -234,7 +251,7 @@ private:
     if (const auto error = mounts.save(true); !error.empty())
       summary += "; " + error;
     if (request_.keep.any())
-      summary += "; " + prune();
+      summary += "; " + prune(made.node);
     return finish(summary);
   }
 
@@ -271,16 +288,30 @@ private:
     return failed;
   }
 
-  std::string prune() {
-    auto all = require(list_store_backups(request_.destination));
+  std::set<uint32_t> expired(const std::vector<store_backup>& all) const {
     std::vector<timestamp> times;
     for (const auto& x : all)
       times.push_back(x.time);
     auto kept = kept_by(request_.keep, times);
-    std::set<uint32_t> gone;
+    std::set<uint32_t> result;
     for (size_t i = 0; i < all.size(); ++i)
       if (!kept[i])
-        gone.insert(all[i].id);
+        result.insert(all[i].id);
+    return result;
+  }
+
+  /// With a `node`, the backups of other nodes stay.
+  std::string prune(const std::optional<std::string>& node) {
+    auto all = require(list_store_backups(request_.destination));
+    if (node)
+      std::erase_if(all, [&](const auto& x) { return x.node != *node; });
+    auto gone = expired(all);
+    auto intact = all;
+    std::erase_if(intact, [](const auto& x) { return x.damaged; });
+    const auto expired_intact = expired(intact); // no damaged backup takes the place of an intact one
+    for (const auto& x : intact)
+      if (!expired_intact.contains(x.id))
+        gone.erase(x.id);
     uint64_t freed = 0;
     if (!gone.empty() && !request_.dry_run)
       freed = require(remove_store_backups(request_.destination, gone));

@@ -13,6 +13,9 @@ void part_tally::add_part(const std::string& name, const std::vector<std::string
 void part_tally::note_file(std::string_view path) { mark_parts_around(path, &backup_part::has_files); }
 
 void part_tally::note_failure(const std::string& path) {
+  failure_bytes_ += path.size();
+  if (failure_bytes_ <= max_failure_bytes)
+    failures_.push_back(path);
   mark_parts_around(path, &backup_part::has_failures);
   const auto below = path == "/" ? path : path + '/';
   for (auto i = by_path_.lower_bound(below); i != by_path_.end() && i->first.starts_with(below); ++i)

@@ -24,11 +24,17 @@ public:
 
   const std::vector<backup_part>& parts() const { return parts_; }
 
+  /// The first paths that could not be read, up to `max_failure_bytes`.
+  const std::vector<std::string>& failures() const { return failures_; }
+  static constexpr size_t max_failure_bytes = 64 << 10;
+
 private:
   void mark_parts_around(std::string_view path, bool backup_part::*flag);
 
   std::vector<backup_part> parts_;
   std::multimap<std::string, size_t, std::less<>> by_path_; // positions in `parts_`
+  std::vector<std::string> failures_;
+  size_t failure_bytes_ = 0;
 };
 
 } // namespace overwatch::backup

@@ -25,6 +25,7 @@ constexpr const char* settings_name = "repository.json";
 constexpr const char* lock_name = "lock";
 constexpr const char* reports_name = "reports";
 constexpr const char* damaged_name = "damaged";
+constexpr const char* findings_name = "findings";
 constexpr std::string_view format_name = "overwatch backup";
 constexpr int64_t format_version = 1;
 constexpr std::string_view manifest_ending = ".manifest";
@@ -53,6 +54,10 @@ std::string settings_text(const std::optional<std::string>& secret) {
   return line + "\n" + hex_hash(line) + "\n";
 }
 
+std::optional<std::string> secret_of(const repository_access& access) {
+  return access.secret || !access.default_secret ? access.secret : access.default_secret();
+}
+
 } // namespace
 
 repository::repository(const repository_access& access) : path_{access.path} {
@@ -63,7 +68,7 @@ repository::repository(const repository_access& access) : path_{access.path} {
   if (!settings && access.create) {
     make();
     aside_ = make_directory(top_.get(), "aside", aside_path());
-    settings = settings_text(access.secret);
+    settings = settings_text(secret_of(access));
     write_file_durably(top_.get(), settings_name, aside_.get(), *settings, path_ + "/" + settings_name);
   }
   if (!settings)
@@ -155,12 +160,13 @@ void repository::read_settings(const repository_access& access, const std::strin
                           "an encrypted repository"};
     return;
   }
-  if (!access.secret)
+  const auto secret = secret_of(access);
+  if (!secret)
     throw backup_failed{"'" + path_ + "' is encrypted: set key_file to its key file"};
-  secret_ = vault{*access.secret, from_hex(text_in(fields, "salt")).value_or("")};
+  secret_ = vault{*secret, from_hex(text_in(fields, "salt")).value_or("")};
   if (secret_.key_check() != text_in(fields, "key_check"))
     throw backup_failed{"the key file does not match the repository '" + path_ +
-                        "': use the key file that it was created with"};
+                        "': set key_file to the key file that it was created with"};
 }
 
 /// Under the exclusive lock, so whoever wrote them is dead.
@@ -181,19 +187,12 @@ std::vector<std::string> repository::backups() const {
 }
 
 manifest repository::read_backup(const std::string& id) const {
-  auto wanted = id;
-  if (id == "latest") {
-    auto all = backups();
-    if (all.empty())
-      throw backup_failed{"the repository '" + path_ + "' has no backup yet"};
-    wanted = all.back();
-  }
-  auto name = wanted + std::string{manifest_ending};
-  auto bytes = is_backup_id(wanted) ? read_file(backups_.get(), name, path_ + "/backups/" + name) : std::nullopt;
+  auto name = id + std::string{manifest_ending};
+  auto bytes = is_backup_id(id) ? read_file(backups_.get(), name, path_ + "/backups/" + name) : std::nullopt;
   if (!bytes)
-    throw backup_failed{"the repository '" + path_ + "' has no backup '" + wanted +
+    throw backup_failed{"the repository '" + path_ + "' has no backup '" + id +
                         "'; the list action shows its backups, and \"latest\" selects the newest"};
-  return manifest_from(*bytes, wanted, secret_);
+  return manifest_from(*bytes, id, secret_);
 }
 
 void repository::write_backup(const manifest& x) const {
@@ -218,6 +217,31 @@ void repository::set_aside_pack(const std::string& name) const {
   auto directory = make_directory(top_.get(), damaged_name, path);
   if (::renameat(packs_.get(), name.c_str(), directory.get(), name.c_str()) != 0)
     fail("quarantine", path + "/" + name);
+}
+
+std::set<std::string> repository::known_damage() const {
+  const owned_fd directory{::openat(top_.get(), findings_name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)};
+  if (!directory)
+    return {};
+  const auto names = names_in(directory.get(), path_ + "/" + findings_name);
+  return {names.begin(), names.end()};
+}
+
+/// Each finding is an empty file, so that readers and other runs of `verify` never see half of one.
+void repository::record_damage(const std::set<std::string>& names) const {
+  const auto before = known_damage();
+  if (names == before)
+    return;
+  const auto path = path_ + "/" + findings_name;
+  const auto directory = make_directory(top_.get(), findings_name, path);
+  for (const auto& name : names)
+    if (!owned_fd{::openat(directory.get(), name.c_str(), O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600)})
+      fail("create", path + "/" + name);
+  for (const auto& name : before)
+    if (!names.contains(name) && ::unlinkat(directory.get(), name.c_str(), 0) != 0 && errno != ENOENT)
+      fail("remove", path + "/" + name);
+  sync_directory(directory.get(), path);
+  sync_directory(top_.get(), path_);
 }
 
 owned_fd repository::create_report(const std::string& name, std::string& path) const {

@@ -3,7 +3,9 @@
 #include "runtime/tasks/backup/file_bytes.hpp"
 #include "runtime/tasks/backup/manifest.hpp"
 
+#include <functional>
 #include <optional>
+#include <set>
 
 namespace overwatch::backup {
 
@@ -17,10 +19,12 @@ struct repository_access {
   bool exclusive = false;            ///< to write; otherwise others may read meanwhile
   bool unlocked = false;             ///< only to list backups, also while somebody writes
   std::string purpose;               ///< who takes the lock, for the error that another one gets
+  /// Without `secret`: reads the key that encrypts a new repository and opens an encrypted one. May be empty.
+  std::function<std::string()> default_secret{};
 };
 
-/// A directory with `repository.json`, `packs`, `backups`, `aside` (files that are being written), `reports` and
-/// `lock`. While this object lives, the directory is locked against what would disturb the operation.
+/// A directory with `repository.json`, `packs`, `backups`, `aside` (files that are being written), `reports`,
+/// `findings` and `lock`. While this object lives, the directory is locked against what would disturb the operation.
 class repository {
 public:
   /// Opens it. Throws with a sentence when it is none, in use, of a newer version, damaged, or when the key does not
@@ -37,7 +41,7 @@ public:
   /// From the oldest to the newest.
   std::vector<std::string> backups() const;
 
-  /// The backup of this id, or the newest for `latest`. Throws when there is none or it is damaged.
+  /// Throws when there is no such backup or it is damaged.
   manifest read_backup(const std::string& id) const;
 
   void write_backup(const manifest& x) const;
@@ -49,6 +53,12 @@ public:
 
   /// Moves a pack into `damaged`, where it does not count.
   void set_aside_pack(const std::string& name) const;
+
+  /// The ids of the backups and the names of the packs that the last `verify` has found damaged.
+  std::set<std::string> known_damage() const;
+
+  /// Replaces them. A shared lock suffices. Throws if the repository cannot be written.
+  void record_damage(const std::set<std::string>& names) const;
 
   /// Creates a file for people in `reports`, whose path goes into `path`. The oldest beyond `max_reports` go. An
   /// invalid descriptor where nothing can be written.

@@ -5,6 +5,7 @@
 #include "runtime/tasks/backup/restore_choice.hpp"
 #include "runtime/tasks/backup/restore_places.hpp"
 #include "runtime/tasks/backup/restore_preview.hpp"
+#include "runtime/tasks/backup/restore_space.hpp"
 #include "runtime/tasks/backup/tree_stream.hpp"
 #include "runtime/tasks/backup/wanted_paths.hpp"
 #include "runtime/snapshots/metadata.hpp"
@@ -12,7 +13,6 @@
 
 #include <fcntl.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
 
 #include <algorithm>
 #include <cstdio>
@@ -53,7 +53,7 @@ public:
     for_each([this](const entry& x) { wanted_.look(x); });
     wanted_.settle();
     for_each([this](const entry& x) {
-      if (wanted_.has(x) && x.kind == captured_kind::file)
+      if (wanted_.has(x))
         plan(x);
     });
     auto missing = wanted_.missing();
@@ -67,18 +67,20 @@ public:
       restore_preview preview{options_, wanted_, known_, problems_};
       for_each([&](const entry& x) {
         report(x.path);
-        preview.look(x);
+        if (!is_forbidden_link(x))
+          preview.look(x);
       });
       return preview.counts();
     }
     restore_places places{options_.target, options_.overwrite, problems_};
     places_ = &places;
-    require_space();
+    space_.require();
     for_each([this](const entry& x) { restore(x); });
     places.finish();
     counts_.directories = places.made();
     if (::syncfs(places.target()) != 0)
       fail("write", options_.target);
+    space_.sync();
     return counts_;
   }
 
@@ -105,22 +107,23 @@ private:
   }
 
   void plan(const entry& x) {
+    if (options_.check_path)
+      options_.check_path(x.path);
+    if (x.kind != captured_kind::file)
+      return;
     planned_ += x.size;
-    if (x.link_of.empty())
-      for (const auto& part : x.pieces)
-        needed_ += part.hole ? 0 : part.size;
+    space_.add(options_.place_of(x.path), x);
   }
 
-  void require_space() const {
-    struct statvfs st {};
-    if (::fstatvfs(places_->target(), &st) != 0)
-      fail("read the free space of", options_.target);
-    auto left = static_cast<uint64_t>(st.f_bavail) * st.f_frsize;
-    if (needed_ > left)
-      throw backup_failed{"'" + options_.target + "' has " + std::to_string(left >> 20) +
-                            " MB free, and the backup needs " + std::to_string(needed_ >> 20) +
-                            " MB; free some space or use another target",
-                          true};
+  /// A link through which a path was typed is not needed to restore that path, so it is left out without an error.
+  bool is_forbidden_link(const entry& x) const {
+    try {
+      if (options_.check_path && wanted_.is_on_the_way(x))
+        options_.check_path(x.path);
+      return false;
+    } catch (const backup_failed&) {
+      return true;
+    }
   }
 
   void report(const std::string& path) {
@@ -137,7 +140,7 @@ private:
       places_->enter(x, wanted);
       return;
     }
-    if (!wanted && !wanted_.is_on_the_way(x))
+    if (!wanted && (!wanted_.is_on_the_way(x) || is_forbidden_link(x)))
       return;
     report(x.path);
     auto directory = places_->parent_of(x.path);
@@ -292,7 +295,7 @@ private:
   restore_places* places_ = nullptr;
   restore_counts counts_;
   uint64_t planned_ = 0;
-  uint64_t needed_ = 0;
+  restore_space space_;
   uint64_t done_ = 0;
   bool reporting_ = false;
   std::set<std::string> linked_; // restored files that have further names

@@ -9,8 +9,12 @@ struct restore_options {
   std::vector<std::string> paths; ///< what is wanted, with all below, see `wanted_paths`; none: everything
   bool overwrite = false;         ///< replace what stands there; otherwise it is kept
   bool dry_run = false;           ///< only say what would be touched: `problems` has each path
+  /// Throws `backup_failed` for a path of the backup that may not be restored. Then nothing is. May be empty.
+  std::function<void(const std::string& path)> check_path;
   progress_report progress;
   stop_check stop;
+
+  std::string place_of(const std::string& path) const { return target == "/" ? path : target + path; }
 };
 
 struct restore_counts {

@@ -12,10 +12,6 @@
 
 namespace overwatch::backup {
 
-std::string restore_preview::place_of(const std::string& path) const {
-  return options_.target == "/" ? path : options_.target + path;
-}
-
 void restore_preview::look(const entry& x) {
   auto wanted = wanted_.has(x);
   if (!wanted && x.kind == captured_kind::directory)
@@ -23,7 +19,7 @@ void restore_preview::look(const entry& x) {
   if ((!wanted && !wanted_.is_on_the_way(x)) || x.path == "/")
     return;
   look_above(x.path);
-  auto directory = open_directory(snapshots::directory_of(place_of(x.path)), O_PATH);
+  auto directory = open_directory(snapshots::directory_of(options_.place_of(x.path)), O_PATH);
   if (!directory && errno != ENOENT) {
     plan_.add(problem_kind::failed, x.path, "its parent is not a directory: remove the parent first");
     return;
@@ -57,7 +53,7 @@ void restore_preview::look(const entry& x) {
 void restore_preview::look_above(const std::string& path) {
   for (const auto& x : std::exchange(above_, {})) {
     struct stat st {};
-    if (x == "/" || !is_within(path, x) || ::lstat(place_of(x).c_str(), &st) == 0)
+    if (x == "/" || !is_within(path, x) || ::lstat(options_.place_of(x).c_str(), &st) == 0)
       continue;
     ++counts_.directories;
     plan_.add(problem_kind::create, x, "a directory");

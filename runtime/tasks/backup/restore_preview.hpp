@@ -21,7 +21,6 @@ public:
   const restore_counts& counts() const { return counts_; }
 
 private:
-  std::string place_of(const std::string& path) const;
   void look_above(const std::string& path);
   void look_at_directory(const entry& x, const std::optional<struct stat>& there);
   void look_at_file(int directory, const entry& x, problem_kind what);

@@ -67,8 +67,21 @@ std::string follow(const std::string& path, bool keeps_last, std::vector<std::st
   return at.empty() ? "/" : at;
 }
 
+/// Notes how `path` spells the directories that it reaches through a link. `keeps_last` is as for `follow`.
+void note_spellings(const std::string& path, bool keeps_last, directory_spellings& spellings) {
+  auto names = path_components(path);
+  if (keeps_last && !names.empty())
+    names.pop_back();
+  std::string typed;
+  for (const auto& name : names) {
+    typed.append("/").append(name);
+    if (std::vector<std::string> links; name == ".." || is_link(typed))
+      spellings[follow(typed, false, links)].insert(normal_path(typed));
+  }
+}
+
 /// The directories on the way of `pattern` that cannot be searched or, for a wildcard, listed. glob(3) skips them.
-std::map<std::string, int> closed_directories(const std::string& pattern) {
+std::map<std::string, int> closed_directories(const std::string& pattern, directory_spellings& spellings) {
   std::map<std::string, int> result;
   std::string above;
   for (const auto& name : path_components(pattern)) {
@@ -78,6 +91,7 @@ std::map<std::string, int> closed_directories(const std::string& pattern) {
           !opened && error != ENOENT && error != ENOTDIR && error != ELOOP && exists(path.empty() ? "/" : path)) {
         std::vector<std::string> links;
         result.emplace(follow(path, false, links), error);
+        note_spellings(path, false, spellings);
       }
     }
     above.append("/").append(name);
@@ -116,6 +130,7 @@ source_list resolve_sources(const std::vector<std::string>& given) {
   source_list result;
   auto take = [&](std::vector<std::string>& ends, const std::string& path, bool was_found) {
     auto end = follow(path, was_found, result.links);
+    note_spellings(path, was_found, result.spellings);
     if (!exists(end))
       return;
     if (is_link(end))
@@ -131,7 +146,7 @@ source_list resolve_sources(const std::vector<std::string>& given) {
     }
     for (const auto& pattern : expand_braces(text).value_or(std::vector<std::string>{text})) {
       auto& ends = result.found[pattern];
-      result.closed[pattern] = closed_directories(pattern);
+      result.closed[pattern] = closed_directories(pattern, result.spellings);
       auto matches = is_glob(pattern) ? find_paths(pattern) : std::vector<std::string>{};
       if (matches.empty())
         take(ends, pattern, false);
@@ -176,13 +191,6 @@ bool pattern_list::matches_at_or_above(const std::string& path) const {
   auto at = path;
   for (auto below = false; at.size() > 1; below = true, at = snapshots::directory_of(at))
     if (matches(at, snapshots::name_of(at), below))
-      return true;
-  return false;
-}
-
-bool pattern_list::matches_below(const std::string& source, const std::string& directory) const {
-  for (auto at = directory; at != source && is_within(at, source); at = snapshots::directory_of(at))
-    if (matches(at, snapshots::name_of(at), true))
       return true;
   return false;
 }

@@ -3,6 +3,7 @@
 #include "config/text/glob.hpp"
 
 #include <map>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -13,6 +14,9 @@ namespace overwatch::backup {
 /// True when the text has a character that glob(7) gives a meaning.
 bool is_glob(std::string_view text);
 
+/// By a directory's path without symbolic links: the other paths by which the sources name it.
+using directory_spellings = std::map<std::string, std::set<std::string>>;
+
 struct source_list {
   /// Absolute, without symbolic links on the way, none inside another, in the order of a walk.
   std::vector<std::string> paths;
@@ -22,6 +26,7 @@ struct source_list {
   std::vector<std::string> kept; ///< links that a pattern found or that lead nowhere: they are taken as links
   /// By the names of `found`: the directories that hide what a source may match, each with its errno value.
   std::map<std::string, std::map<std::string, int>> closed;
+  directory_spellings spellings;
 };
 
 /// Expands patterns and follows symbolic links that are named, or lie on the way.
@@ -44,9 +49,6 @@ public:
 
   /// The path or a directory above it matches.
   bool matches_at_or_above(const std::string& path) const;
-
-  /// The directory or one above it matches, as far as they are below `source`.
-  bool matches_below(const std::string& source, const std::string& directory) const;
 
   bool empty() const { return patterns_.empty(); }
 

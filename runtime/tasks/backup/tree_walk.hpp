@@ -1,9 +1,9 @@
 #pragma once
 
 #include "config/fs/directory_walker.hpp"
+#include "runtime/tasks/backup/exclusions.hpp"
 #include "runtime/tasks/backup/failure.hpp"
 #include "runtime/tasks/backup/problem_list.hpp"
-#include "runtime/tasks/backup/selection.hpp"
 
 #include <sys/stat.h>
 
@@ -30,7 +30,7 @@ public:
 };
 
 struct walk_options {
-  pattern_list excludes{{}};
+  exclusions excludes;
   bool one_file_system = false;                   ///< directories of another one are entered into no further
   std::pair<uint64_t, uint64_t> repository{0, 0}; ///< device and inode of a directory that is left out
 };

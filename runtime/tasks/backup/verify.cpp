@@ -30,10 +30,21 @@ public:
     count_damaged_chunks();
     for (const auto& id : which_.backups())
       check_backup(id);
+    record_findings();
     return counts_;
   }
 
 private:
+  void record_findings() {
+    findings_.insert(counts_.packs_to_mend.begin(), counts_.packs_to_mend.end());
+    try {
+      which_.record_damage(findings_);
+    } catch (const backup_failed& error) { // a repository that can only be read is still verified
+      problems_.add(problem_kind::note, which_.path(),
+                    std::string{"list, restore and retention will not know this result: "} + error.what());
+    }
+  }
+
   void check_pack(uint32_t number, std::vector<size_t>& places) {
     const auto& pack = known_.packs()[number];
     ++counts_.packs;
@@ -129,6 +140,7 @@ private:
 
   void check_backup(const std::string& id) {
     ++counts_.backups;
+    const auto damaged_files_before = counts_.damaged_files;
     auto damaged = false;
     try {
       auto x = which_.read_backup(id);
@@ -146,6 +158,8 @@ private:
       problems_.add(problem_kind::damaged, "backup " + id, error.what());
     }
     counts_.damaged_backups += damaged ? 1 : 0;
+    if (damaged || counts_.damaged_files > damaged_files_before)
+      findings_.insert(id);
   }
 
   /// False when a part of the list could not be read and it goes on behind that.
@@ -189,6 +203,7 @@ private:
   verify_counts counts_;
   uint64_t planned_ = 0;
   std::unordered_set<chunk_id, chunk_id_hash> missing_; // needed, and in no pack
+  std::set<std::string> findings_;                      // see `known_damage`
 };
 
 } // namespace

@@ -20,7 +20,7 @@ struct verify_counts {
 };
 
 /// Reads everything back: each byte of each pack against its hash, each chunk against its id, and each file of each
-/// backup against the chunks that are whole. What is damaged is named in `problems`.
+/// backup against the chunks that are whole. What is damaged is named in `problems`, and recorded in the repository.
 verify_counts verify_repository(const repository& which, const progress_report& progress, const stop_check& stop,
                                 problem_list& problems);
 

@@ -36,6 +36,14 @@ void wanted_paths::look(const entry& x) {
     links_.emplace(x.path, x.target);
 }
 
+std::vector<std::string> wanted_paths::spellings_of(const std::string& path) const {
+  std::set<std::string> passed;
+  std::vector<std::string> result{plain(path), resolved(plain(path), passed)};
+  if (auto here = resolved_parent(path); !here.empty())
+    result.push_back(std::move(here));
+  return result;
+}
+
 void wanted_paths::settle() {
   std::sort(known_.begin(), known_.end());
   for (auto& x : items_)

@@ -23,6 +23,9 @@ public:
 
   void look(const entry& x);
 
+  /// What the absolute `path` may be called in the backup, through its links or those of this machine. Before `settle`.
+  std::vector<std::string> spellings_of(const std::string& path) const;
+
   /// After the last entry.
   void settle();
 

@@ -85,6 +85,19 @@ TEST(BackupCommandTest, DamageIsAnExitCode) {
   EXPECT_THAT(run.out, HasSubstr("chunks  7 (1 damaged)\n"));
 }
 
+TEST(BackupCommandTest, RestoreShowsItsBackupOrTheCandidates) {
+  const std::string backup = R"("backup":"20261122","host":"van","sources":["/etc"],"started":"2026-11-22T03:00:00Z")";
+  const std::vector<std::string> command{"backup", "restore", "--target", "/tmp/look"};
+  EXPECT_THAT(back_up(command, "completed", R"({"action":"restore",)" + backup + "}").run.out, HasSubstr("van: /etc"));
+  const auto refused =
+    back_up(command, "failed",
+            R"({"action":"restore","refusal":"several backup sets","candidates":[{)" + backup + "}]}")
+      .run;
+  EXPECT_EQ(refused.code, 1);
+  EXPECT_THAT(refused.err, HasSubstr("several backup sets"));
+  EXPECT_THAT(refused.out, testing::AllOf(HasSubstr("20261122"), HasSubstr("van: /etc")));
+}
+
 TEST(BackupCommandTest, RestoreAsksForOverwritingByName) {
   auto asked = back_up({"backup", "restore", "20261122", "--target", "/tmp/look", "--path", "/etc/*", "--detach"},
                        "completed", "null")

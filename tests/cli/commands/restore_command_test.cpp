@@ -59,6 +59,19 @@ TEST(RestoreCommandTest, ListsWhatThereIs) {
   EXPECT_THAT(run.out, HasSubstr("3  2026-11-18 11:06:40 UTC  1.0 MiB  4.0 KiB  unknown  n\\x1b[2J\n"));
 }
 
+TEST(RestoreCommandTest, NeedsAnIdForSeveralNodesOrADamagedBackup) {
+  auto options = with_backups();
+  std::vector all{third, third};
+  options.hooks.list_node_backups = [&](const std::string&) { return all; };
+  const auto error = [&] { return run_command({"restore", "--from", "/backups", "--data-dir", "/new"}, options).err; };
+  all[1].id = 4;
+  all[1].node = "other";
+  EXPECT_THAT(error(), HasSubstr("several nodes. Name a backup with --backup ID"));
+  all[1].node = third.node;
+  all[1].damaged = true;
+  EXPECT_THAT(error(), testing::AllOf(HasSubstr("the newest backup, 4, is DAMAGED"), HasSubstr("3  2026-11-18")));
+}
+
 TEST(RestoreCommandTest, ARefusalIsOne) {
   auto run = run_command({"restore", "--from", "/backups", "--data-dir", "/full"}, with_backups());
   EXPECT_EQ(run.code, 2);

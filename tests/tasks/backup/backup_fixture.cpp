@@ -39,7 +39,8 @@ manifest BackupFixture::create() {
   auto full = options;
   if (full.sources.empty() && full.dumps.empty())
     full.sources = {tree()};
-  full.host = "here";
+  if (full.host.empty())
+    full.host = "here";
   auto result = create_backup(repository, full, list);
   remember(list);
   return result;
@@ -59,7 +60,8 @@ restore_counts BackupFixture::restore(const std::string& id) {
   auto full = restoring;
   if (full.target.empty())
     full.target = target();
-  auto result = restore_backup(repository, repository.read_backup(id), full, list);
+  auto result =
+    restore_backup(repository, repository.read_backup(id.empty() ? repository.backups().back() : id), full, list);
   remember(list);
   return result;
 }

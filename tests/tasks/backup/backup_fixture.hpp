@@ -36,7 +36,9 @@ protected:
   manifest create();
 
   verify_counts verify();
-  restore_counts restore(const std::string& id = "latest");
+
+  /// Without an id, the newest backup.
+  restore_counts restore(const std::string& id = {});
 
   /// Restores everything into a new place and compares it with the tree.
   std::string restored_difference();

@@ -221,6 +221,8 @@ TEST_F(DataBackupTest, ARunWithoutASourceFailsRemovesNothingAndIsMarked) {
   EXPECT_EQ(result.at("incomplete_backups").to_number<int>(), 2);
   auto restoring_latest = on_destination("restore");
   restoring_latest["target"] = target();
+  EXPECT_NE(refusal(restoring_latest).find(complete), std::string::npos);
+  restoring_latest["backup"] = open(false).backups().back();
   ASSERT_EQ(run(restoring_latest).kind, violation::none);
   EXPECT_NE(result.at("summary").as_string().find("the newest complete backup is " + complete), std::string::npos);
   EXPECT_FALSE(result.at("complete").as_bool());

@@ -163,6 +163,35 @@ TEST_F(NodeBackupTest, ADamagedOneFailsTheVerify) {
   EXPECT_THAT(result.message, HasSubstr("1 of 1 backups are damaged"));
 }
 
+TEST_F(NodeBackupTest, ADamagedOneIsListedAndDisplacesNoIntactOne) {
+  good({});
+  good({});
+  fs::resize_file(path_ / "backups/engine/meta/2", 10);
+  EXPECT_THAT(run({{"action", "verify"}}).message, HasSubstr("1 of 2 backups are damaged"));
+  EXPECT_TRUE(good({{"action", "list"}})["backups"].at(0).at("damaged").as_bool());
+  EXPECT_EQ(good({{"action", "prune"}, {"keep", {{"last", 1}}}})["pruned"].at("removed_backups"), 0);
+}
+
+TEST_F(NodeBackupTest, ARunPrunesOnlyTheBackupsOfItsNode) {
+  good({});
+  config_.node.name = "node two";
+  good({});
+  EXPECT_EQ(good({{"keep", {{"last", 1}}}})["pruned"].at("removed"), json::array{"2"});
+}
+
+TEST_F(NodeBackupTest, WithAKeyTheFirstOneNeedsADestination) {
+  config_.backup.destination = (path_ / "files").string();
+  config_.backup.key_file = (path_ / "key").string();
+  const auto by_default = [&] {
+    attempt task{R"({"source": "node"})", "a backup", {}, node_};
+    return run_node_backup(*task.context, config_, *store_);
+  };
+  EXPECT_THAT(by_default().message, HasSubstr("needs an explicit destination"));
+  EXPECT_FALSE(fs::exists(path_ / "files-node"));
+  EXPECT_FALSE(good({{"destination", (path_ / "files-node").string()}})["encrypted"].as_bool());
+  EXPECT_THAT(by_default().result, HasSubstr("not encrypted"));
+}
+
 TEST_F(NodeBackupTest, ADestinationThatNoRootAllowsIsRefused) {
   auto result = run({{"destination", "/var/overwatch-backup"}});
   EXPECT_THAT(result.message, HasSubstr("backup.roots"));

@@ -107,7 +107,9 @@ struct backup_group {
     auto* command = group->add_subcommand(name, meaning);
     command->add_option("--destination", options->destination, "Backup repository [backup.destination of the node]")
       ->type_name("DIR");
-    command->add_option("--key-file", options->key_file, "Key file of an encrypted repository")->type_name("FILE");
+    command
+      ->add_option("--key-file", options->key_file, "Key file of an encrypted repository [backup.key-file of the node]")
+      ->type_name("FILE");
     command->add_flag("--node", options->node,
                       "Use the node's store instead of files; its backups need a separate directory");
     if (const std::string_view action{name}; action != "list" && action != "restore")
@@ -178,7 +180,7 @@ void add_verify(const backup_group& to) {
 void add_restore(const backup_group& to) {
   auto options = std::make_shared<backup_options>();
   auto* command = to.add("restore", "Restore all or part of a backup", options);
-  command->add_option("BACKUP", options->backup, "Backup id [latest]");
+  command->add_option("BACKUP", options->backup, "Backup id [this host's newest that holds the paths]");
   command->add_option("--target", options->target, "Target directory: /etc/hosts is restored to TARGET/etc/hosts")
     ->type_name("DIR")
     ->required();

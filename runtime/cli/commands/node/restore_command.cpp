@@ -12,6 +12,8 @@
 #include <filesystem>
 #include <memory>
 #include <ostream>
+#include <ranges>
+#include <set>
 
 /// `overwatch restore`: works without a node, on the machine where the backups are.
 namespace overwatch::cli {
@@ -32,8 +34,8 @@ struct restore_options {
 std::string json_time(timestamp time) { return date::format("%F %T", date::floor<std::chrono::seconds>(time)); }
 
 json::object to_json(const node_backup& x) {
-  return {{"backup", x.id},   {"time", json_time(x.time)}, {"node", x.node},
-          {"bytes", x.bytes}, {"new_bytes", x.new_bytes},  {"format", x.format}};
+  return {{"backup", x.id},           {"time", json_time(x.time)}, {"node", x.node},      {"bytes", x.bytes},
+          {"new_bytes", x.new_bytes}, {"format", x.format},        {"damaged", x.damaged}};
 }
 
 // No node has a part in it: either the directories or the backup that were named are wrong, or this machine fails.
@@ -62,12 +64,33 @@ exit_code list_backups(const command_context& context, const std::string& from) 
   for (const auto& x : *backups)
     rows.add({std::to_string(x.id), local_time(x.time), format_bytes(static_cast<double>(x.bytes)),
               format_bytes(static_cast<double>(x.new_bytes)), x.format > 1 ? std::to_string(x.format) : "unknown",
-              x.node});
+              x.damaged ? x.node + " (DAMAGED)" : x.node});
   if (rows.empty())
     context.console.out << "no backups\n";
   else
     rows.print(context.console);
   return exit_code::good;
+}
+
+// Any member's backup has all data of a cluster. Otherwise each node has its own.
+void require_obvious_backup(const command_context& context, const restore_options& options) {
+  const auto all = context.hooks.list_node_backups(options.from);
+  if (!all || all->empty())
+    return; // the restore reports it
+  std::set<std::string> nodes;
+  std::set<std::string> offered;
+  std::string candidates;
+  for (const auto& x : *all | std::views::reverse) {
+    nodes.insert(x.node);
+    if (!x.damaged && offered.insert(x.node).second)
+      candidates += "\n  " + std::to_string(x.id) + "  " + local_time(x.time) + "  node " + printable(x.node);
+  }
+  if (!all->back().damaged && (nodes.size() == 1 || options.new_cluster))
+    return;
+  const auto doubt = all->back().damaged ? "the newest backup, " + std::to_string(all->back().id) + ", is DAMAGED"
+                                         : options.from + " has backups of several nodes";
+  throw command_failure{exit_code::usage,
+                        "nothing was restored, because " + doubt + ". Name a backup with --backup ID" + candidates};
 }
 
 // On standard error, so that it also shows with --json.
@@ -89,6 +112,8 @@ exit_code restore_node(const command_context& context, const restore_options& op
     return list_backups(context, options.from);
   if (options.data_dir.empty())
     throw command_failure{exit_code::usage, "--data-dir is required: an empty directory to restore into"};
+  if (!options.backup)
+    require_obvious_backup(context, options);
   const auto target = std::filesystem::absolute(options.data_dir).lexically_normal().string();
   const auto restored = context.hooks.restore_node_backup(options.from, options.backup, target, options.new_cluster);
   if (!restored)

@@ -1,0 +1,16 @@
+#include "runtime/tasks/backup/backup_set.hpp"
+
+#include "config/fs/paths.hpp"
+#include "runtime/tasks/backup/postgres_dump.hpp"
+
+namespace overwatch::backup {
+
+backup_set backup_set_of(const manifest& x) {
+  backup_set result{x.host, x.sources, {}};
+  for (const auto& part : x.parts)
+    if (is_within(part.name, postgres_directory))
+      result.dumps.insert(part.name);
+  return result;
+}
+
+} // namespace overwatch::backup
