@@ -88,6 +88,7 @@ std::shared_ptr<exchange> dispatcher::begin(std::string_view head, const connect
   }
   const auto fields = x->head.fields();
   x->client = read_visitor(fields.info(), fields.path());
+  x->client.socket = ends.socket;
   auto found = std::ranges::find_if(fast_routes_, [&](size_t i) {
     return routes_[i].method == x->client.method && routes_[i].pattern == x->client.path;
   });

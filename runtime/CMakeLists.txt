@@ -25,7 +25,7 @@ add_subdirectory(tasks/mcp)
 overwatch_library(runtime
   SOURCES builtin.cpp configuration.cpp exchangeable_handlers.cpp gateway_services.cpp machine_reports.cpp machine_sampler.cpp
           node.cpp node_condition.cpp node_signals.cpp role_settings.cpp run_main.cpp worker_wait.cpp
-          confined_users.cpp definition_checks.cpp reboot_schedules.cpp edge_node.cpp edge_setup.cpp node_parts.cpp
+          local_accounts.cpp definition_checks.cpp reboot_schedules.cpp edge_node.cpp edge_setup.cpp node_parts.cpp
           fenced_store.cpp offline_store.cpp output_budget.cpp store_upkeep.cpp check_memory.cpp lost_commands.cpp
           store_damage.cpp store_contents.cpp node_store.cpp restart_files.cpp unused_mark.cpp
   LINK overwatch::actors overwatch::http overwatch::storage overwatch::replication overwatch::cluster

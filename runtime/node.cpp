@@ -18,11 +18,11 @@
 #include "http/transport/listener.hpp"
 #include "messages/vehicle.hpp"
 #include "runtime/configuration.hpp"
-#include "runtime/confined_users.hpp"
 #include "runtime/definition_checks.hpp"
 #include "runtime/edge/port.hpp"
 #include "runtime/edge_node.hpp"
 #include "runtime/exchangeable_handlers.hpp"
+#include "runtime/local_accounts.hpp"
 #include "runtime/machine_reports.hpp"
 #include "runtime/node_condition.hpp"
 #include "runtime/fenced_store.hpp"
@@ -368,9 +368,8 @@ int run_node(const load_result& loaded, bool daemon, const handler_registry& own
   std::atomic shown{make_shown_configuration(config, parts, task_types)};
   serving.configuration = [&shown] { return shown.load(); };
   serving.store_bytes = [&db] { return (*db)->used_bytes(); };
-  confined_users confined;
-  confined.add(config);
-  serving.door.is_confined = [&confined](const tcp_peer& peer) { return confined.own(peer); };
+  const auto accounts = std::make_shared<local_accounts>(config, local_accounts::identity{::geteuid(), ::getegid()});
+  serving.door.accounts = accounts;
   root_actor top;
   std::unique_ptr<http_server> server;
   failure fault;
@@ -396,7 +395,7 @@ int run_node(const load_result& loaded, bool daemon, const handler_registry& own
   }
   std::unique_ptr<mcp::tool_servers> tools;
   configuration configured{loaded, [&](const reread_settings& x) {
-                             confined.add(x.values);
+                             accounts->confine_users_of(x.values);
                              exchangeable.exchange(make_handlers(x.values, parts));
                              shown = make_shown_configuration(x.values, parts, task_types);
                              options.limit_is_default = x.limit_is_default;

@@ -123,6 +123,7 @@ struct settings {
     std::vector<std::string> allowed_origins;
     std::vector<std::string> trusted_proxies; ///< addresses and ranges
     std::string loopback_role = "admin";      ///< admin, operator, worker, viewer or none
+    std::vector<std::string> trusted_users;   ///< names and ids of further local accounts; `*`: all
     uint32_t rate_limit = 0;                  ///< requests a minute; 0: any number
   } http;
 

@@ -2,8 +2,10 @@
 
 #include "config/text/strings.hpp"
 #include "http/auth/access_secret.hpp"
+#include "http/auth/account_policy.hpp"
 #include "http/auth/shared_address.hpp"
 #include "http/json/json_text.hpp"
+#include "http/transport/client_socket.hpp"
 
 #include <algorithm>
 #include <array>
@@ -65,6 +67,15 @@ bool is_embedded_badge(const visitor& x) {
   return only_reads(x.method) && x.fetch_destination == "image" && x.path == "/status/badge.svg";
 }
 
+// It comes from this machine, and not through a proxy.
+bool is_local_request(const visitor& x) {
+  const auto peer = parse_ip(x.address);
+  return !x.forwarded && peer && is_loopback(*peer);
+}
+
+// A key that was revoked or has expired does not count as none: that gives nobody more than it did.
+bool is_keyless(const visitor& x, const caller& who) { return !who.key && !is_access_secret(secret_of(x)); }
+
 problem too_soon(std::string message, uint32_t seconds) {
   problem out{429, "rate_limited", std::move(message), {}};
   out.retry_after = std::max(seconds, 1u);
@@ -87,7 +98,7 @@ problem keys_not_current() {
   return {503,
           "unavailable",
           "this node cannot confirm that its access keys are current: it is starting, has no leader, or lags behind "
-          "it. Try again, or use another node; requests without a key from the node's own machine are still served",
+          "it. Try again, or use another node; trusted local users without a key are still served",
           {}};
 }
 
@@ -152,7 +163,9 @@ door::admission door::admit(const visitor& x, needs needed) {
   } else if ((out.answer = refuse_page(x, proxied))) {
     return out;
   }
-  recognize(x, out.who);
+  recognize_key(x, out.who);
+  if (is_keyless(x, out.who))
+    recognize_keyless(x, trusts_account(x), out.who);
   if ((out.answer = refuse_haste(out.who, out.headers)) || needed == needs::nothing)
     return out;
   if (needed == needs::admin || x.path == session_path) // elsewhere the role operator gives the same
@@ -178,7 +191,13 @@ std::optional<door::admission> door::admit_at_once(const visitor& x, needs neede
   out.who.address = x.address;
   out.who.encrypted = x.encrypted;
   out.who.cookie = "overwatch-" + std::to_string(x.port);
-  recognize(x, out.who);
+  recognize_key(x, out.who);
+  if (is_keyless(x, out.who)) {
+    const auto is_trusted_account = trusts_account_at_once(x);
+    if (!is_trusted_account)
+      return std::nullopt;
+    recognize_keyless(x, *is_trusted_account, out.who);
+  }
   bool is_counted = out.who.key && out.who.key->requests_per_minute > 0;
   if (is_counted || !out.who.role || !permits(*out.who.role, needed) || exceeds_limits(out.who, needed))
     return std::nullopt;
@@ -260,31 +279,52 @@ void door::find_key(const std::string& hash, caller& who) const {
   who.unconfirmed = !who.key && !(was_current && keys_are_current());
 }
 
-void door::recognize(const visitor& x, caller& who) {
+void door::recognize_key(const visitor& x, caller& who) {
   if (auto secret = secret_of(x); !secret.empty()) {
     find_key(hash_of_secret(secret), who);
-    if (!who.key && is_access_secret(secret))
-      return; // it was revoked or has expired: that gives nobody more than it did
   } else if (auto session = find_cookie(x.cookies, who.cookie); !session.empty()) {
     who.session = session;
     find_key(sessions_.find(session), who);
   }
-  auto peer = parse_ip(x.address);
-  if (who.key) {
+  if (who.key)
     who.role = who.key->role;
-  } else if (!x.forwarded && peer && is_loopback(*peer)) {
+}
+
+void door::recognize_keyless(const visitor& x, bool is_trusted_account, caller& who) const {
+  if (is_trusted_account) {
     who.role = options_.door.loopback_role;
   } else if (!options_.mode || options_.mode() == access_mode::open) {
-    who.role = access_role::admin;
-    who.by_open_mode = true;
+    // An account never gains by not being trusted.
+    who.role = is_local_request(x) ? options_.door.loopback_role : access_role::admin;
+    who.by_open_mode = who.role.has_value();
   }
 }
 
+bool door::trusts_account(const visitor& x) const {
+  const auto& accounts = options_.door.accounts;
+  return is_local_request(x) && (!accounts || accounts->rights_of(x.socket->owner().user).is_trusted);
+}
+
+// Nothing: it cannot be decided without blocking.
+std::optional<bool> door::trusts_account_at_once(const visitor& x) const {
+  const auto& accounts = options_.door.accounts;
+  if (const auto is_local = is_local_request(x); !is_local || !accounts)
+    return is_local;
+  if (!x.socket->is_looked_up())
+    return std::nullopt;
+  return accounts->cached_rights_of(x.socket->owner().user).transform([](auto rights) { return rights.is_trusted; });
+}
+
+// In an open cluster, a confined user may also come through a proxy header or another address of this machine.
 void door::confine(const visitor& x, caller& who) const {
-  if (who.key || who.role != access_role::admin || !options_.door.is_confined)
+  const auto& accounts = options_.door.accounts;
+  if (who.key || who.role != access_role::admin || !accounts)
     return;
-  auto peer = parse_ip(x.address);
-  who.confined = peer && options_.door.is_confined({*peer, x.peer_port, x.port});
+  const auto peer = parse_ip(x.address);
+  const auto is_loopback_peer = peer && is_loopback(*peer);
+  if (!is_loopback_peer && (!accounts->rights_of(std::nullopt).is_confined || !x.socket->owner().is_listed))
+    return;
+  who.confined = accounts->rights_of(x.socket->owner().user).is_confined;
   if (who.confined)
     who.role = access_role::operator_;
 }
@@ -292,7 +332,7 @@ void door::confine(const visitor& x, caller& who) const {
 std::string door::recognize_late(caller& who, std::string_view secret) {
   caller owner;
   find_key(secret.empty() ? std::string{} : hash_of_secret(secret), owner);
-  if (owner.key || is_access_secret(secret)) { // as in `recognize`
+  if (owner.key || is_access_secret(secret)) { // as in `is_keyless`
     who.role = owner.key ? std::optional{owner.key->role} : std::nullopt;
     who.key = std::move(owner.key);
     who.by_open_mode = false;
@@ -334,13 +374,14 @@ std::optional<response> door::refuse_stranger(const visitor& x, const caller& wh
     return error_response(keys_not_current());
   if (!secret_of(x).empty() || !who.session.empty())
     return refuse_secret(who.address);
-  auto peer = parse_ip(x.address);
   std::string message =
     "remote clients need an access key: create one on the node's machine, at 127.0.0.1 or ::1 (http.listen), with "
     "`overwatch access create NAME --role ROLE`, and send it as `Authorization: Bearer KEY`";
-  if (!x.forwarded && peer && is_loopback(*peer))
+  if (is_local_request(x) && !options_.door.loopback_role)
     message = "local clients also need an access key (http.loopback-role). If none exists, start the node once with "
               "--http-loopback-role admin and create one";
+  else if (is_local_request(x) && options_.door.accounts)
+    message = options_.door.accounts->refusal_of(x.socket->owner().user);
   return error_response(401, "unauthorized", std::move(message))
     .header("WWW-Authenticate", "Bearer realm=\"overwatch\"");
 }

@@ -70,7 +70,10 @@ private:
   bool keys_are_current() const;
   void find_key(const std::string& hash, caller& who) const;
   void confine(const visitor& x, caller& who) const;
-  void recognize(const visitor& x, caller& who);
+  void recognize_key(const visitor& x, caller& who);
+  void recognize_keyless(const visitor& x, bool is_trusted_account, caller& who) const;
+  bool trusts_account(const visitor& x) const;
+  std::optional<bool> trusts_account_at_once(const visitor& x) const;
   std::optional<response> refuse_host(const visitor& x, bool proxied, const std::string& address);
   std::optional<response> refuse_page(const visitor& x, bool proxied) const;
   std::optional<response> refuse_stranger(const visitor& x, const caller& who);

@@ -56,18 +56,6 @@ int civetweb_read_head(char* text, int size, struct mg_request_info* head) {
   return 1;
 }
 
-int civetweb_ends_of(int fd, char* address, int size, int* client_port) {
-  union usa end;
-  socklen_t length = sizeof(end);
-  memset(&end, 0, sizeof(end));
-  if (getpeername(fd, &end.sa, &length) == 0) {
-    sockaddr_to_string(address, (size_t)size, &end);
-    *client_port = ntohs(USA_IN_PORT_UNSAFE(&end));
-  }
-  length = sizeof(end);
-  return getsockname(fd, &end.sa, &length) == 0 ? ntohs(USA_IN_PORT_UNSAFE(&end)) : 0;
-}
-
 void civetweb_wake_by(const struct mg_context* context, int fd) {
   closesocket(context->listening_sockets[0].sock);
   context->listening_sockets[0].sock = fd;

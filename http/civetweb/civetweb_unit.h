@@ -28,9 +28,6 @@ void civetweb_set_request(const struct mg_connection *connection, const char *he
 /* Parses a request line and its headers in place; `*head` points into `text`. Returns 0 if they are malformed. */
 int civetweb_read_head(char *text, int size, struct mg_request_info *head);
 
-/* Sets the address of the client, as in `mg_request_info::remote_addr`, and its port. Returns our port. */
-int civetweb_ends_of(int fd, char *address, int size, int *client_port);
-
 /* CivetWeb listens nowhere. Its main thread wakes up, to see that it shall stop, when `fd` can be read; it closes it.
  * To be called by that thread at its start. */
 void civetweb_wake_by(const struct mg_context *context, int fd);

@@ -1,7 +1,7 @@
 #include "http/transport/connection_loop.hpp"
 
 #include "config/fs/thread_name.hpp"
-#include "http/civetweb/civetweb_unit.h"
+#include "http/transport/client_socket.hpp"
 #include "http/transport/held_connection.hpp"
 #include "http/transport/loop_calls.hpp"
 #include "messages/inline_actors.hpp"
@@ -237,10 +237,10 @@ private:
         if (clients_.size() - answering_ >= options_.max_silent)
           end_most_silent(false);
         auto client = std::make_shared<held>(*this, mailbox_, channel{std::move(fresh)}, options_.timeout);
-        std::array<char, 48> address{};
-        client->ends.port = static_cast<uint16_t>(
-          civetweb_ends_of(client->connection.fd(), address.data(), address.size(), &client->ends.client_port));
-        client->ends.address = address.data();
+        const auto ends = ends_of_accepted(client->connection.fd());
+        client->ends.address = ends.client.address_text();
+        client->ends.port = ends.server.port;
+        client->ends.socket = std::make_shared<client_socket>(ends, sockets_);
         client->deadline = clock::now() + idle_limit;
         clients_.emplace(client->connection.fd(), client);
         guarded(client, [this](const held_ptr& one) { choose_protocol(one); });
@@ -566,6 +566,7 @@ private:
   std::thread thread_;
 
   // Of the thread.
+  socket_diagnostics sockets_;
   std::unordered_map<int, held_ptr> clients_;        // by file descriptor
   std::array<char, channel::record_bytes> buffer_{}; // for one read
   size_t answering_ = 0;                             // clients in the stages `working` and `answer`

@@ -49,7 +49,6 @@ visitor read_visitor(const mg_request_info& x, std::string_view path) {
     out.method = x.request_method;
   out.path = path;
   out.address = x.remote_addr;
-  out.peer_port = static_cast<uint16_t>(x.remote_port);
   out.port = static_cast<uint16_t>(x.server_port);
   out.encrypted = x.is_ssl != 0;
   for (int i = 0; i < x.num_headers; ++i) {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -9,13 +10,15 @@ struct mg_request_info;
 
 namespace overwatch::http {
 
+class client_socket;
+
 /// What a request says about who sends it. The door judges by this alone.
 struct visitor {
   std::string_view method;
   std::string_view path;
-  std::string_view address; ///< of the other end of the connection
-  uint16_t peer_port = 0;   ///< likewise
-  uint16_t port = 0;        ///< of ours
+  std::string_view address;              ///< of the other end of the connection
+  std::shared_ptr<client_socket> socket; ///< likewise; `read_visitor` does not set it
+  uint16_t port = 0;                     ///< of ours
   bool encrypted = false;
 
   std::string_view host;

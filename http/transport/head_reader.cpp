@@ -111,7 +111,6 @@ size_t head_scanner::scan(std::string& received) {
 
 parsed_head::parsed_head(std::string_view received, const connection_ends& ends) {
   ends.address.copy(info_.remote_addr, sizeof(info_.remote_addr) - 1);
-  info_.remote_port = ends.client_port;
   info_.server_port = ends.port;
   info_.is_ssl = ends.encrypted ? 1 : 0;
   error_ = parse(received);

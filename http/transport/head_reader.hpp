@@ -3,18 +3,21 @@
 #include "http/transport/request_head.hpp"
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 
 namespace overwatch::http {
 
+class client_socket;
+
 /// The two ends of a connection.
 struct connection_ends {
   std::string address; ///< of the client
-  int client_port = 0;
-  uint16_t port = 0; ///< of the server
+  uint16_t port = 0;   ///< of the server
   bool encrypted = false;
+  std::shared_ptr<client_socket> socket{}; ///< shared with the connection's requests
 };
 
 /// Finds the end of a request's headers in bytes that arrive in pieces. Reads each byte once.

@@ -16,7 +16,7 @@ fail() {
   exit 1
 }
 
-# A person without rights.
+# A person whose only right is the membership of the service's group.
 person() {
   setpriv --reuid nobody --regid nogroup --clear-groups env HOME=/nonexistent overwatch "$@"
 }
@@ -49,7 +49,11 @@ says() {
 }
 
 first() {
+  local refusal
   start
+  ! refusal=$(person list-tasks 2>&1) || fail "an account outside the group needs no key"
+  [[ $refusal == *"usermod -aG overwatch nobody"* ]] || fail "the refusal does not name the group: $refusal"
+  usermod -aG overwatch nobody
   says completed person create-task "after the installation" --type system_health --wait
   person gates close deploy --reason "kept over upgrades" >/dev/null
   person schedules set nightly --cron "0 3 * * *" --type noop >/dev/null

@@ -1,4 +1,5 @@
 #include "http/auth/door.hpp"
+#include "http/auth/account_policy.hpp"
 #include "http/routes.hpp"
 #include "messages/heartbeat.hpp"
 #include "tests/http/server_fixture.hpp"
@@ -15,6 +16,16 @@ namespace {
 const std::string elsewhere = "X-Forwarded-For: 203.0.113.9\r\n"; // who comes through a proxy is never this machine
 
 std::string bearer(const std::string& secret) { return "Authorization: Bearer " + secret + "\r\n"; }
+
+/// Gives every account the same rights.
+struct uniform_accounts final : http::account_policy {
+  explicit uniform_accounts(http::account_rights given) : rights{given} {}
+  http::account_rights rights_of(std::optional<uid_t>) override { return rights; }
+  std::optional<http::account_rights> cached_rights_of(std::optional<uid_t>) override { return rights; }
+  std::string refusal_of(std::optional<uid_t>) const override { return "join the group"; }
+
+  http::account_rights rights;
+};
 
 /// A server that knows one key of each role: its secret is its name.
 class DoorTest : public server_fixture {
@@ -654,8 +665,19 @@ TEST_F(DoorTest, EachCallOfAnMcpBatchCountsAgainstTheRate) {
   EXPECT_EQ(node->tasks.size(), 2u);
 }
 
+TEST_F(DoorTest, AnUntrustedAccountNeverHasMoreThanATrustedOne) {
+  options.door.accounts = std::make_shared<uniform_accounts>(http::account_rights{});
+  options.door.loopback_role = access_role::viewer;
+  mode = access_mode::closed;
+  start();
+  EXPECT_THAT(call("GET", "/stats").body, HasSubstr("join the group"));
+  mode = access_mode::open;
+  EXPECT_EQ(call("GET", "/stats").status, 200);
+  EXPECT_EQ(call("POST", "/tasks", R"({"name":"n"})").status, 403);
+}
+
 TEST_F(DoorTest, AConfinedUserIsNeverAdminWithoutAKey) {
-  options.door.is_confined = [](const tcp_peer& peer) { return peer.port != 0 && peer.port != peer.server_port; };
+  options.door.accounts = std::make_shared<uniform_accounts>(http::account_rights{true, true});
   mode = access_mode::open;
   start();
   for (const auto& headers : {std::string{}, elsewhere}) {

@@ -243,8 +243,6 @@ private:
     for (const auto& command : next_commands())
       out << "  " << printable(command) << '\n';
     out << "Then remove these lines from cron, or they run twice.\n";
-    if (options_.service_as_root)
-      out << "Every local user may start these commands unless you lower http.loopback-role.\n";
   }
 
   void print_json(bool dry_run) const {

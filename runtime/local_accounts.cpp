@@ -1,0 +1,118 @@
+#include "runtime/local_accounts.hpp"
+
+#include "config/settings/settings.hpp"
+#include "runtime/platform/system/process_launch.hpp"
+
+#include <grp.h>
+#include <pwd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <format>
+
+namespace overwatch {
+
+namespace {
+
+constexpr size_t max_cached_accounts = 1'024;
+constexpr size_t usual_account_entry_bytes = size_t{16} << 10;
+constexpr size_t max_account_entry_bytes = size_t{16} << 20; // that of a group lists its members
+
+// Nothing if the user database lacks the id, as is common in containers.
+template <class Entry, class Id>
+std::optional<std::string> account_name(Id id, int (*look_up)(Id, Entry*, char*, size_t, Entry**), char* Entry::*name) {
+  for (auto size = usual_account_entry_bytes; size <= max_account_entry_bytes; size *= 2) {
+    std::vector<char> buffer(size);
+    Entry entry{};
+    Entry* found = nullptr;
+    if (look_up(id, &entry, buffer.data(), buffer.size(), &found) != ERANGE)
+      return found != nullptr ? std::optional<std::string>{entry.*name} : std::nullopt;
+  }
+  return std::nullopt;
+}
+
+std::optional<std::string> name_of_local_user(uid_t user) { return account_name(user, ::getpwuid_r, &passwd::pw_name); }
+
+} // namespace
+
+local_accounts::local_accounts(const settings& config, identity node)
+  : node_{node}, listed_{config.http.trusted_users} {
+  confine_users_of(config);
+}
+
+void local_accounts::confine_users_of(const settings& config) {
+  if (node_.user != 0)
+    return; // only root can start a program as another user
+  const std::scoped_lock lock{mutex_};
+  for (const auto& [name, command] : config.commands)
+    confined_.insert(command.user);
+  for (const auto& [name, server] : config.mcp)
+    confined_.insert(server.user);
+  confined_.erase("");
+  cache_.clear();
+}
+
+std::optional<http::account_rights> local_accounts::cached_rights_of(std::optional<uid_t> user) {
+  if (user == uid_t{0} || user == node_.user)
+    return http::account_rights{.is_trusted = true};
+  const std::scoped_lock lock{mutex_};
+  const auto found = cache_.find(user);
+  if (found == cache_.end() || found->second.until <= std::chrono::steady_clock::now())
+    return std::nullopt;
+  return found->second.rights;
+}
+
+http::account_rights local_accounts::rights_of(std::optional<uid_t> user) {
+  if (const auto cached = cached_rights_of(user))
+    return *cached;
+  std::unique_lock lock{mutex_};
+  const auto confined = confined_;
+  lock.unlock();
+  http::account_rights rights;
+  rights.is_confined = std::ranges::any_of(confined, [&](const std::string& name) {
+    const auto found = find_user(name);
+    return found && found->user != node_.user && (!user || found->user == *user);
+  });
+  rights.is_trusted = (user && rights.is_confined) || is_listed_or_member(user);
+  lock.lock();
+  if (cache_.size() >= max_cached_accounts)
+    cache_.clear();
+  if (rights.is_trusted && confined == confined_) // a reload may have confined the user meanwhile
+    cache_[user] = {.rights = rights, .until = std::chrono::steady_clock::now() + cache_time};
+  return rights;
+}
+
+bool local_accounts::is_listed_or_member(std::optional<uid_t> user) const {
+  if (std::ranges::contains(listed_, "*"))
+    return true;
+  if (!user)
+    return false;
+  const auto is_user = [&](const std::string& entry) {
+    const auto found = entry.empty() ? std::nullopt : find_user(entry);
+    return found ? found->user == *user : entry == std::to_string(*user);
+  };
+  if (std::ranges::any_of(listed_, is_user))
+    return true;
+  const auto account = name_of_local_user(*user).and_then(find_user);
+  return account && std::ranges::contains(account->groups, node_.group);
+}
+
+std::string local_accounts::refusal_of(std::optional<uid_t> user) const {
+  constexpr std::string_view key_fix = "create one as root or as the node's user with `overwatch access create NAME "
+                                       "--role ROLE`, and send it as `Authorization: Bearer KEY` or in OVERWATCH_KEY";
+  const auto node_group = account_name(node_.group, ::getgrgid_r, &group::gr_name);
+  const auto group_text = node_group.value_or(std::to_string(node_.group));
+  if (!user)
+    return std::format("the node cannot determine which local user opened this connection, so it cannot check for "
+                       "membership of the group {}. Use an access key: {}. To trust every local connection, set "
+                       "http.trusted-users to [\"*\"]",
+                       group_text, key_fix);
+  const auto name = name_of_local_user(*user);
+  const auto user_text = name.value_or(std::to_string(*user));
+  const auto group_fix = name && node_group ? std::format("`sudo usermod -aG {} {}`", group_text, user_text)
+                                            : std::format("add {} to http.trusted-users instead", user_text);
+  return std::format("the local user {} is not trusted. Add it to the node's group {} ({}), or use an access key: {}",
+                     user_text, group_text, group_fix, key_fix);
+}
+
+} // namespace overwatch
