@@ -3,6 +3,7 @@
 #include "actors/state/log/command_replies.hpp"
 #include "actors/state/values/shared_limit.hpp"
 #include "actors/state/values/submission_rules.hpp"
+#include "messages/masked_step_output.hpp"
 #include "messages/retry_obstacle.hpp"
 
 #include <algorithm>
@@ -205,6 +206,9 @@ caf::expected<step_page> step_commands::page(const steps_request& x) const {
   if (!owner)
     return make_error(ec::invalid, "the task that this one rolls back was deleted, and its steps with it", "/id");
   auto page = steps_.page(owner->spec->id, x.after);
+  if (!x.fence)
+    for (auto& step : page.steps)
+      hide_exact_output(step.result);
   if (undone && x.after == 0)
     page.payload = *tasks_.payload_of(*owner);
   if (!is_terminal(owner->state.status) || page.steps.empty())

@@ -179,12 +179,13 @@ std::string process::add_environment_file(const std::string& path, std::map<std:
   std::string error;
   if (path.empty())
     return error;
-  for (const auto& [name, value] : read_command_environment(path, environment, error)) {
+  file_variables_ = read_command_environment(path, environment, error);
+  for (const auto& [name, value] : file_variables_) {
     if (name.rfind("OVERWATCH_", 0) != 0 || environment.count(name) == 0)
       environment[name] = value;
-    for (auto& mask : masks_)
-      mask.add(value);
+    secrets_.add(value);
   }
+  masks_[0] = masks_[1] = secrets_;
   return error;
 }
 

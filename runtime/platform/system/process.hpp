@@ -98,6 +98,10 @@ public:
   /// between `start` and `run`.
   secret_mask take_secrets();
 
+  /// The variables of the environment file, and the mask for their values. They do not change once the program runs.
+  const std::map<std::string, std::string>& file_variables() const { return file_variables_; }
+  const secret_mask& secrets() const { return secrets_; }
+
   /// Feeds `output` until the program has ended. When `stop_fd` becomes readable, the program and its
   /// descendants get SIGTERM, and SIGKILL after `term_grace`. Called once, after a successful start().
   process_end run(int stop_fd, const on_output& output);
@@ -123,6 +127,8 @@ private:
   owned_fd streams_[2];   // reading ends, by `stream`
   secret_mask masks_[2];  // likewise
   std::string temporary_; // a directory to remove
+  std::map<std::string, std::string> file_variables_;
+  secret_mask secrets_;
 };
 
 } // namespace overwatch

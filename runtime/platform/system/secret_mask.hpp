@@ -17,6 +17,8 @@ public:
   /// Each line of `value` is a secret of its own.
   void add(std::string_view value);
 
+  bool empty() const { return secrets_.empty(); }
+
   /// The masked form of the next piece. Valid until the next call, and no longer than `bytes` is valid.
   std::string_view feed(std::string_view bytes);
 

@@ -6,6 +6,7 @@
 #include "messages/front_bytes.hpp"
 #include "messages/task_output.hpp"
 #include "runtime/handlers/output_lines.hpp"
+#include "runtime/tasks/user_task/result_secrets.hpp"
 
 #include <boost/json.hpp>
 
@@ -51,10 +52,25 @@ std::optional<std::string> command_output::json_result() const {
   const auto line = without_mark(last_output());
   if (boost::json::value value; parse_json(line, {}, value))
     return std::nullopt;
-  auto result = with_masked_json_strings(line, secrets_);
-  if (secrets_.finds_quoted_secret(result)) // the secret is JSON itself
-    return std::nullopt;
-  return result;
+  secret_mask all;
+  std::vector<std::string> names; // of the variables whose secrets the line contains
+  for (const auto& [name, value] : variables_) {
+    secret_mask own;
+    for (const auto& secret : secrets_in_result(name, value, line)) {
+      own.add(secret);
+      all.add(secret);
+    }
+    if (!own.empty() && (own.finds_quoted_secret(line) || with_masked_json_strings(line, own) != line))
+      names.push_back(name);
+  }
+  if (names.empty())
+    return std::string{line};
+  auto result = with_masked_json_strings(line, all);
+  const auto is_dropped = all.finds_quoted_secret(result); // the secret is JSON itself
+  ctx_.log(log_level::warning,
+           std::string{is_dropped ? "the result was dropped" : "the result was masked"} +
+             ", because it contains a secret from the environment file: " + strings::join(names, ", "));
+  return is_dropped ? std::nullopt : std::optional{std::move(result)};
 }
 
 void command_output::take(process::stream from, std::string_view bytes) {

@@ -5,6 +5,7 @@
 
 #include <array>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -15,9 +16,9 @@ namespace overwatch {
 /// output is logged at level `info`, standard error at `warning`. Memory is bounded for lines of any length.
 class command_output {
 public:
-  /// `ctx` must outlive it. `secrets` are masked in all text, after progress lines have been parsed.
-  explicit command_output(const attempt_context& ctx, const secret_mask& secrets = {})
-    : ctx_{ctx}, secrets_{secrets}, masks_{secrets, secrets} {}
+  /// Both must outlive it, and `program` has started. Its secrets are masked after progress lines have been parsed.
+  command_output(const attempt_context& ctx, process& program)
+    : ctx_{ctx}, variables_{program.file_variables()}, secrets_{program.take_secrets()}, masks_{secrets_, secrets_} {}
 
   void take(process::stream from, std::string_view bytes);
 
@@ -29,7 +30,8 @@ public:
   std::string_view last_output() const { return last_output_; }
   /// Its size in bytes before it was cut.
   uint64_t last_output_size() const { return last_output_size_; }
-  /// That line as a result, with secrets masked only inside its string values. Nothing if it is not JSON.
+  /// That line as a result. Nothing if it is not JSON. `secrets_in_result` are masked inside its string values, and a
+  /// warning in the log then names their variables.
   std::optional<std::string> json_result() const;
   /// The beginning of the newest such line of standard error.
   std::string_view last_error() const { return last_error_; }
@@ -44,6 +46,7 @@ private:
   void remember(process::stream from, std::string_view text);
 
   const attempt_context& ctx_;
+  const std::map<std::string, std::string>& variables_;
   secret_mask secrets_;
   std::array<secret_mask, 2> masks_; // by stream, because a secret may span two parts of a long line
   std::array<open_line, 2> open_;    // by stream

@@ -2,6 +2,8 @@
 
 #include "config/text/encoding.hpp"
 #include "config/text/json.hpp"
+#include "messages/front_bytes.hpp"
+#include "messages/masked_step_output.hpp"
 #include "runtime/platform/system/process_launch.hpp"
 
 #include <boost/json.hpp>
@@ -19,6 +21,17 @@ namespace {
 
 constexpr size_t step_envelope_bytes = size_t{1} << 20; // of a message, beside its input or output
 
+// What fits into a result beside the largest output, even if each of its bytes is escaped.
+constexpr size_t shortened_output_bytes = size_t{48} << 10;
+
+std::string base64_of_output(const std::string& output) {
+  std::string text(sodium_base64_encoded_len(output.size(), sodium_base64_VARIANT_ORIGINAL), '\0');
+  sodium_bin2base64(text.data(), text.size(), reinterpret_cast<const unsigned char*>(output.data()), output.size(),
+                    sodium_base64_VARIANT_ORIGINAL);
+  text.pop_back(); // the terminator
+  return text;
+}
+
 // A JSON string if that is possible, so that people can read it; else {"base64": "..."}.
 std::string step_result_of(const std::string& output) {
   std::string result;
@@ -26,11 +39,18 @@ std::string step_result_of(const std::string& output) {
     append_quoted(result, output);
   if (!result.empty() && result.size() <= task_limits::result_bytes)
     return result;
-  std::string text(sodium_base64_encoded_len(output.size(), sodium_base64_VARIANT_ORIGINAL), '\0');
-  sodium_bin2base64(text.data(), text.size(), reinterpret_cast<const unsigned char*>(output.data()), output.size(),
-                    sodium_base64_VARIANT_ORIGINAL);
-  text.pop_back(); // the terminator
-  return R"({"base64":")" + text + R"("})";
+  return std::string{binary_output_start} + base64_of_output(output) + R"("})";
+}
+
+// The same, with a masked form for readers if the output contains a secret.
+std::string step_result_of(const std::string& output, const secret_mask& secrets) {
+  const auto masked = secrets.hide(output);
+  if (masked == output)
+    return step_result_of(output);
+  const auto exact = base64_of_output(output);
+  if (auto whole = masked_step_result(exact, step_result_of(masked)); whole.size() <= task_limits::result_bytes)
+    return whole;
+  return masked_step_result(exact, step_result_of(std::string{front_bytes(masked, shortened_output_bytes)} + "[...]"));
 }
 
 submission child_of_command(const task_spec& parent, const step_call& call, const std::string& line, size_t number) {
@@ -80,8 +100,9 @@ std::string output_of_step(const std::string& result) {
 }
 
 command_steps::command_steps(durable_steps& steps, const task_spec& task, const named_command& command,
-                             const std::map<std::string, named_command>& commands, std::function<void()> kill)
-  : steps_{steps}, task_{task}, command_{command}, commands_{commands}, kill_{std::move(kill)} {
+                             const std::map<std::string, named_command>& commands, const secret_mask& secrets,
+                             std::function<void()> kill)
+  : steps_{steps}, task_{task}, command_{command}, commands_{commands}, secrets_{secrets}, kill_{std::move(kill)} {
   listener_.emplace([this](owned_fd connection, uid_t user) { accept(std::move(connection), user); });
 }
 
@@ -194,12 +215,12 @@ step_reply command_steps::run(const owned_fd& connection, const step_call& call)
     if (!receive_step_message(connection, step_output_bytes + step_envelope_bytes, report))
       throw attempt_failed{"the step was killed before its command ended"};
     if (!report.error.empty())
-      throw step_failed{report.error, {true, static_cast<int>(report.exit_status)}};
+      throw step_failed{secrets_.hide(report.error), {true, static_cast<int>(report.exit_status)}};
     if (report.overflowed || report.output.size() > step_output_bytes)
       throw attempt_failed{"the output exceeds the " + std::to_string(step_output_bytes) +
                              " bytes that a step can store; make the command write to a file or to standard error",
                            false};
-    return step_result_of(report.output);
+    return step_result_of(report.output, secrets_);
   };
   if (!call.command.empty()) {
     check_command("--undo", call.command);

@@ -2,6 +2,7 @@
 
 #include "config/settings/settings.hpp"
 #include "messages/durable_steps.hpp"
+#include "runtime/platform/system/secret_mask.hpp"
 #include "runtime/platform/system/step_socket.hpp"
 
 #include <atomic>
@@ -21,9 +22,11 @@ public:
   static constexpr size_t most_at_once = 100;
 
   /// `commands` are the possible undos and children. `kill` ends the command's processes; it is called from any thread
-  /// once the attempt is interrupted and no step is running. The references must outlive this object.
+  /// once the attempt is interrupted and no step is running. `secrets` are hidden from those who read the steps. The
+  /// references must outlive this object.
   command_steps(durable_steps& steps, const task_spec& task, const named_command& command,
-                const std::map<std::string, named_command>& commands, std::function<void()> kill);
+                const std::map<std::string, named_command>& commands, const secret_mask& secrets,
+                std::function<void()> kill);
   ~command_steps() { finish(); }
   command_steps(const command_steps&) = delete;
   command_steps& operator=(const command_steps&) = delete;
@@ -58,6 +61,7 @@ private:
   const task_spec& task_;
   const named_command& command_;
   const std::map<std::string, named_command>& commands_;
+  const secret_mask& secrets_;
   std::function<void()> kill_;
   std::atomic<bool> killed_{false};
   std::atomic<bool> failed_for_good_{false};

@@ -131,7 +131,7 @@ outcome run_to_end(const attempt_context& ctx, const std::string& name, const na
   if (auto error = program.start(options); !error.empty())
     return outcome::failed("command \"" + name + "\" did not start: " + error + flaw_of_scripts(command));
   ctx.log(log_level::debug, "command \"" + name + "\" started");
-  command_output output{ctx, program.take_secrets()};
+  command_output output{ctx, program};
   auto end =
     program.run(stop_fd, [&output](process::stream from, std::string_view bytes) { output.take(from, bytes); });
   output.finish();
@@ -208,7 +208,7 @@ outcome run_named_command(const attempt_context& ctx, const std::string& name, c
   outcome result;
   auto of_steps = ctx.with_steps([&](durable_steps& steps) {
     process program;
-    command_steps served{steps, ctx.task(), command, commands, [&program] { program.kill(); }};
+    command_steps served{steps, ctx.task(), command, commands, program.secrets(), [&program] { program.kill(); }};
     auto options = options_for(ctx, command, api, parents);
     options.environment[step_address_variable] = served.address();
     result = run_to_end(ctx, name, command, program, options, &served);
