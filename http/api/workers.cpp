@@ -5,6 +5,7 @@
 #include "http/api/service.hpp"
 #include "http/auth/sessions.hpp"
 #include "http/json/task_json.hpp"
+#include "http/api/type_owners.hpp"
 #include "http/api/worker_reports.hpp"
 #include "messages/earlier_failures.hpp"
 #include "messages/settlement.hpp"
@@ -12,6 +13,7 @@
 #include <boost/json/monotonic_resource.hpp>
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 /// Attached workers: programs in any language that execute tasks.
@@ -46,7 +48,17 @@ caf::expected<std::string> worker_of(const request& x) { return worker_of(x, x.v
 
 // -- registration ----------------------------------------------------------------
 
-void read_served_types(const input& in, attach_request& x) {
+struct new_worker : attach_request {
+  std::string app; // empty: it has no name
+};
+
+void read_app_name(const input& in, new_worker& x) {
+  constexpr std::string_view allowed = "abcdefghijklmnopqrstuvwxyz0123456789_-";
+  if (read_text(in, 1, task_limits::type_bytes, x.app) && x.app.find_first_not_of(allowed) != std::string::npos)
+    in.refuse("1 to 64 characters of a-z, 0-9, '_' and '-'");
+}
+
+void read_served_types(const input& in, new_worker& x) {
   const auto* object = in.value.if_object();
   if (!object) {
     in.refuse("an object that maps task types to slot counts");
@@ -65,33 +77,34 @@ constexpr std::array<field_rule<worker_capacity>, 1> worker_resource_rules{{
   {"memory_mb", [](const input& in, worker_capacity& x) { read_unsigned(in, 0, UINT32_MAX, *x.memory_mb); }},
 }};
 
-constexpr std::array<field_rule<attach_request>, 8> worker_rules{{
+constexpr std::array<field_rule<new_worker>, 9> worker_rules{{
   {"name",
-   [](const input& in, attach_request& x) { read_text(in, 1, worker_limits::name_bytes, x.registration.worker.name); }},
+   [](const input& in, new_worker& x) { read_text(in, 1, worker_limits::name_bytes, x.registration.worker.name); }},
   {"subsystems",
-   [](const input& in, attach_request& x) {
+   [](const input& in, new_worker& x) {
      read_texts(in, worker_limits::subsystems, task_limits::label_bytes, x.registration.subsystems);
    }},
+  {"app", read_app_name},
   {"types", read_served_types},
   {"lease", [](const input& in,
-               attach_request& x) { read_duration(in, worker_limits::min_lease, worker_limits::max_lease, x.lease); }},
-  {"prefetch", [](const input& in, attach_request& x) { read_unsigned(in, 0, worker_limits::prefetch, x.prefetch); }},
+               new_worker& x) { read_duration(in, worker_limits::min_lease, worker_limits::max_lease, x.lease); }},
+  {"prefetch", [](const input& in, new_worker& x) { read_unsigned(in, 0, worker_limits::prefetch, x.prefetch); }},
   {"concurrency",
-   [](const input& in, attach_request& x) { read_unsigned(in, 1, worker_limits::slots, x.capacity.concurrency); }},
+   [](const input& in, new_worker& x) { read_unsigned(in, 1, worker_limits::slots, x.capacity.concurrency); }},
   {"labels",
-   [](const input& in, attach_request& x) {
+   [](const input& in, new_worker& x) {
      read_text_map(in, task_limits::list_entries, task_limits::label_bytes, x.capacity.labels);
    }},
   {"resources",
-   [](const input& in, attach_request& x) {
+   [](const input& in, new_worker& x) {
      x.capacity.memory_mb = 0;
      read_object(in, worker_resource_rules, x.capacity);
    }},
 }};
 
 response create_worker(service& s, const request& x) {
-  attach_request whole;
-  auto check = [](const attach_request& read, error_list& errors) {
+  new_worker whole;
+  auto check = [](const new_worker& read, error_list& errors) {
     if (read.registration.worker.name.empty())
       refuse_missing(place{}, errors, "name");
     if (read.registration.worker.types.empty())
@@ -110,10 +123,14 @@ response create_worker(service& s, const request& x) {
       return error_response(*refused);
   body.worker.address = x.who.address;
   whole.key_tag = key_tag(x.who);
-  auto concurrency = whole.capacity.concurrency;
-  auto reply = s.ask<worker_registration>(std::move(whole));
+  auto reply = s.ask<worker_registration>(attach_request{whole});
   if (!reply)
     return error_response(reply.error());
+  // Only a valid registration makes an owner. The worker can claim nothing yet, because it lacks its id.
+  if (auto refusal = whole.app.empty() ? caf::error{} : claim_task_types(s, whole.app, body.worker.types)) {
+    std::ignore = s.ask<leave_reply>(leave_request{reply->worker}); // otherwise its lease ends it
+    return error_response(refusal);
+  }
   auto id = own_id(x.who, reply->worker);
   response out;
   object_writer{out.body}
@@ -121,7 +138,7 @@ response create_worker(service& s, const request& x) {
     .seconds("lease", reply->lease)
     .boolean("sync", true)
     .integer("prefetch", prefetch_of(reply->worker))
-    .integer("concurrency", concurrency)
+    .integer("concurrency", whole.capacity.concurrency)
     .close();
   return out.header("Location", std::string{api_root} + "/workers/" + id);
 }
@@ -557,10 +574,11 @@ std::vector<route> worker_routes() {
     route{"POST", "/api/overwatch/workers", needs::worker, create_worker}
       .named("createWorker", "Attach a worker")
       .details("For programs that execute tasks. Each task type is declared permanently. Nothing runs until the worker "
-               "claims it.")
+               "claims it. 409: one of the types belongs to another `app`.")
       .needs_body("NewWorker")
       .example("one", R"({"name": "resizer", "types": {"resize": 8}})")
       .returns(200, "WorkerRegistration", "The worker is attached.")
+      .fails_with({409})
       .with_header(location_header()),
     route{"POST", "/api/overwatch/workers/sync", needs::worker, sync_worker}
       .named("syncWorker", "Send outcomes, heartbeats and claims in one request")

@@ -15,12 +15,17 @@ export function workerChecks({ api, call, create, ended }) {
       { name: "n" },
       { name: "n", types: {} },
       { name: "n", types: { a: 0 } },
+      { name: "n", types: { a: 1 }, app: "my.shop" },
       { name: "", types: { a: 1 } },
       { name: "n", types: { a: 1 }, x: 1 },
       { name: "n", types: { a: 1 }, subsystems: "a" },
     ]);
     const { value: { id } } = await call("POST", root + "/workers", { content: { name: "by hand", types: { by_hand: 2 }, subsystems: ["core"] } });
     const values = [id];
+    const namedWorker = { name: "named", types: { owned: 1 } };
+    const { value: ofShop } = await call("POST", root + "/workers", { content: { ...namedWorker, app: "shop" } });
+    await call("POST", root + "/workers", { content: { ...namedWorker, app: "billing" }, valid: true, expect: 409 });
+    await call("DELETE", worker, { values: [ofShop.id] });
     await call("GET", root + "/workers");
     const task = await create({ name: "by hand", task_type: "by_hand", payload: { a: 1 } });
     await refused(worker + "/claim", values, [{ limit: 0 }, { wait: 61 }, { task_type: "" }, { x: 1 }]);

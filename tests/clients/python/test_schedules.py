@@ -19,6 +19,8 @@ class DeployTest(NodeTestCase):
         self.key = f"overwatch/apps/{self.name}/schedules"
         self.enter(mock.patch.object(_schedules, "_ROUND_SECONDS", 0.05))
         self.silent_rounds(10**6)  # a stall of the test machine is not a crash
+        for task_type in "other", "a", "b", "c":  # the app of an earlier test owns them
+            self.client.set_key(f"overwatch/type-owners/{task_type}", self.name)
 
     def silent_rounds(self, count):
         self.enter(mock.patch.object(_schedules, "_SILENT_ROUNDS", count))
@@ -69,7 +71,7 @@ class DeployTest(NodeTestCase):
         self.assertTrue(self.client.get_schedule(f"{self.name}.a")["paused"])
         self.assertEqual(self.deploy(self.version(), schedules=False), {"a": NOON, "manual": NOON})
         neighbour = overwatch.App(self.node.url, name="neighbour")
-        neighbour.task("a")(lambda ctx: None)
+        neighbour.task("neighbours")(lambda ctx: None)
         self.assertEqual(self.deploy(neighbour), {"a": NOON, "manual": NOON})
         self.assertEqual(self.deploy(self.version()), {"manual": NOON})
         self.assertEqual(self.deploy(first), {"a": NIGHT, "b": NIGHT, "manual": NOON})

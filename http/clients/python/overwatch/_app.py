@@ -25,7 +25,7 @@ from ._origins import Origins, codec_origins
 from ._recorder import Recorder
 from ._registry import Annotations, FunctionHandler, Handler, Registration, Registry, Rollback
 from ._schedules import Missed, Overlap, definition
-from ._spec import TaskOptions, TaskSpec, check_options, merged_options, signal_field
+from ._spec import TaskOptions, TaskSpec, check_options, merged_options, signal_field, with_declared_options
 from ._step_errors import RetryOn
 from ._strict_option import check_strict
 from ._submitter import task_id
@@ -217,6 +217,7 @@ class App(Registry):
     """A set of task types, with clients to submit them. The arguments are those of `AsyncClient`.
 
     `name` (1 to 64 characters of a-z, 0-9, `_` and `-`) is needed for schedules, and must be unique in the cluster.
+    A named app owns its task types: the cluster refuses a worker of another named app for them.
     With `optional_context`, a handler gets the context only if its first parameter is named `ctx` or is annotated as
     `Context`. `eager` is for tests; see `configure`.
     `defaults` are task options for every function that `task` registers; its own options take precedence.
@@ -253,6 +254,7 @@ class App(Registry):
         self._schedules: dict[str, dict[str, Any]] = {}
         self._background: list[Callable[[], Coroutine[Any, Any, None]]] = []  # each worker runs these
         self._submit_hooks: list[Callable[[dict[str, Any]], object]] = []
+        self._declared_options: dict[str, TaskOptions] = {}  # by task type
         self._recorder = Recorder()
         self._start_hooks: list[Callable[[], object]] = []
         self._stop_hooks: list[Callable[[], object]] = []
@@ -274,6 +276,7 @@ class App(Registry):
         self.client = Client(url, key=key, ca_file=ca_file, timeout=timeout)
         self.async_client = AsyncClient(url, key=key, ca_file=ca_file, timeout=timeout)
         self.client._core._submit_hooks = self.async_client._submit_hooks = self._submit_hooks
+        self.client._core._declared_options = self.async_client._declared_options = self._declared_options
         self.client._core._recorder = self.async_client._recorder = self._recorder
         if check_switch("eager", eager):
             from ._eager import EagerClient, EagerTasks  # only tests need it
@@ -327,7 +330,7 @@ class App(Registry):
 
         `async def` runs on the worker's event loop and `def` in a thread. With `process`, each concurrent attempt has
         a child process that can be killed. `slots` is the number of concurrent attempts per worker (1 to 10,000).
-        `rollback` is called like `Handler.rollback`. `options` are the defaults for submits through the `Task`.
+        `rollback` is called like `Handler.rollback`. `options` are the defaults for the app's submits of this type.
         With `cron` or `interval`, the task also runs on a schedule, without arguments; see `schedule`.
         A handler with many steps stays in memory while its task waits, unless `keep_alive` is false.
         With `retry_on`, an exception of any other class fails the task at once, and `max_attempts` defaults to 4.
@@ -346,6 +349,7 @@ class App(Registry):
             handler = FunctionHandler(function, rollback, task._takes_context)
             registration = Registration(slots, process, on_loop, [handler], None, keep_alive, retry_on)
             self._register(task.task_type, registration)
+            self._declared_options[task.task_type] = task._options
             if any(x is not None for x in (cron, interval, time_zone, missed, overlap)):
                 try:
                     spec = task.spec()
@@ -384,6 +388,7 @@ class App(Registry):
             raise TypeError(f"the task of the schedule {name!r} is {task!r}; use `task.spec(...)`")
         if (full_name := f"{self.name}.{name}") in self._schedules:
             raise ValueError(f"the schedule {name!r} is already declared; give one of them another name")
+        task = with_declared_options(task, self._declared_options)
         self._schedules[full_name] = definition(self.name, task, cron, interval, time_zone, missed, overlap)
 
     def add_handler(

@@ -32,7 +32,7 @@ from ._errors import (
 from ._events import EventReader
 from ._recorder import Recorder
 from ._records import Event, KeyValue, LogEntry, RollbackStatus, SignalReceipt, Step, TaskInfo, Workflow
-from ._spec import Duration, TaskOptions, TaskSpec, Time, api_fields, task_fields
+from ._spec import Duration, TaskOptions, TaskSpec, Time, api_fields, task_fields, with_declared_options
 from ._step_place import new_message_id, new_task_ids, place_in
 from ._strict_option import check_strict
 from ._submitter import Submission, Submitter
@@ -293,6 +293,7 @@ class AsyncClient:
         self._call: Call = call_async
         self._new_signal: Callable[[], Signal] = AsyncSignal
         self._submit_hooks: Sequence[Callable[[dict[str, Any]], object]] = ()
+        self._declared_options: Mapping[str, TaskOptions] = {}  # by task type
         self._recorder = Recorder()
         self._connections = _Connections(self._settings)
 
@@ -424,6 +425,7 @@ class AsyncClient:
         self, /, name: str, task: TaskSpec, *, cron: str | None = None, interval: Duration | None = None, **fields: Any
     ) -> dict[str, Any]:
         """Creates or replaces a schedule. `fields` are those of `PUT /schedules/{name}`, such as `time_zone`."""
+        task = with_declared_options(task, self._declared_options)
         body = {**api_fields({"cron": cron, "interval": interval, **fields}), "task": task_fields(task)}
         return await self._send_specs("PUT", _path("schedules", name), body, [task])
 
@@ -629,7 +631,7 @@ class AsyncClient:
             await self._send("DELETE", path, query={"version": version}, idempotent=version is None)
 
     def _fields(self, spec: TaskSpec, parses_payload: bool = True) -> dict[str, Any]:
-        fields = task_fields(spec, parses_payload)
+        fields = task_fields(with_declared_options(spec, self._declared_options), parses_payload)
         if spec._stamps:
             fields["payload"] = {**spec.payload, **spec._stamps}
         if parent := current_context.get():

@@ -234,7 +234,7 @@ class Session:
             await asyncio.sleep(_RETRY_SECONDS)
         while not self._leaving:
             try:
-                registration = await self._request_registration()
+                registration = await self._request_registration(self._identity)
             except OverwatchError as error:
                 if isinstance(error, ApiError):
                     if not previous:
@@ -256,12 +256,14 @@ class Session:
                 self._flush_soon()
             return
 
-    async def _request_registration(self) -> Any:
-        body = encode(self._identity)
+    async def _request_registration(self, identity: Mapping[str, Any]) -> Any:
         try:
-            response = await self._transport.request("POST", "/workers", body, timeout=_REGISTER_SECONDS)
+            response = await self._transport.request("POST", "/workers", encode(identity), timeout=_REGISTER_SECONDS)
         except ApiError as error:
-            if any(x["message"].startswith("unknown field") for x in error.errors):
+            unknown = [x["field"] for x in error.errors if x["message"].startswith("unknown field")]
+            if unknown == ["/app"]:  # a node of 0.8.0 knows no owners of task types
+                return await self._request_registration({x: y for x, y in identity.items() if x != "app"})
+            if unknown:
                 raise ApiError(TOO_OLD, "unsupported") from error
             raise
         if "concurrency" not in response.body:

@@ -189,6 +189,15 @@ def merged_options(defaults: TaskOptions, options: TaskOptions) -> TaskOptions:
     return merged
 
 
+def with_declared_options(spec: TaskSpec, declared: Mapping[str, TaskOptions]) -> TaskSpec:
+    """Gives a task that was described by its type's name the options that `declared` has for that type."""
+    if spec._declares_type or not (options := declared.get(spec.task_type)):
+        return spec
+    complete = copy.copy(spec)
+    complete.options = merged_options(options, spec.options)
+    return complete
+
+
 def task_fields(spec: TaskSpec, parses_payload: bool = True) -> dict[str, Any]:
     """Returns the body of `POST /tasks` as a new dictionary. Without `parses_payload`, it is only for `Submission`."""
     payload = spec.payload if parses_payload else spec._payload

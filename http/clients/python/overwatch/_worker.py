@@ -109,6 +109,7 @@ class Worker:
         types = {x: min(how.slots or slots, most_slots) for x, how in self._types.items()}
         identity = {
             "name": name or f"{socket.gethostname()}-{os.getpid()}",
+            "app": self._app.name,
             "types": types,
             "concurrency": concurrency if concurrency and sum(types.values()) > concurrency else None,
             "subsystems": list(subsystems),

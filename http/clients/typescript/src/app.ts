@@ -30,7 +30,10 @@ export type Rule = () => Iterable<TaskSpec> | AsyncIterable<TaskSpec> | Promise<
 export type Middleware = (ctx: Context, next: () => Promise<unknown>) => unknown;
 
 export interface AppOptions extends ClientOptions {
-  /** 1 to 64 characters of `a-z`, `0-9`, `_` and `-`. Schedules need it, and it must be unique in the cluster. */
+  /**
+   * 1 to 64 characters of `a-z`, `0-9`, `_` and `-`. Schedules need it, and it must be unique in the cluster. A named app
+   * owns its task types: the cluster refuses a worker of another named app for them.
+   */
   name?: string;
   /** @deprecated Steps are always strict, and `false` is an error. */
   strict?: boolean;
@@ -102,6 +105,8 @@ type Handlers<Payload, Result> = Handler<Payload, Result> | readonly TaskHandler
 
 interface Registration {
   handlers: readonly TaskHandler[];
+  /** The defaults of its submits, if it has any. */
+  options: TaskOptions | undefined;
   rollback: Rollback | undefined;
   slots: number | undefined;
   process: boolean;
@@ -196,7 +201,8 @@ export class App {
     const timing = { cron, interval, timeZone, missed, overlap } as Timing;
     if (Object.values(timing).some((value) => value !== undefined)) this.schedule(taskType, task.spec(), timing);
     const converting = handlers.map((each) => withConversion(each, input, output));
-    this.types.set(taskType, { handlers: converting, rollback, slots, process, keepAlive });
+    const options = Object.keys(own).length ? own : undefined;
+    this.types.set(taskType, { handlers: converting, options, rollback, slots, process, keepAlive });
     for (const notify of this.onDefinition) notify('task type', taskType);
     return task;
   }
@@ -213,13 +219,13 @@ export class App {
     const fullName = `${this.name}.${name}`;
     if (fullName in this.schedules) throw new TypeError(`the schedule '${name}' is already declared; rename one`);
     warnOfUnknownOptions(`schedule('${name}')`, timing ?? {}, TIMING_OPTIONS, this.#client.connection.onWarning);
-    this.schedules[fullName] = scheduleBody(this.name, task, timing ?? {});
+    this.schedules[fullName] = scheduleBody(this.name, this.#client.connection.withDeclaredOptions(task), timing ?? {});
     for (const notify of this.onDefinition) notify('schedule', fullName);
   }
 
   #createTask(taskType: string, defaults: TaskOptions, { input, output }: TaskSchemas<Schema, Schema>): Task<object, unknown> {
     const submit = (payload?: object, options?: TaskOptions) =>
-      this.#client.submit(taskType, payload, mergeOptions(defaults, options));
+      this.#client.submit(taskType, payload, output ? Object.assign({ [OUTPUT]: output }, options) : options);
     const prepare = (payload?: object) =>
       input ? prepareValue(payload ?? {}, 'payload', input) : { json: payload, checked: undefined };
     const submitChecked = async (payload?: object, options?: TaskOptions) => {

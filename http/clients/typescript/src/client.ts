@@ -206,7 +206,7 @@ export class Client {
 
   /** Creates or replaces a schedule. */
   async setSchedule(name: string, task: api.TaskSpec, options: api.ScheduleOptions): Promise<api.Schedule> {
-    const body = { ...toApi(options), task: taskFields(task) };
+    const body = { ...toApi(options), task: taskFields(this.connection.withDeclaredOptions(task)) };
     const send = () => this.connection.send('PUT', pathOf('schedules', name), { body });
     return fromApi((await this.connection.withTypes([task], send)).body);
   }

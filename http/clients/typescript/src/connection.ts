@@ -1,7 +1,7 @@
 // The state that a client and its task handles share.
 
 import { ApiError, InvalidRequestError, NotFoundError } from './errors';
-import { type Fields, fromApi, pathOf, taskFields, toApi, withQuery } from './fields';
+import { type Fields, fromApi, mergeOptions, pathOf, taskFields, toApi, withQuery } from './fields';
 import { encode } from './json';
 import { currentContext } from './context';
 import { checkStrict } from './strict-option';
@@ -9,7 +9,7 @@ import { Submitter } from './submitter';
 import { Semaphore } from './sync';
 import { TaskWaits } from './task-waits';
 import { type Reply, resolveSettings, type Settings, Transport } from './transport';
-import type { ClientOptions, TaskSpec } from './types';
+import type { ClientOptions, TaskOptions, TaskSpec } from './types';
 
 const MAX_REQUESTS = 32;
 
@@ -35,7 +35,7 @@ export class Connection {
   readonly onError: (error: unknown) => void;
   readonly onWarning: (message: string) => void;
   /** Task types with a handler in this program. They are not typos, so they are declared if the cluster lacks them. */
-  ownTypes: { has(taskType: string): boolean } = new Set();
+  ownTypes: ReadonlyMap<string, { readonly options: TaskOptions | undefined }> = new Map();
   submitHooks: readonly ((spec: TaskSpec) => void)[] = [];
   readonly #settings: Settings;
   readonly #requests = new Semaphore(MAX_REQUESTS);
@@ -63,8 +63,15 @@ export class Connection {
     return Object.assign(new Connection({ onError, onWarning }, settings), { ownTypes, submitHooks });
   }
 
+  /** Adds the options that the app declares for the task's type. Those of the task take precedence. */
+  withDeclaredOptions(spec: TaskSpec): TaskSpec {
+    const declared = this.ownTypes.get(spec.taskType)?.options;
+    return declared ? (mergeOptions(declared, spec) as TaskSpec) : spec;
+  }
+
   /** Returns the body of `POST /tasks`, after the submit hooks and with the running task as its origin. */
-  taskFields(spec: TaskSpec): Fields {
+  taskFields(given: TaskSpec): Fields {
+    const spec = this.withDeclaredOptions(given);
     const { submitHooks } = this;
     const own = submitHooks.length ? { ...spec, context: { ...spec.context } } : spec;
     for (const hook of submitHooks) hook(own);

@@ -35,6 +35,7 @@ const LOSSES: Partial<Record<StopReason, string>> = {
 /** The body of `POST /workers`. */
 export interface Identity {
   name: string;
+  app: string | undefined;
   /** Slots by task type. */
   types: Record<string, number>;
   subsystems: readonly string[];
@@ -213,7 +214,7 @@ export class Session {
       await sleep(pauseMs);
       if (this.#leaving) return;
       try {
-        const { id, lease, prefetch, concurrency } = await this.#requestRegistration();
+        const { id, lease, prefetch, concurrency } = await this.#requestRegistration(this.identity);
         if (this.identity.prefetch && !prefetch) this.#warn(NO_PREFETCH);
         this.#prefetch = prefetch;
         this.#nodeHasConcurrency = Boolean(concurrency);
@@ -232,14 +233,16 @@ export class Session {
     this.#flushSoon();
   }
 
-  async #requestRegistration(): Promise<Registration> {
+  async #requestRegistration(identity: Identity): Promise<Registration> {
     let body: Registration;
     try {
-      const options = { body: encode(this.identity), timeoutMs: REGISTER_MS };
+      const options = { body: encode(identity), timeoutMs: REGISTER_MS };
       ({ body } = await this.#transport.request<Registration>('POST', '/workers', options));
     } catch (error) {
-      const isTooOld = error instanceof ApiError && error.errors.some(({ message }) => message.startsWith('unknown field'));
-      throw isTooOld ? new ApiError(TOO_OLD, 'unsupported') : error;
+      const unknown = error instanceof ApiError ? error.errors.filter(({ message }) => message.startsWith('unknown field')) : [];
+      // A node of 0.8.0 knows no owners of task types.
+      if (unknown.length === 1 && unknown[0]?.field === '/app') return this.#requestRegistration({ ...identity, app: undefined });
+      throw unknown.length ? new ApiError(TOO_OLD, 'unsupported') : error;
     }
     if (body.concurrency !== undefined) return body;
     await this.#unregister(body.id);

@@ -95,8 +95,9 @@ export class OfflineConnection extends Connection {
   override readonly transport: Transport = new RefusingTransport(this.settings);
   override readonly waits: TaskWaits = new TaskWaits(this.transport);
 
-  constructor({ settings, onError, onWarning, submitHooks }: Connection) {
+  constructor({ settings, onError, onWarning, ownTypes, submitHooks }: Connection) {
     super({ onError, onWarning }, settings);
+    this.ownTypes = ownTypes;
     this.submitHooks = submitHooks;
   }
 

@@ -109,7 +109,17 @@ export class Worker {
     this.#wantsAll = { 'task type': !options.taskTypes, schedule: options.schedules !== false };
     this.#config = {
       settings: app.client.connection.settings,
-      identity: { name, types, subsystems, lease, labels, resources, prefetch: prefetch || undefined, concurrency: sharedBound },
+      identity: {
+        name,
+        app: app.name,
+        types,
+        subsystems,
+        lease,
+        labels,
+        resources,
+        prefetch: prefetch || undefined,
+        concurrency: sharedBound,
+      },
       processTypes,
       module: module ? moduleUrl(module) : '',
       execArgv: childExecArgv(),
