@@ -5,18 +5,24 @@
 
 #include <algorithm>
 #include <array>
+#include <map>
 #include <optional>
+#include <ranges>
+#include <vector>
 
 namespace overwatch {
 
 namespace {
 
-/// Where `user:password` stands, without the `@` behind it.
+constexpr std::string_view address_mask = "***";
+
+/// A part of an address.
 struct span {
   size_t begin = 0;
   size_t end = 0;
 };
 
+// Where `user:password` stands, without the `@` behind it.
 std::optional<span> credentials_of(std::string_view address) {
   auto scheme = address.find("://");
   if (scheme == std::string_view::npos)
@@ -42,15 +48,50 @@ std::string without_percent_signs(std::string_view text) {
   return result;
 }
 
-void hide_secret_values(std::string& address) {
-  if (address.find("://") == std::string::npos)
-    return;
-  for (auto at = address.find('?'); at != std::string::npos; at = address.find('&', at + 1)) {
-    auto end = std::min(address.find_first_of("&#", at + 1), address.size());
-    auto equals = address.find('=', at);
-    if (equals < end && names_a_secret(std::string_view{address}.substr(at + 1, equals - at - 1)))
-      address.replace(equals + 1, end - equals - 1, "***");
+std::string_view text_at(std::string_view address, span x) { return address.substr(x.begin, x.end - x.begin); }
+
+struct address_part {
+  std::string_view name; ///< of a query parameter; empty for the credentials
+  span value;
+};
+
+std::vector<address_part> query_parameters_of(std::string_view address, size_t from = 0) {
+  std::vector<address_part> result;
+  if (!address.contains("://"))
+    return result;
+  for (auto at = address.find('?', from); at != std::string_view::npos; at = address.find('&', at + 1)) {
+    const auto end = std::min(address.find_first_of("&#", at + 1), address.size());
+    if (const auto equals = address.find('=', at); equals < end)
+      result.push_back({address.substr(at + 1, equals - at - 1), {equals + 1, end}});
   }
+  return result;
+}
+
+// From left to right.
+std::vector<address_part> secrets_of(std::string_view address) {
+  const auto who = credentials_of(address);
+  auto result = query_parameters_of(address, who ? who->end : 0);
+  std::erase_if(result, [](const address_part& x) { return !names_a_secret(x.name); });
+  if (who)
+    result.insert(result.begin(), {{}, *who});
+  return result;
+}
+
+// Nothing shows `user:***`, but people write it.
+bool is_masked(std::string_view address, const address_part& x) {
+  const auto text = text_at(address, x.value);
+  return text == address_mask || (x.name.empty() && text.ends_with(":***"));
+}
+
+// The query of a PostgreSQL address can name another server than its authority.
+std::string server_of(std::string_view address) {
+  auto result = strings::lower(url_origin(without_secrets(address)));
+  if (result.starts_with("postgres"))
+    for (const auto& x : query_parameters_of(address))
+      if (const auto name = without_percent_signs(x.name);
+          name == "host" || name == "hostaddr" || name == "port" || name == "service")
+        result += '&' + name + '=' + std::string{text_at(address, x.value)};
+  return result;
 }
 
 } // namespace
@@ -63,19 +104,43 @@ bool names_a_secret(std::string_view text) {
 }
 
 std::string without_secrets(std::string_view address) {
-  std::string result{address};
-  if (auto who = credentials_of(address))
-    result.erase(who->begin, who->end + 1 - who->begin);
-  hide_secret_values(result);
+  auto result = with_hidden_secrets(address);
+  if (const auto who = credentials_of(address))
+    result.erase(who->begin, address_mask.size() + 1);
   return result;
 }
 
 std::string with_hidden_secrets(std::string_view address) {
   std::string result{address};
-  if (auto who = credentials_of(address))
-    result.replace(who->begin, who->end - who->begin, "***");
-  hide_secret_values(result);
+  for (const auto& x : secrets_of(address) | std::views::reverse)
+    result.replace(x.value.begin, x.value.end - x.value.begin, address_mask);
   return result;
+}
+
+bool has_hidden_secrets(std::string_view address) {
+  return std::ranges::any_of(secrets_of(address), [address](const auto& x) { return is_masked(address, x); });
+}
+
+bool has_same_server(std::string_view x, std::string_view y) { return server_of(x) == server_of(y); }
+
+std::optional<std::string> with_stored_secrets(std::string_view address, std::string_view stored) {
+  std::multimap<std::string_view, std::string_view> unused; // a name that is repeated keeps its order
+  for (const auto& x : secrets_of(stored))
+    unused.emplace(x.name, text_at(stored, x.value));
+  std::string result;
+  size_t copied = 0;
+  for (const auto& x : secrets_of(address)) {
+    const auto found = unused.lower_bound(x.name);
+    const auto secret =
+      found != unused.end() && found->first == x.name ? unused.extract(found) : decltype(unused)::node_type{};
+    if (!is_masked(address, x))
+      continue;
+    if (secret.empty() || text_at(address, x.value) != address_mask)
+      return std::nullopt;
+    result.append(text_at(address, {copied, x.value.begin})).append(secret.mapped());
+    copied = x.value.end;
+  }
+  return result.append(address.substr(copied));
 }
 
 std::string take_password(std::string& address) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -14,6 +15,15 @@ std::string without_secrets(std::string_view address);
 
 /// Likewise, with `***` for who asks: it differs from every address that has no secrets.
 std::string with_hidden_secrets(std::string_view address);
+
+/// True if the address has `***` in a place where `with_hidden_secrets` puts it.
+bool has_hidden_secrets(std::string_view address);
+
+/// True if both addresses have the same scheme, host and port.
+bool has_same_server(std::string_view x, std::string_view y);
+
+/// Replaces each such `***` by the secret that `stored` has in that place; nothing if it lacks one.
+std::optional<std::string> with_stored_secrets(std::string_view address, std::string_view stored);
 
 /// Takes the password out of an address, also one that stands behind `password=`. Empty when there is none.
 std::string take_password(std::string& address);

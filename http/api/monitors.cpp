@@ -13,8 +13,10 @@
 #include "http/api/unknown_metrics.hpp"
 #include "http/json/task_template.hpp"
 #include "messages/heartbeat.hpp"
+#include "messages/immediate_check.hpp"
 
 #include <algorithm>
+#include <set>
 #include <sstream>
 
 /// Monitors: list, get, put, delete, a look for trial, and the values that programs bring.
@@ -204,11 +206,9 @@ std::optional<response> read_monitor(service& s, const request& x, std::string n
   if (implies_dns_lookup(out.definition, *stored))
     out.definition.options["lookup"] = "dns";
   take_sides_of_kind(s.options, out, errors);
-  restore_hidden_options(*stored, out.definition, errors);
+  restore_hidden_secrets(*stored, out.definition, errors);
   if (!errors.empty())
     return error_response(errors);
-  if (auto& target = out.definition.target; *stored && target == with_hidden_secrets((*stored)->target))
-    target = (*stored)->target; // as it was shown
   if (*stored && is_machine_target(name_of(out.definition.kind), out.definition.target))
     out.stored_home = home_in((*stored)->options);
   const auto is_admin = x.who.role && permits(*x.who.role, needs::admin);
@@ -354,6 +354,53 @@ response try_monitor(service& s, const request& x) {
   return wait_for<resources_state_reply>(s, try_monitor_request{std::move(body.definition)}, limit, std::move(respond));
 }
 
+// The servers that report the monitor's resources.
+std::set<std::string> checking_servers(const monitor_record& monitor, const cluster_status& cluster) {
+  std::set<std::string> result;
+  for (const auto& server : cluster.nodes)
+    if (server.up && std::ranges::contains(monitor.resources, server.node, &resource_state::node))
+      result.insert(server.node);
+  return result;
+}
+
+response check_monitor_now(service& s, const request& x) {
+  const auto& name = x.values.front();
+  const auto found = s.ask<monitors_reply>(monitors_request{name});
+  if (!found)
+    return error_response(found.error());
+  if (found->monitors.empty())
+    return error_response(404, "not_found", "no monitor has the name \"" + name + "\"");
+  const auto cluster = s.ask<cluster_status>(cluster_request{});
+  if (!cluster)
+    return error_response(cluster.error());
+  const auto& monitor = found->monitors.front();
+  const auto servers = checking_servers(monitor, *cluster);
+  if (servers.empty() || monitor.definition.paused)
+    return error_response(409, "conflict",
+                          "no server checks the monitor \"" + name +
+                            "\" now: it is paused, is new, runs on an edge node, or its server is down");
+  const auto permit = s.long_ones.enter();
+  if (!permit)
+    return too_many_long_requests();
+  const auto limit = std::min(monitor.definition.timeout, longest_trial);
+  std::vector<std::shared_ptr<reply_slot<resources_state_reply>>> slots;
+  for (const auto& server : servers)
+    s.gateway.ask_for<resources_state_reply>(
+      immediate_check(name, server, limit),
+      [slot = slots.emplace_back(std::make_shared<reply_slot<resources_state_reply>>())](
+        caf::expected<resources_state_reply> reply) { slot->set(std::move(reply)); });
+  const auto end = std::chrono::steady_clock::now() + limit + s.options.request_timeout;
+  std::vector<resource_state> resources;
+  for (const auto& slot : slots) {
+    const auto reply = slot->wait(std::chrono::ceil<milliseconds>(end - std::chrono::steady_clock::now()));
+    if (!reply)
+      return error_response(reply.error());
+    resources.append_range(reply->resources);
+  }
+  const auto status = unknown_metrics{s.options, monitor.definition}.mark(resources);
+  return resources_response(resources, status);
+}
+
 // -- values from outside ---------------------------------------------------------
 
 constexpr size_t max_pushed = 1'000;
@@ -470,6 +517,13 @@ std::vector<route> monitor_routes() {
       .example("new", R"({"kind": "service", "target": "http://127.0.0.1:8080/"})")
       .example("stored", R"({"name": "web"})")
       .returns(200, "Sight", "The result of the check."),
+    route{"POST", "/api/overwatch/monitors/{name}/check", needs::operator_, check_monitor_now}
+      .named("checkMonitor", "Run a monitor's next check now")
+      .details("The servers that check the monitor do so at once, and record the result like any other. So the options "
+               "`failures` and `successes` apply. 409 if no server checks it, as for a paused monitor.")
+      .takes(name_parameter())
+      .returns(200, "Sight", "The state of its resources after the check.")
+      .fails_with({404, 409}),
     route{"POST", "/api/overwatch/monitors/values", needs::operator_, push_values}
       .named("pushValues", "Push custom metrics or heartbeats")
       .details("No monitor is required. An entry without a value is a heartbeat.")

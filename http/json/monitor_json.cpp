@@ -15,23 +15,6 @@ namespace overwatch::http {
 
 namespace {
 
-// Ascending: what hides another one.
-int weight_of(health_status x) {
-  switch (x) {
-  case health_status::healthy:
-    return 0;
-  case health_status::degraded:
-    return 1;
-  case health_status::no_data:
-    return 2;
-  case health_status::unhealthy:
-    return 3;
-  case health_status::critical:
-    return 4;
-  }
-  return 0;
-}
-
 void append_resource(std::string& out, const resource_state& x) {
   object_writer json{out};
   add_fields(json, fields::monitored_resource_fields(), x);
@@ -51,8 +34,22 @@ std::string shown_option(const std::string& name, const std::string& value) {
   return name == "database" ? with_hidden_secrets(value) : value;
 }
 
-// Scheme, host and port, or the whole target if it is no URL.
-std::string origin_of_target(const monitor_definition& x) { return url_origin(without_secrets(x.target)); }
+constexpr const char* secret_for_other_server =
+  "the stored secret is not sent to a different server or proxy; enter the secret again";
+
+void restore_address(std::string& address, std::string_view stored, bool is_rerouted, const place& at,
+                     error_list& errors) {
+  if (!has_hidden_secrets(address))
+    return;
+  auto restored = with_stored_secrets(address, stored);
+  if (!restored)
+    errors.add(at, "value_error",
+               "*** matches no stored secret of this monitor; enter the secret, or leave the *** as it was shown");
+  else if (is_rerouted || !has_same_server(address, stored))
+    errors.add(at, "value_error", secret_for_other_server);
+  else
+    address = std::move(*restored);
+}
 
 // A proxy can read the secrets of the requests that pass through it.
 bool has_new_proxy(const monitor_definition& stored, const monitor_definition& x) {
@@ -97,16 +94,19 @@ std::map<std::string, std::string> shown_options(const monitor_definition& x) {
   return result;
 }
 
-void restore_hidden_options(const std::optional<monitor_definition>& stored, monitor_definition& x,
+void restore_hidden_secrets(const std::optional<monitor_definition>& stored, monitor_definition& x,
                             error_list& errors) {
   const place root;
   const auto options = root.child("options");
   const auto is_rerouted = stored && has_new_proxy(*stored, x);
-  const auto is_same_destination = stored && !is_rerouted && origin_of_target(*stored) == origin_of_target(x);
-  if (is_rerouted && x.target != stored->target && x.target == with_hidden_secrets(stored->target))
-    errors.add(root.child("target"), "value_error",
-               "the stored secret is not sent to a different proxy; enter the target again");
+  const auto is_same_destination = stored && !is_rerouted && has_same_server(stored->target, x.target);
+  restore_address(x.target, stored ? stored->target : "", is_rerouted, root.child("target"), errors);
   for (auto& [name, value] : x.options) {
+    if (name == "database") {
+      restore_address(value, stored && stored->options.contains(name) ? stored->options.at(name) : "", false,
+                      options.child(name), errors);
+      continue;
+    }
     auto is_stored = stored && stored->options.count(name) > 0 && value == shown_option(name, stored->options.at(name));
     auto is_hidden = value == hidden_option_value &&
                      (name == "body" || name == "send" || name == proxy_option || is_secret_header_option(name));
@@ -114,7 +114,7 @@ void restore_hidden_options(const std::optional<monitor_definition>& stored, mon
       value = stored->options.at(name);
     else if (is_hidden)
       errors.add(options.child(name), "value_error",
-                 is_stored ? "the stored secret is not sent to a different server or proxy; enter the secret again"
+                 is_stored ? secret_for_other_server
                            : "*** stands for a stored secret, but this monitor has none; enter the secret");
   }
 }
@@ -127,6 +127,22 @@ void append_reading(std::string& out, const metric_reading& x) {
 
 void append_resources(std::string& out, const std::vector<resource_state>& resources) {
   append_array(out, resources, [&](const resource_state& x) { append_resource(out, x); });
+}
+
+int weight_of(health_status x) {
+  switch (x) {
+  case health_status::healthy:
+    return 0;
+  case health_status::degraded:
+    return 1;
+  case health_status::no_data:
+    return 2;
+  case health_status::unhealthy:
+    return 3;
+  case health_status::critical:
+    return 4;
+  }
+  return 0;
 }
 
 health_status worst_of(const std::vector<resource_state>& resources) {

@@ -12,6 +12,18 @@ export function monitorChecks({ api, call }) {
     await call(method, path, { values, body: "{", expect: 400 });
   }
 
+  async function checkImmediately() {
+    const one = root + "/monitors/{name}";
+    const values = ["now"];
+    await call("POST", `${one}/check`, { values, expect: 404 });
+    await call("PUT", one, { values, content: { kind: "filesystem", target: "/dev/shm" } });
+    for (let i = 0; i < mostLooks && (await call("GET", one, { values })).value.status === "no_data"; ++i) await pause(200);
+    await call("POST", `${one}/check`, { values });
+    await call("PUT", one, { values, content: { paused: true } });
+    await call("POST", `${one}/check`, { values, expect: 409 });
+    await call("DELETE", one, { values });
+  }
+
   async function checkMonitors() {
     const one = root + "/monitors/{name}";
     const window = { days: "mon-fri", from: "22:00", to: "06:00" };
@@ -81,6 +93,7 @@ export function monitorChecks({ api, call }) {
     await call("POST", trial, { content: { kind: "filesystem", target: "/" } });
     await call("POST", trial, { content: { name: "root" } });
     await refused("POST", trial, [], wrong);
+    await checkImmediately();
     await call("DELETE", one, { values: ["root"], query: "by=ann" });
     for (const method of ["GET", "DELETE"]) await call(method, one, { values: ["root"], expect: 404 });
   }

@@ -4,6 +4,7 @@
 #include "actors/seams/actor_list.hpp"
 #include "config/log/log.hpp"
 #include "messages/codec.hpp"
+#include "messages/immediate_check.hpp"
 
 #include <caf/send.hpp>
 #include <caf/typed_response_promise.hpp>
@@ -38,6 +39,17 @@ resource_state load_as_resource(const node_load& values) {
     auto& reading = result.readings.emplace_back();
     reading.metric = metric;
     reading.value = value;
+  }
+  return result;
+}
+
+/// Unlike the report to the manager, this includes a failure that further checks have yet to confirm.
+resources_state_reply result_of_check(const monitor_news& x) {
+  resources_state_reply result{x.resources};
+  for (const auto& [id, counting] : x.counting) {
+    auto state = counting->state(true);
+    std::erase_if(result.resources, [&](const resource_state& y) { return y.resource_id == state.resource_id; });
+    result.resources.push_back(std::move(state));
   }
   return result;
 }
@@ -178,6 +190,8 @@ void watcher_state::refuse(watched& x, const caf::error& why) {
 
 void watcher_state::stop(watched& x) {
   plan_->remove(x.record.name);
+  for (auto& request : std::exchange(x.awaiting, {}))
+    request.deliver(make_error(ec::conflict, "the monitor was changed, moved or deleted during its check"));
   if (!x.actor)
     return;
   self_->unlink_from(x.actor.address());
@@ -299,6 +313,8 @@ void watcher_state::take(monitor_news& x) {
   if (i == monitors_.end() || !i->second.actor)
     return; // removed meanwhile
   auto& own = i->second;
+  for (auto& request : std::exchange(own.awaiting, {}))
+    request.deliver(result_of_check(x));
   if (!x.complete && !own.complete)
     plan_->look_again(x.monitor, self_->clock().now() + (own.early_looks++ == 0 ? second_look : further_looks));
   if (x.recheck)
@@ -312,7 +328,23 @@ void watcher_state::take(monitor_news& x) {
   wake();
 }
 
+caf::result<resources_state_reply> watcher_state::check_now(const std::string& monitor) {
+  const auto found = monitors_.find(monitor);
+  if (found == monitors_.end() || !found->second.actor)
+    return make_error(ec::conflict, "node " + options_.node + " runs no check for the monitor \"" + monitor + '"');
+  auto& awaiting = found->second.awaiting;
+  if (awaiting.size() >= options_.max_trials)
+    return make_error(ec::overloaded, "too many requests wait for this monitor's check; try again");
+  auto promise = awaiting.emplace_back(self_->make_response_promise<resources_state_reply>());
+  plan_->look_again(monitor, self_->clock().now());
+  look();
+  wake();
+  return promise;
+}
+
 caf::result<resources_state_reply> watcher_state::look_once(const try_monitor_request& x) {
+  if (const auto named = x.definition.options.find(checked_monitor_option); named != x.definition.options.end())
+    return check_now(named->second);
   if (is_pushed(x.definition))
     return make_error(ec::invalid, "this monitor receives pushed values, so it has no check to test", "/kind");
   if (trials_.size() >= options_.max_trials)

@@ -60,6 +60,7 @@ private:
     std::shared_ptr<lateness_filter> filter; ///< its probe; none for a trial, and for the monitor of the node
     time_point started;                      ///< its latest check, in `punctual_time`
     bool was_late = false;                   ///< the node's lateness has cost it its latest result
+    std::vector<trial> awaiting;             ///< requests for the result of its next check; at most `max_trials`
   };
 
   caf::expected<monitor_terms> make_terms(const monitor_record& record) const;
@@ -69,6 +70,7 @@ private:
   void start(watched& x);
   void refuse(watched& x, const caf::error& why);
   void stop(watched& x);
+  caf::result<resources_state_reply> check_now(const std::string& monitor);
   void end_trial(const std::string& name, resources_state_reply reply);
   void look();
   void take_miss(look_plan::miss x);

@@ -21,6 +21,25 @@ TEST(AddressTest, HiddenSecretsCanBeSeen) {
   EXPECT_EQ(with_hidden_secrets("/tmp/agent_*"), "/tmp/agent_*");
 }
 
+TEST(AddressTest, HiddenSecretsAreRestoredByTheirPlace) {
+  const auto* stored = "https://me:pw@host/a?key=1&page=2&token=3&key=4";
+  EXPECT_EQ(with_stored_secrets("https://***@host/b?token=***&key=***&key=***", stored),
+            "https://me:pw@host/b?token=3&key=1&key=4");
+  EXPECT_EQ(with_stored_secrets("https://you:new@host/a?key=5&key=***", stored), "https://you:new@host/a?key=5&key=4");
+  EXPECT_EQ(with_stored_secrets("https://host/a?secret=***", stored), std::nullopt);
+  EXPECT_EQ(with_stored_secrets("https://you:***@host/a", stored), std::nullopt);
+  EXPECT_EQ(with_stored_secrets("https://***@host/a", "https://host/a"), std::nullopt);
+  EXPECT_FALSE(has_hidden_secrets("https://host/***?page=***"));
+}
+
+TEST(AddressTest, AServerIsItsSchemeHostAndPort) {
+  EXPECT_TRUE(has_same_server("https://***@Host/a?key=***", "https://me:pw@host/b"));
+  for (const auto* other : {"http://host/", "https://host:8443/", "https://host.example/", "https://host@other/"})
+    EXPECT_FALSE(has_same_server("https://host/", other)) << other;
+  EXPECT_TRUE(has_same_server("postgresql://db/shop", "postgresql://db/stock?sslmode=require"));
+  EXPECT_FALSE(has_same_server("postgresql://db/shop", "postgresql://db/shop?%68ost=other"));
+}
+
 TEST(AddressTest, PasswordsAreTakenOut) {
   std::string address = "postgresql://me:a%40%62:c@host/shop";
   EXPECT_EQ(take_password(address), "a@b:c");

@@ -120,6 +120,23 @@ TEST_F(MonitorsTest, SecretOptionsAreHiddenAndKept) {
   EXPECT_EQ(stored("web").options.at("header.X-Tenant"), "other");
 }
 
+TEST_F(MonitorsTest, AnEditedUrlKeepsItsSecretsOnTheSameServer) {
+  put(R"({"kind":"service","target":"http://ann:pw@127.0.0.1:1/a?key=k",
+    "options":{"database":"postgresql://bob:pw@db/shop"}})");
+  put(R"({"target":"http://***@127.0.0.1:1/b?page=2&key=***","options":{"database":"postgresql://***@db/stock"}})");
+  const auto kept = stored("web");
+  EXPECT_EQ(kept.target, "http://ann:pw@127.0.0.1:1/b?page=2&key=k");
+  EXPECT_EQ(kept.options.at("database"), "postgresql://bob:pw@db/stock");
+  for (const auto* body :
+       {R"({"target":"http://***@127.0.0.1:2/b"})", R"({"target":"https://127.0.0.1:1/b?key=***"})",
+        R"({"target":"http://127.0.0.1:1/b?token=***"})", R"({"options":{"proxy":"http://127.0.0.1:3"}})",
+        R"({"options":{"database":"postgresql://***@other/shop"}})"})
+    EXPECT_EQ(call("PUT", "/monitors/web", body).status, 422) << body;
+  EXPECT_EQ(stored("web").target, kept.target);
+  EXPECT_THAT(call("PUT", "/monitors/copy", R"({"kind":"service","target":"http://***@127.0.0.1:1/"})").body,
+              HasSubstr("matches no stored secret"));
+}
+
 TEST_F(MonitorsTest, WithoutKindOnlyWhatIsNamedChanges) {
   put(R"({"kind":"service","target":"http://127.0.0.1:1","interval":60,"options":{"status":200,"text":"ok"},
     "thresholds":{"latency_ms":{"warning":500,"critical":1000},"certificate_days":{"warning":7}}})");

@@ -1,3 +1,4 @@
+#include "messages/immediate_check.hpp"
 #include "tests/actors/health/played_watching.hpp"
 
 namespace overwatch {
@@ -347,6 +348,25 @@ TEST_F(WatcherTest, TrialLooksOnceAndKeepsNothing) {
   EXPECT_EQ(things.by_target["/srv"].looks, 1u);
   EXPECT_FALSE(known("/srv"));
   EXPECT_TRUE(series->samples.empty());
+}
+
+TEST_F(WatcherTest, AnImmediateCheckRunsOnceAndIsReported) {
+  auto monitor = filesystem("/srv");
+  monitor.definition.interval = 1h;
+  manager.monitors = {monitor};
+  set("/srv", 50);
+  start();
+  advance(1min);
+  set("/srv", 60);
+  things.by_target["/srv"].looks = 0;
+  const auto reply = ask<resources_state_reply>(immediate_check(monitor.name, "here", 5s));
+  EXPECT_EQ(reply.resources.at(0).readings.at(0).value, 60);
+  advance(15s);
+  EXPECT_EQ(known("/srv")->readings.at(0).value, 60);
+  EXPECT_EQ(things.by_target["/srv"].looks, 1U);
+  failure fault;
+  ask<resources_state_reply>(immediate_check("other", "here", 5s), &fault);
+  EXPECT_EQ(fault.code, ec::conflict);
 }
 
 TEST_F(WatcherTest, TrialSaysWhatIsWrong) {
