@@ -8,10 +8,11 @@ namespace overwatch::http {
 
 namespace {
 
-void append_node(std::string& out, const node_summary& x) {
+void append_node(std::string& out, const node_summary& x, const std::string& obstacle) {
   object_writer json{out};
   add_fields(json, fields::server_fields(), x)
     .text_or_null("id", x.id == 0 ? std::string{} : std::to_string(x.id))
+    .text_or_null("stop_obstacle", obstacle)
     .close();
 }
 
@@ -47,7 +48,9 @@ response cluster_response(service& s, const caf::expected<cluster_status>& x) {
   object_writer json{out.body};
   json.text("node", x->node).text_or_null("cluster_id", x->cluster == 0 ? std::string{} : std::to_string(x->cluster));
   json.text_or_null("waiting_for", x->waiting_for);
-  json.array("nodes", x->nodes, append_node);
+  json.array("nodes", x->nodes, [&](std::string& list, const node_summary& one) {
+    append_node(list, one, stop_obstacle(*x, lag, one.node));
+  });
   auto& partitions = json.member("partitions");
   append_array(partitions, x->partitions, [&](const group_status& group) { append_group(partitions, group, lag); });
   json.texts("removed", x->removed).texts("indexing", s.options.indexing());

@@ -1,6 +1,9 @@
 #include "http/api/replication.hpp"
 
+#include "config/text/strings.hpp"
+
 #include <algorithm>
+#include <format>
 
 namespace overwatch::http {
 
@@ -8,6 +11,17 @@ namespace {
 
 // The router waits 3 s for a node that has just stopped responding.
 constexpr milliseconds replication_timeout{4'000};
+
+// Why a voter would not count toward the quorum; empty if it would.
+std::string_view voter_fault(const cluster_status& cluster, const lag_reply& lag, const group_status& group,
+                             const group_member& voter) {
+  const auto server = std::ranges::find(cluster.nodes, voter.node, &node_summary::node);
+  if (server == cluster.nodes.end() || !server->up)
+    return "is down";
+  if (const auto* found = find_lag(lag, group, voter))
+    return found->is_behind ? "is behind" : "";
+  return voter.node == group.leader ? "" : "is not known to have caught up";
+}
 
 } // namespace
 
@@ -21,6 +35,32 @@ const member_lag* find_lag(const lag_reply& lag, const group_status& group, cons
     return x.partition == group.partition && x.member == member.id && x.leader == group.leader;
   });
   return found == lag.members.end() ? nullptr : &*found;
+}
+
+std::string stop_obstacle(const cluster_status& cluster, const lag_reply& lag, const std::string& node) {
+  if (cluster.partitions.empty())
+    return "the queried node has not joined a cluster";
+  for (const auto& group : cluster.partitions) {
+    size_t voters = 0;
+    size_t remaining = 0;
+    std::vector<std::string> faults;
+    for (const auto& member : group.members) {
+      voters += member.voter ? 1 : 0;
+      if (!member.voter || member.node == node)
+        continue;
+      if (const auto fault = voter_fault(cluster, lag, group, member); fault.empty())
+        ++remaining;
+      else
+        faults.push_back(std::format("{} {}", member.node, fault));
+    }
+    if (2 * remaining > voters)
+      continue;
+    if (voters == 1 && faults.empty())
+      return "it is the only voter, so the cluster is unavailable until it returns";
+    return std::format("partition {} would lose its quorum, with {} of {} voters left{}{}", group.partition, remaining,
+                       voters, faults.empty() ? "" : ": ", strings::join(faults, ", "));
+  }
+  return {};
 }
 
 std::vector<metric_family> replication_metrics(service& s) {

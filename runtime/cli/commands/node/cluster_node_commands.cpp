@@ -228,6 +228,7 @@ void add_cluster_node_commands(CLI::App* group, command_context& context) {
     const auto result = change_node(context, "POST", x->node, "/drain", body, "draining");
     if (x->wait)
       wait_until_drained(context, x->node);
+    report_stop_safety(context, x->node, x->wait);
     return result;
   });
   auto* resume = add_node_command(group, "resume", "Let a drained node start tasks again", *x);

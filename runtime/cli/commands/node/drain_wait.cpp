@@ -5,10 +5,12 @@
 #include "runtime/cli/render/text.hpp"
 
 #include <boost/json.hpp>
+#include <algorithm>
 #include <chrono>
 #include <cstdint>
 #include <optional>
 #include <ostream>
+#include <thread>
 
 namespace overwatch::cli {
 
@@ -49,6 +51,29 @@ void wait_until_drained(const command_context& context, const std::string& node)
     if (attempts != shown)
       context.console.err << "waiting for the tasks on " << printable(node) << ": " << attempts << " running\n";
     shown = attempts;
+  }
+}
+
+void report_stop_safety(const command_context& context, const std::string& node, bool is_idle) {
+  constexpr int most_reads = 5; // during the handover of a leadership, nobody knows which voters have caught up
+  for (int reads = 1;; ++reads) {
+    const auto cluster = content_of(context.client().request("GET", "/cluster"));
+    const auto& servers = list_of(cluster, "nodes");
+    const auto server = std::ranges::find_if(servers, [&](const auto& x) { return text_of(x, "name") == node; });
+    if (server == servers.end() || !server->is_object() || !server->get_object().contains("stop_obstacle"))
+      return;
+    const auto obstacle = text_of(*server, "stop_obstacle");
+    if (obstacle.empty()) {
+      if (!context.options.json)
+        context.console.out << "it is safe to stop " << printable(node)
+                            << (is_idle ? "\n" : " once its tasks have ended\n");
+      return;
+    }
+    if (reads == most_reads || servers.size() < 3) {
+      context.console.err << "it is not safe to stop " << printable(node) << ": " << printable(obstacle) << '\n';
+      return;
+    }
+    std::this_thread::sleep_for(drain_poll_interval);
   }
 }
 

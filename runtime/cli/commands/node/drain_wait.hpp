@@ -11,4 +11,8 @@ namespace overwatch::cli {
 /// if a request fails, or the user interrupts it.
 void wait_until_drained(const command_context& context, const std::string& node);
 
+/// Reports whether it is safe to stop the drained server, as far as the quorum is concerned. `is_idle`: its tasks have
+/// ended. It is silent for an edge node, and if the queried node does not evaluate that.
+void report_stop_safety(const command_context& context, const std::string& node, bool is_idle);
+
 } // namespace overwatch::cli
