@@ -6,6 +6,7 @@
 #include "messages/delivery.hpp"
 
 #include <algorithm>
+#include <map>
 
 /// Alerts: list and search, get, acknowledge, resolve.
 namespace overwatch::http {
@@ -92,7 +93,7 @@ struct alert_search {
   }
 
   bool matches(const alert_record& x) const {
-    const auto text = strings::lower(x.message + ' ' + x.monitor + ' ' + x.resource_type + ' ' + x.resource_id + ' ' +
+    const auto text = strings::lower(x.monitor + ": " + x.message + ' ' + x.resource_type + ' ' + x.resource_id + ' ' +
                                      x.metric + ' ' + x.node);
     const auto is_in_text = [&](const std::string& word) { return text.find(word) != std::string::npos; };
     return std::all_of(words.begin(), words.end(), is_in_text) && was_open(x);
@@ -138,6 +139,40 @@ caf::expected<alert_page> find_alerts(service& s, alerts_request list, const ale
   return found;
 }
 
+// The most severe first, and among those the newest. The cursor is the id of the previous page's last alert.
+caf::expected<alert_page> find_worst_alerts(service& s, alerts_request list, const alert_search& search) {
+  using position = std::pair<int, task_id>;
+  const auto position_of = [](const alert_record& x) { return position{weight_of(x.severity), x.id}; };
+  std::optional<position> previous;
+  if (const auto cursor = std::exchange(list.before, std::nullopt)) {
+    const auto last = s.ask<alert_record>(alert_request{*cursor});
+    if (!last && last.error() != ec::not_found)
+      return last.error();
+    previous = last ? std::optional{position_of(*last)} : std::nullopt;
+  }
+  const auto limit = std::exchange(list.limit, max_listed_alerts);
+  std::map<position, alert_record> worst;
+  alert_page found;
+  auto has_more = false;
+  do {
+    auto page = find_alerts(s, list, search);
+    if (!page)
+      return page;
+    found.open = page->open;
+    for (auto& alert : page->alerts)
+      if (const auto at = position_of(alert); !previous || at < *previous)
+        worst.emplace(at, std::move(alert));
+    for (; worst.size() > limit; has_more = true)
+      worst.erase(worst.begin());
+    list.before = page->next;
+  } while (list.before);
+  for (auto i = worst.rbegin(); i != worst.rend(); ++i)
+    found.alerts.push_back(std::move(i->second));
+  if (has_more)
+    found.next = found.alerts.back().id;
+  return found;
+}
+
 response list_alerts(service& s, const request& x) {
   error_list errors;
   alerts_request list;
@@ -145,12 +180,14 @@ response list_alerts(service& s, const request& x) {
   x.parameters.read_integer("limit", 1, max_listed_alerts, list.limit, errors);
   list.before = x.parameters.read_cursor(errors);
   const auto search = read_alert_search(x.parameters, errors);
+  auto worst_first = false;
+  x.parameters.read_boolean("worst_first", worst_first, errors);
   if (!errors.empty())
     return error_response(errors);
   list.resource_type = x.parameters.text("resource_type");
   list.resource_id = x.parameters.text("resource_id");
   list.monitor = x.parameters.text("monitor");
-  auto page = find_alerts(s, std::move(list), search);
+  auto page = (worst_first ? find_worst_alerts : find_alerts)(s, std::move(list), search);
   if (!page)
     return error_response(page.error());
   response out;
@@ -203,6 +240,7 @@ std::vector<route> alert_routes() {
       .takes(in_query("from", "TimeInput", "Only alerts that were unresolved at some time from this one on.")
                .example(R"("-7d")"))
       .takes(in_query("to", "TimeInput", "Only alerts that were unresolved at some time before this one."))
+      .takes(in_query("worst_first", "boolean", "Sort by severity, and then by age.").by_default("false"))
       .takes(in_query("limit", "integer", "Maximum number of alerts per page.").between(1, 1000).by_default("100"))
       .takes(cursor_parameter())
       .returns(200, "Alerts", "One page of alerts."),

@@ -39,8 +39,13 @@ response show_caller(service&, const request& x) {
   json.text_or_null("key", x.who.key ? x.who.key->name : std::string{})
     .text("role", name_of(*x.who.role))
     .text("address", x.who.address)
-    .boolean("session", !x.who.session.empty())
-    .close();
+    .boolean("session", !x.who.session.empty());
+  if (is_limited(x.who))
+    object_writer{json.member("limits")}
+      .texts("task_types", x.who.key->limits.task_types)
+      .text_or_null("subsystem", x.who.key->limits.subsystem)
+      .close();
+  json.close();
   return out;
 }
 

@@ -69,6 +69,26 @@ response patch_limit(service& s, const request& x) {
 response reset_limit(service& s, const request& x) {
   change_limit_request change;
   change.reset = true;
+  error_list errors;
+  auto keeps_pause = false;
+  if (!x.parameters.read_boolean("keep_pause", keeps_pause, errors))
+    return error_response(errors);
+  if (keeps_pause) { // one change does both, so no task starts in between
+    limits_request list;
+    list.prefix = x.values.front();
+    list.limit = 1;
+    const auto page = s.ask<limit_page>(list);
+    if (!page)
+      return error_response(page.error());
+    for (const auto& before : page->limits) {
+      if (limit_name(before.kind, before.key) != list.prefix)
+        continue;
+      if (before.paused)
+        change.paused = true;
+      if (const auto time = now(); before.held_until > time)
+        change.hold = std::chrono::ceil<milliseconds>(*before.held_until - time);
+    }
+  }
   return apply_limit_change(s, x.values.front(), std::move(change));
 }
 
@@ -149,6 +169,7 @@ std::vector<route> limit_routes() {
       .with_slashes(),
     route{"DELETE", "/api/overwatch/limits/{name}", needs::operator_, reset_limit}
       .named("resetLimit", "Remove a limit's override, pause and hold")
+      .takes(in_query("keep_pause", "boolean", "Remove only the override.").by_default("false"))
       .returns(200, "SharedLimit", "The limit.")
       .with_slashes(),
     route{"POST", "/api/overwatch/tasks/{id}/hold-limit", needs::worker, with_id<hold_limit_of_task>}

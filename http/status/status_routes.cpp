@@ -36,7 +36,18 @@ response status_document(std::string_view type, std::string body) {
 // The views get null if the status cannot be read. The cause is withheld, because it may name nodes and addresses.
 using status_view = response (*)(const rendered_status*, const request&, std::string_view title);
 
-template <status_view View>
+response unpublished_as_json(std::string_view /*unused*/) {
+  return error_response(404, "not_found", "no status page is published; give a monitor the option public-name");
+}
+
+response unpublished_as_html(std::string_view title) {
+  auto out = status_document(status_html_type, unpublished_html(title));
+  out.status = 404;
+  out.cache = "no-store";
+  return out;
+}
+
+template <status_view View, response (*Unpublished)(std::string_view title) = unpublished_as_json>
 response serve_status(service& s, const request& x) {
   // NOLINTNEXTLINE(cppcoreguidelines-pro-type-static-cast-downcast): the server passes a status_service to all routes
   auto& state = static_cast<status_service&>(s);
@@ -49,7 +60,7 @@ response serve_status(service& s, const request& x) {
   const auto configuration = s.options.configuration();
   const auto current = state.status.get(s.gateway, configuration->status_title);
   if (current && current->status.services.empty())
-    return error_response(404, "not_found", "no status page is published; give a monitor the option public-name");
+    return Unpublished(configuration->status_title);
   return View(current.get(), x, configuration->status_title);
 }
 
@@ -120,7 +131,8 @@ std::vector<route> public_status_routes() {
 // The page ignores query parameters, which other sites append to links.
 std::vector<route> status_page_routes() {
   return {
-    route{"GET", "/status", needs::nothing, serve_status<status_as_html>}.ignores_unknown_parameters(),
+    route{"GET", "/status", needs::nothing, serve_status<status_as_html, unpublished_as_html>}
+      .ignores_unknown_parameters(),
     route{"GET", "/status/", needs::nothing, redirect_to_status}.ignores_unknown_parameters(),
     route{"GET", "/status/page.css", needs::nothing, send_status_style},
     route{"GET", "/status/page.js", needs::nothing, send_status_script},

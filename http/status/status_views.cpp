@@ -182,6 +182,15 @@ std::string badge_part(size_t left, size_t width, const char* color, const std::
          std::to_string(width - 12) + R"(" lengthAdjust="spacingAndGlyphs">)" + text + "</text>";
 }
 
+std::string status_frame(std::string_view title, const std::string& content) {
+  return R"(<!doctype html><html lang="en"><head><meta charset="utf-8"><title>)" + markup_text(title) +
+         "</title>"
+         R"(<meta name="viewport" content="width=device-width, initial-scale=1"><link rel="icon" href="data:,">)"
+         R"(<link rel="stylesheet" href="status/page.css"><script defer src="status/page.js"></script>)"
+         R"(<noscript><meta http-equiv="refresh" content="30"></noscript></head><body><main><h1>)" +
+         markup_text(title) + "</h1>" + content + "</main></body></html>";
+}
+
 } // namespace
 
 std::string status_html(const public_status& x, std::string_view title) {
@@ -193,17 +202,17 @@ std::string status_html(const public_status& x, std::string_view title) {
   for (const auto& one : x.maintenance)
     maintenance += maintenance_item(one);
   const auto state = public_state_of(x).value_or(public_state::unknown);
-  return R"(<!doctype html><html lang="en"><head><meta charset="utf-8"><title>)" + markup_text(title) +
-         "</title>"
-         R"(<meta name="viewport" content="width=device-width, initial-scale=1"><link rel="icon" href="data:,">)"
-         R"(<link rel="stylesheet" href="status/page.css"><script defer src="status/page.js"></script>)"
-         R"(<noscript><meta http-equiv="refresh" content="30"></noscript></head><body><main><h1>)" +
-         markup_text(title) + "</h1>" + state_element("strong", state, look_of_state(state).headline) +
-         (x.services.empty() ? "<p>The current status cannot be read. This page retries automatically.</p>"
-                             : "<p>Updated " + time_element(x.updated_at) + "</p>") +
-         status_section("incidents", "Current incidents", incidents) +
-         status_section("maintenance", "Maintenance", maintenance) + service_sections(x.services) +
-         "</main></body></html>";
+  return status_frame(
+    title, state_element("strong", state, look_of_state(state).headline) +
+             (x.services.empty() ? "<p>The current status cannot be read. This page retries automatically.</p>"
+                                 : "<p>Updated " + time_element(x.updated_at) + "</p>") +
+             status_section("incidents", "Current incidents", incidents) +
+             status_section("maintenance", "Maintenance", maintenance) + service_sections(x.services));
+}
+
+std::string unpublished_html(std::string_view title) {
+  return status_frame(title, "<p>No status page is published. A monitor appears here once it has the option "
+                             "<code>public-name</code>.</p>");
 }
 
 std::string status_json(const public_status& x, std::string_view title) {

@@ -12,6 +12,9 @@ namespace overwatch::http {
 std::string status_html(const public_status& x, std::string_view title);
 std::string status_json(const public_status& x, std::string_view title);
 
+/// What a visitor sees while no monitor is published.
+std::string unpublished_html(std::string_view title);
+
 /// An SVG image. A long label is shortened.
 std::string status_badge(std::string_view label, public_state state);
 

@@ -52,6 +52,24 @@ protected:
 
 } // namespace
 
+TEST_F(AlertsTest, TheWorstOfAllComeFirstOnEveryPage) {
+  const auto add_with = [this](health_status severity) {
+    return add_resolved([severity](alert_record& x) { x.severity = severity; });
+  };
+  const auto critical = add_with(health_status::critical);
+  const auto older = add_with(health_status::degraded);
+  const auto unhealthy = add_with(health_status::unhealthy);
+  const auto newer = add_with(health_status::degraded);
+  EXPECT_EQ(found("worst_first=true&limit=3"), (ids{critical, unhealthy, newer}));
+  EXPECT_EQ(json_of(call("GET", "/alerts?state=resolved&worst_first=true&limit=3")).at("next").as_string(), newer);
+  EXPECT_EQ(found("worst_first=true&cursor=" + newer), ids{older});
+}
+
+TEST_F(AlertsTest, AnAlertIsFoundByItsTitleInTheWebUi) {
+  const auto id = add();
+  EXPECT_EQ(found("q=web:+latency_ms+is"), ids{id});
+}
+
 TEST_F(AlertsTest, AreListedByPages) {
   auto first = add();
   auto second = add(alert_state::acknowledged);
