@@ -9,7 +9,7 @@ const site = await Site.start();
 const ann = await person({ timezoneId: "America/New_York" });
 const page = await open(ann, site, "#/plans");
 const visit = (hash) => look(page, site, hash);
-const field = (name) => page.locator(`main [name="${name}"]`);
+const field = (name) => page.locator(`:is(main, dialog) [name="${name}"]`);
 const press = (name) => page.getByRole("button", { name, exact: true }).click();
 const error = (text) => page.getByRole("alert").filter({ hasText: text }).waitFor();
 const heading = (name) => page.getByRole("heading", { name, exact: true, level: 1 }).waitFor();
@@ -97,6 +97,7 @@ for (const { noun, list, body, fill = {}, create = `${list}?new=1`, edit = `${li
     await site.call("PUT", path, { ...body, description: "first" });
     await visit(`#/${create}`);
     for (const [name, value] of Object.entries({ name: "taken", ...fill })) await field(name).fill(value);
+    if (body.task) await field("task.command").selectOption("hello");
     await press(`Create ${noun}`);
     await error("already exists");
     strictEqual((await site.call("GET", path)).description, "first");

@@ -114,7 +114,7 @@ test("everything can be reached with the keyboard", async () => {
   await page.getByText("Waiting for gate release").waitFor();
   await page.getByRole("button", { name: "Open the gate release" }).waitFor();
   await page.locator("main:focus").waitFor();
-  for (const key of [...Array(5).fill("Tab"), "Enter"]) await page.keyboard.press(key); // the way back, three actions, and what helps
+  for (const key of [...Array(6).fill("Tab"), "Enter"]) await page.keyboard.press(key); // the way back, three actions, the gate, and what helps
   await page.getByRole("dialog", { name: "Open the gate release" }).waitFor();
   await page.keyboard.press("Escape");
   await page.getByRole("dialog").waitFor({ state: "detached" });

@@ -153,6 +153,7 @@ test("a held task is listed under failures, and is resumed from its page", async
   await look(page, site, `#/tasks/${id}`);
   await page.locator(".page-header .status", { hasText: "held" }).waitFor();
   await page.getByRole("button", { name: "Resume" }).click();
+  await page.getByRole("dialog").getByRole("button", { name: "Resume" }).click();
   await worker.run("refund", 1, (attempt) => strictEqual(attempt.id, id));
   await page.locator(".page-header .status", { hasText: "completed" }).waitFor();
 });

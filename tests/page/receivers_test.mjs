@@ -36,11 +36,7 @@ const shopPort = shop.address().port;
 const aboutShop = () => pushed.filter((x) => x.title.includes("shop"));
 
 const names = ["a", "b", "c"];
-const reserved = await Promise.all(names.map(() => listen()));
-const peers = reserved.map((x) => `127.0.0.1:${x.address().port}`);
-await Promise.all(reserved.map(stop));
-const members = names.map((name, i) => `${name}=${peers[i]}`).join(",");
-const sites = await Promise.all(names.map((name, i) => Site.start(`--name=${name}`, `--caf=${peers[i]}`, `--cluster-nodes=${members}`)));
+const sites = await Site.cluster(names);
 const leader = await until(async () => sites[names.indexOf((await sites[0].call("GET", "cluster")).partitions[0]?.leader)]);
 const [site, other] = sites.filter((x) => x !== leader);
 

@@ -1,5 +1,7 @@
 // The tasks of a small shop after a bad night, and the attached worker that runs them.
 import { ok } from "node:assert";
+import { once } from "node:events";
+import { createServer } from "node:http";
 import { setTimeout as pause } from "node:timers/promises";
 
 // Resolves to the first truthy result of `condition`.
@@ -11,6 +13,13 @@ export async function until(condition, limitMs = 60_000) {
     ok(Date.now() < last, `not within ${limitMs} ms: ${condition}`);
     await pause(50);
   }
+}
+
+// Serves HTTP on a free port, and resolves to `HOST:PORT`.
+export async function listen(handler) {
+  const server = createServer((request, response) => handler(request, response.setHeader("Connection", "close")));
+  await once(server.listen(0, "127.0.0.1").unref(), "listening");
+  return `127.0.0.1:${server.address().port}`;
 }
 
 // An attached worker that the test drives by hand.

@@ -4,8 +4,9 @@
 // With OVERWATCH_PAGE_FILES=FOLDER the browser gets the page from there, and the API from the node.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
+import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { createInterface } from "node:readline";
@@ -14,7 +15,7 @@ import { after } from "node:test";
 import { recovered } from "../openapi/node_process.mjs";
 import { serve } from "./serve.mjs";
 
-const [packages, binary] = process.argv.slice(2);
+export const [packages, binary, pictures] = process.argv.slice(2);
 const require = createRequire(resolve(packages, "package.json"));
 const { chromium } = require("playwright-core");
 export const axe = require("axe-core").source;
@@ -44,6 +45,16 @@ export class Site {
     site.page = files ? await serve(0, site.node, files) : site.node;
     after(() => site.remove());
     return site;
+  }
+
+  // Servers of one cluster, with these names.
+  static async cluster(names, ...options) {
+    const reserved = names.map(() => createServer().listen(0, "127.0.0.1"));
+    await Promise.all(reserved.map((x) => once(x, "listening")));
+    const peers = reserved.map((x) => `127.0.0.1:${x.address().port}`);
+    await Promise.all(reserved.map((x) => once(x.close(), "close")));
+    const members = names.map((name, i) => `${name}=${peers[i]}`).join(",");
+    return Promise.all(names.map((name, i) => Site.start(`--name=${name}`, `--caf=${peers[i]}`, `--cluster-nodes=${members}`, ...options)));
   }
 
   // Starts it, or starts it again: on the same port, with the same data.
@@ -121,7 +132,10 @@ export class Site {
   }
 }
 
-const browser = await chromium.launch({ executablePath: process.env.CHROMIUM ?? "/usr/bin/chromium" });
+// The browser resolves it to this machine, but treats its pages as insecure, like any host over plain HTTP.
+export const otherHost = "ops.test";
+
+const browser = await chromium.launch({ executablePath: process.env.CHROMIUM ?? "/usr/bin/chromium", args: [`--host-resolver-rules=MAP ${otherHost} 127.0.0.1`] });
 after(() => browser.close());
 
 // A browser of its own: nobody is signed in, nothing is kept. What a page logs as an error fails the test that asks for
@@ -151,4 +165,11 @@ export async function look(page, site, hash) {
   await page.evaluate(() => new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done)))); // the old one has gone
   await page.locator("main h1").first().waitFor();
   await page.getByText("Loading…").first().waitFor({ state: "detached" });
+}
+
+// Saves a screenshot, if the test was given a directory for them.
+export async function picture(page, name) {
+  if (!pictures) return;
+  mkdirSync(pictures, { recursive: true });
+  await page.screenshot({ path: join(pictures, `${name}.png`) });
 }

@@ -151,6 +151,21 @@ test("a vehicle with a trouble code is not healthy", async () => {
   await tab.close();
 });
 
+test("a vehicle's old codes are called old, and only a server offers to clear them", async () => {
+  const diagnostic_codes = [{ code: "P0301", description: "Misfire", unit: "7E8" }];
+  const timestamp = new Date().toISOString();
+  const { node: server } = await site.call("GET", "cluster");
+  for (const node of [server, "edge-1"]) {
+    const van = { name: "van", node, present: true, timestamp, problem: "Turn the ignition on.", diagnostic_codes };
+    const tab = await mocked({ vehicles: { vehicles: [van] }, "vehicles/van": { ...van, report: { diagnostic_codes, timestamp }, watched: [] } });
+    await look(tab, site, "#/vehicles");
+    await tab.getByText(/The last read failed .*, so the codes are older/).waitFor();
+    await Promise.all([tab.waitForResponse("**/cluster"), look(tab, site, "#/vehicles/van")]);
+    await tab.getByRole("button", { name: "Clear codes…" }).waitFor({ state: node === server ? "visible" : "detached" });
+    await tab.close();
+  }
+});
+
 test("a fleet of 1,000 nodes can be searched, filtered and sorted", async () => {
   const since = new Date().toISOString();
   const names = Array.from({ length: 1000 }, (_, i) => `edge-${i}`);
@@ -195,6 +210,11 @@ test("an edge node joins with a token from the web UI, and is edited and removed
   });
   await row("van").getByText("role=van").waitFor();
   await page.getByRole("link", { name: "van", exact: true }).click();
+  await press("Drain…");
+  await press("Drain");
+  await badge("draining");
+  await press("Resume");
+  await badge("up");
   await press("Edit…");
   await page.getByLabel("Offline allowance").fill("72h");
   await press("Save");

@@ -1,15 +1,16 @@
 // The frame around the views: who one is, where one is, and whether the node is heard.
 import {render} from './lib/preact.js';
-import {get, onSignedOut, post, remove} from './core/api.js';
+import {get, onSignedOut, post, remove, signedIn} from './core/api.js';
 import {CommandMenu, onKeys, showCommands} from './core/commands.js';
 import {alertTitle} from './core/format.js';
+import {guardInput} from './core/guards.js';
 import {Icon} from './core/icons.js';
 import {Empty, Loading, Notice} from './core/layout.js';
 import {onConnection, onEvents, start} from './core/live.js';
 import {Me, useMay} from './core/me.js';
 import {link, parse, useRoute} from './core/route.js';
 import {currentZone, setZone, zones} from './core/time.js';
-import {Action, Field, html, Messages, Question, say, Status, Time, useData, useEffect, useErrorBoundary, useLayoutEffect, useState} from './core/ui.js';
+import {Action, Dialogs, Field, html, Messages, say, Status, Suspended, Time, useData, useEffect, useErrorBoundary, useLayoutEffect, useState} from './core/ui.js';
 import {views} from './views/views.js';
 
 // The tag of the page as the node has it now: another one after an upgrade.
@@ -24,7 +25,7 @@ function Connection() {
   useEffect(() => {
     if (state.connected) newestPage().then((newest) => newest && setOld(newest !== (page ??= newest)));
   }, [state]);
-  return html`<div role="status">${state.connected === false
+  return html`<div role="status">${state.refusal ? html`<p class="banner warn"><span><strong>No live updates:</strong> ${state.refusal}</span></p>` : state.connected === false
     ? html`<p class="banner bad"><span><strong>Connection lost</strong> <${Time} value=${new Date(state.since).toISOString()} />. The data shown may be out of date. Reconnecting…</span></p>`
     : old && html`<p class="banner busy">The node was upgraded. <button class="small" onClick=${() => location.reload()}>Reload</button></p>`}</div>`;
 }
@@ -44,7 +45,9 @@ function Paused() {
 
 const logo = html`<img src="page/icon.svg" alt="" width="24" height="24" />`;
 
-function SignIn({done}) {
+const workerKey = 'This key has the role worker, which cannot read anything. Sign in with a viewer, operator or admin key.';
+
+function SignIn({done, problem}) {
   const [error, setError] = useState('');
   const submit = async (event) => {
     event.preventDefault();
@@ -53,12 +56,12 @@ function SignIn({done}) {
       await post('access/session', {key: new FormData(event.target).get('key').trim()});
       localStorage.setItem('overwatch.signed-in', Date.now());
       done();
-    } catch (problem) {
-      setError(problem.message);
+    } catch (refusal) {
+      setError(refusal.message);
     }
   };
   return html`<main class="sign-in"><h1>${logo}Overwatch</h1><form onSubmit=${submit}>
-    <${Field} name="Access key" error=${error} hint="An administrator creates one with: overwatch access create NAME --role operator">
+    <${Field} name="Access key" error=${error || problem} hint="An administrator creates one with: overwatch access create NAME --role operator">
       <input name="key" type="password" autocomplete="current-password" required autofocus /></${Field}>
     <button class="main">Sign in</button></form></main>`;
 }
@@ -79,16 +82,16 @@ if (viewOf(parse())) load(viewOf(parse())).catch(() => {});
 function View({route}) {
   const [, draw] = useState(0);
   const [problem] = useErrorBoundary((error) => console.error(error));
-  const [missing, setMissing] = useState(false);
+  const [missing, setMissing] = useState('');
   const known = viewOf(route);
   const Found = opened[known?.name];
   useLayoutEffect(() => {
     document.title = known ? `${known.title} · Overwatch` : 'Overwatch';
-    if (known && !Found) load(known).then(() => draw(1), () => setMissing(true));
+    if (known && !Found) load(known).then(() => draw(1), () => get('access/session').then(() => setMissing('Reload the page.'), (error) => setMissing(error.message)));
   }, []);
   if (!known) return html`<h1>Page not found</h1><${Empty} title="There is no view at this URL."><p><a href="#/">Go to the overview</a></p></${Empty}>`;
   if (problem || missing) return html`<h1>${known.title}</h1><${Notice} tone="bad" role="alert"><div class="row"><p>${
-    missing ? 'This view could not be loaded. Check that the node is running.' : `This view failed: ${problem.message}`}</p>
+    missing ? `This view could not be loaded. ${missing}` : `This view failed: ${problem.message}`}</p>
     <button class="small end" onClick=${() => location.reload()}>Reload</button></div></${Notice}>`;
   return Found ? html`<${Found} path=${route.path.slice(1)} query=${route.query} />` : html`<${Loading} />`;
 }
@@ -137,8 +140,9 @@ function App() {
   const look = async () => {
     const asked = session || get('access/session');
     session = null;
+    let caller;
     try {
-      setMe(await asked);
+      caller = await asked;
     } catch (error) {
       if (error.status === 401) {
         setAsks(true);
@@ -148,7 +152,12 @@ function App() {
       setTimeout(look, 2000);
       return;
     }
-    setAsks(false);
+    const isWorker = caller.role === 'worker';
+    setProblem(isWorker ? workerKey : '');
+    setAsks(isWorker);
+    if (isWorker) return;
+    setMe(caller);
+    signedIn();
     setTimeout(start, 100); // what is shown first comes first
   };
   useLayoutEffect(() => {
@@ -169,21 +178,23 @@ function App() {
     for (const [, id, severity, text] of raised.slice(-3)) get(`alerts/${id}`).then(alertTitle, () => text).then((title) =>
       say(html`<${Status} value=${severity} word=${`New alert: ${severity}`} /> <a href=${link(['health', 'alerts', id])}>${title}</a>`));
   }), []);
-  if (asks) return html`<${SignIn} done=${look} />`;
-  if (!me) return html`<main><p class="quiet" role="status">${problem ? `Retrying: ${problem}` : 'Loading…'}</p></main>`;
+  const signIn = asks && html`<${SignIn} done=${look} problem=${problem} />`;
+  if (!me) return signIn || html`<main><p class="quiet" role="status">${problem ? `Retrying: ${problem}` : 'Loading…'}</p></main>`;
   const here = nameOf(route);
   const main = (event) => {
     event.preventDefault();
     document.getElementById('main').focus();
   };
-  return html`<${Me.Provider} value=${me}>
+  // The views stay behind the sign-in form, so an expired session empties no form.
+  return html`<${Me.Provider} value=${me}><${Suspended.Provider} value=${asks}>${signIn}<div hidden=${asks}>
     <a class="skip" href="#main" onClick=${main}>Skip to content</a>
     <div class="frame"><${Navigation} me=${me} route=${route} />
-      <div><${Connection} /><${Paused} /><main id="main" tabindex="-1"><${View} key=${here} route=${route} /></main></div></div>
-    <${Messages} /><${Question} /><${CommandMenu} views=${views} />
-  </${Me.Provider}>`;
+      <div><${Connection} /><${Paused} /><main id="main" tabindex="-1"><${View} key=${here} route=${route} /></main></div></div></div>
+    <${Messages} /><${Dialogs} page=${route.path.join('/')} /><${CommandMenu} views=${views} />
+  </${Suspended.Provider}></${Me.Provider}>`;
 }
 
+guardInput();
 const place = document.getElementById('app');
 place.textContent = '';
 render(html`<${App} />`, place);

@@ -1,14 +1,46 @@
 // Requests to the node that served the page. Addresses are relative, so a proxy may serve it on a path of its own.
 const root = new URL('api/overwatch/', document.baseURI);
 
-/** A refusal: `message` is a sentence for people, `fields` has [{field, message}] of a body that was wrong. */
+/** `/hours/0/time_zone` as `Hours, time zone`. */
+export const fieldTitle = (pointer) => pointer.split('/').filter((x) => /\D/.test(x)).join(', ').replaceAll('_', ' ').replace(/^./, (x) => x.toUpperCase());
+
+/**
+ * The node's message without JSON pointers, and without advice about requests.
+ * @type {(text: string) => string}
+ */
+export const plainMessage = (text) => text.replace(/(^|; )(\/[\w/~.-]+): /g, (all, before, pointer) => (/^\/(status|force|fresh|id)$/.test(pointer) ? before
+  : /^\/[^/]+(\/\d+)?$|\/\d+\//.test(pointer) ? `${before}${fieldTitle(pointer)}: ` : all)).replace(/[;,] [^;,]*\b(GET|PUT|POST|DELETE) \/[^;]*/g, '');
+
+/**
+ * A refusal: `message` is a sentence for people, `fields` has [{field, message}] of a body that was wrong. `isUnknown`: the change may
+ * have been made.
+ */
 export class Refusal extends Error {
-  constructor(status, problem) {
-    super(problem.message || `The node returned HTTP ${status}`);
+  constructor(status, problem, isUnknown = false) {
+    const fields = problem.errors || [];
+    const told = fields.reduce((text, x) => text.replace(`${x.field}: `, x.field.lastIndexOf('/') > 0 ? `${fieldTitle(x.field)}: ` : '$&'), problem.message || '');
+    super(plainMessage(told) || `The node returned HTTP ${status}`);
     this.status = status;
     this.code = problem.code || '';
-    this.fields = problem.errors || [];
+    this.fields = fields;
+    this.isUnknown = isUnknown;
   }
+}
+
+const outdated = new Set();
+
+/** Calls `f` when all that views show may be out of date. Returns how to end that. */
+export function onOutdated(f) {
+  outdated.add(f);
+  return () => outdated.delete(f);
+}
+
+let isSignedOut = false; // views stay, so that forms keep their input, but they send nothing
+
+export function signedIn() {
+  if (!isSignedOut) return;
+  isSignedOut = false;
+  outdated.forEach((f) => f());
 }
 
 const listeners = new Set();
@@ -20,7 +52,10 @@ export function onSignedOut(f) {
 }
 
 /** The node has asked who one is. */
-export const signedOut = () => listeners.forEach((f) => f());
+export function signedOut() {
+  isSignedOut = true;
+  listeners.forEach((f) => f());
+}
 
 /** `query`: a value may be a list; empty and missing ones are left out. */
 export function address(path, query = {}) {
@@ -58,21 +93,30 @@ function parseResponse(text) {
   return settle(parseJson(text));
 }
 
-async function request(method, path, {query, body, signal, limit = 35000, whole, headers} = {}) {
+async function request(method, path, {query, body, signal, limit = 35000, whole, headers, keepalive} = {}) {
+  const isSession = path === 'access/session';
+  if (isSignedOut && !isSession) throw new Refusal(401, {message: 'You were signed out. Try again.'});
+  const changes = method !== 'GET' && !isSession && !body?.dry_run && !query?.dry_run;
+  const unanswered = (status, message) => {
+    if (!changes) return new Refusal(status, {message});
+    outdated.forEach((f) => f());
+    return new Refusal(status, {message: 'No response arrived, so the outcome is unknown. Check the current state before you try again.'}, true);
+  };
   const stop = AbortSignal.timeout(limit);
   let answer;
+  let text;
   try {
     answer = await fetch(address(path, query), {
-      method,
+      method, keepalive,
       signal: signal ? AbortSignal.any([signal, stop]) : stop,
       headers: {...headers, ...(body !== undefined && {'Content-Type': 'application/json'})},
       body: body === undefined ? undefined : JSON.stringify(body),
     });
+    text = await answer.text();
   } catch (error) {
     if (signal?.aborted) throw error;
-    throw new Refusal(0, {message: stop.aborted ? 'The request timed out' : 'The node is unreachable'});
+    throw unanswered(0, stop.aborted ? 'The request timed out' : 'The node is unreachable');
   }
-  const text = await answer.text();
   let value = null;
   try {
     value = text ? parseResponse(text) : null;
@@ -81,6 +125,8 @@ async function request(method, path, {query, body, signal, limit = 35000, whole,
   }
   if (answer.ok) return whole ? {value, headers: answer.headers} : value;
   if (answer.status === 401) signedOut();
+  if (answer.status === 504 || (answer.status >= 500 && !value?.error)) // the latter comes from a proxy
+    throw unanswered(answer.status, value?.error?.message ?? `The node is unreachable (HTTP ${answer.status})`);
   throw new Refusal(answer.status, value?.error || {});
 }
 
@@ -95,6 +141,41 @@ export async function page(path, query, signal) {
 export const post = (path, body = {}, query) => request('POST', path, {body, query});
 export const put = (path, body, query) => request('PUT', path, {body, query});
 
+/** A POST that outlives the page. */
+export const postOnLeaving = (path) => request('POST', path, {body: {}, keepalive: true}).catch(() => {});
+
+/** The node's time, which the browser's clock need not have. */
+export const nodeTime = async () => (await get('health')).timestamp;
+
+// A UUID of version 7 for partition 0, as in messages/task_id.hpp. It has the node's time, because lists are sorted by id.
+async function newId() {
+  const random = [...crypto.getRandomValues(new Uint8Array(7))].map((x) => x.toString(16).padStart(2, '0')).join('');
+  const time = Date.parse(await nodeTime()).toString(16).padStart(12, '0');
+  return `${time}7${random.slice(0, 3)}80000${random.slice(3)}`.replace(/(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-');
+}
+
+const unconfirmed = new Map(); // the ids of submits without a response, by their content
+const unconfirmedMs = 3600000;
+
+/**
+ * Creates a task, workflow or rollout. After a lost response, the same content is sent with the same id, so it is created once.
+ * `isOlder` in the result: nothing was created, because this task holds the unique key.
+ */
+export async function submit(path, body) {
+  const content = JSON.stringify([path, body]);
+  const id = body?.id ?? unconfirmed.get(content) ?? await newId();
+  try {
+    const {value, headers} = await request('POST', path, {body: {...body, id}, whole: true});
+    unconfirmed.delete(content);
+    return {...value, isOlder: headers.has('Overwatch-Existing') && value.id !== id};
+  } catch (error) {
+    if (!error.isUnknown) throw error;
+    unconfirmed.set(content, id);
+    setTimeout(() => unconfirmed.delete(content), unconfirmedMs);
+    throw new Refusal(error.status, {message: 'No response arrived, so the outcome is unknown. It is safe to submit the same again, because it is created only once.'}, true);
+  }
+}
+
 /** A definition and its entity tag: {value, tag}. */
 export async function getTagged(path, signal) {
   const {value, headers} = await request('GET', path, {signal, whole: true});
@@ -103,7 +184,7 @@ export async function getTagged(path, signal) {
 
 const precondition = (tag) => (tag ? {'If-Match': tag} : {'If-None-Match': '*'});
 
-/** Replaces the definition that has `tag`. With null it creates one, and never overwrites. A conflict has status 412. */
+/** Replaces the definition that has `tag`, or any with `*`. With null it creates one, and never overwrites. A conflict has status 412. */
 export const putIf = (path, body, tag) => request('PUT', path, {body, headers: precondition(tag)});
 export const removeIf = (path, tag) => request('DELETE', path, {headers: precondition(tag)});
 

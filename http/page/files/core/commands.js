@@ -1,6 +1,6 @@
 // Everything by keyboard: Ctrl+K finds what can be done here, `/` goes to the search, `?` shows the keys.
 import {go, link} from './route.js';
-import {Dialog, html, useEffect, useMemo, useRef, useState} from './ui.js';
+import {Dialog, html, perform, useEffect, useMemo, useRef, useState} from './ui.js';
 
 const here = new Set();
 
@@ -38,7 +38,7 @@ export function onKeys() {
       const found = [...here].find((x) => x.key === event.key);
       if (!found) return;
       event.preventDefault();
-      found.act();
+      perform(found.act);
     }
   };
   addEventListener('keydown', press);
@@ -57,7 +57,7 @@ function Commands({views, close}) {
   const chosen = Math.min(at, found.length - 1);
   const run = (x) => {
     close();
-    x?.act();
+    if (x) perform(x.act);
   };
   const press = (event) => {
     const step = {ArrowDown: 1, ArrowUp: -1}[event.key];

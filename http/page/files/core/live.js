@@ -8,7 +8,7 @@ const watchers = new Set();
 let state = {};
 let say = null;
 
-/** {connected, since}: whether events arrive, and from when on that is so; before one knows, both are missing. */
+/** {connected, since, refusal}: whether events arrive, from when on that is so, and why the node refuses them; before one knows, both are missing. */
 export const connection = () => state;
 
 /** `f(state)` now and when it changes. Returns how to end that. */
@@ -33,7 +33,7 @@ function take(data) {
   if (document.hidden) return;
   if (data.out) signedOut();
   if ('events' in data) tell(data.events);
-  if (!data.state || data.state.connected === state.connected) return;
+  if (!data.state || (data.state.connected === state.connected && data.state.refusal === state.refusal)) return;
   state = data.state;
   watchers.forEach((f) => f(state));
   if (state.connected) tell(null); // views loaded their data before this tab received events

@@ -1,9 +1,17 @@
 // Where one is: `#/tasks/ID?status=failed`. All that a view shows is in the address, so it can be sent to somebody.
 import {useLayoutEffect, useState} from '../lib/preact.js';
 
+function decoded(segment) {
+  try {
+    return decodeURIComponent(segment);
+  } catch {
+    return segment;
+  }
+}
+
 export function parse(hash = location.hash) {
   const [path, query = ''] = hash.replace(/^#\/?/, '').split('?');
-  return {path: path.split('/').filter(Boolean).map(decodeURIComponent), query: new URLSearchParams(query)};
+  return {path: path.split('/').filter(Boolean).map(decoded), query: new URLSearchParams(query)};
 }
 
 /** `link(['tasks', id], {status: 'failed'})`; a value may be a list, empty ones are left out. */

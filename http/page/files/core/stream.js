@@ -11,7 +11,7 @@ const kinds = [
 ];
 
 /**
- * `share` gets {state: {connected, since}}, {events} (null: too many, or some were missed) and {out: true} when the node wants
+ * `share` gets {state: {connected, since, refusal}}, {events} (null: too many, or some were missed) and {out: true} when the node wants
  * to know who one is. Returns how to say {ask: true}, which repeats the state, and {again: true}, which connects anew.
  */
 export function read(share) {
@@ -19,9 +19,9 @@ export function read(share) {
   let gathered = [];
   let source;
   let timer;
-  const become = (connected) => {
-    if (state.connected === connected) return;
-    state = {connected, since: Date.now()};
+  const become = (connected, refusal) => {
+    if (state.connected === connected && (!refusal || state.refusal === refusal)) return;
+    state = {connected, since: Date.now(), refusal};
     share({state});
   };
   const take = (message) => {
@@ -38,10 +38,13 @@ export function read(share) {
     source.onerror = async ({target}) => {
       become(false);
       if (target.readyState !== EventSource.CLOSED) return; // it tries again by itself
-      const answer = await fetch(new URL('access/session', root)).catch(() => ({}));
+      // An EventSource does not tell why it was refused.
+      const answer = await fetch(new URL('events', root), {signal: AbortSignal.timeout(5000)}).catch(() => ({}));
+      const refusal = [403, 429].includes(answer.status) ? await answer.json().then((x) => x.error.message, () => '') : void answer.body?.cancel();
       if (target !== source) return;
+      if (refusal) become(false, refusal);
       if (answer.status === 401) share({out: true});
-      else timer = setTimeout(connect, 2000);
+      else timer = setTimeout(connect, refusal ? 10000 : 2000);
     };
   };
   connect();
@@ -53,7 +56,7 @@ export function read(share) {
   // A node that hangs ends no connection.
   setInterval(async () => {
     if (!state.connected) return;
-    const lives = await fetch(new URL('health/live', root), {signal: AbortSignal.timeout(5000)}).then((x) => x.ok, () => false);
+    const lives = await fetch(new URL('health/live', root), {signal: AbortSignal.timeout(5000)}).then((x) => x.ok || x.status === 429, () => false);
     if (lives || !state.connected) return;
     become(false);
     connect();

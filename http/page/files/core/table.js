@@ -78,8 +78,8 @@ function useFittedRegion(isShown) {
 
 /**
  * `open(row)` turns the first cell into a link. `none` is shown without rows. `sort` is the initial order. With `limit`, that many
- * rows are shown after sorting, and a button adds more.
- * @template {{id: unknown}} Row
+ * rows are shown after sorting, and a button adds more. A row that `isGone` only keeps its place, and shows nothing but its name.
+ * @template {{id: unknown, isGone?: boolean}} Row
  * @param {{label: string, columns: Column<Row>[], rows: Row[], open?: (row: Row) => string, none?: Child, sort?: Order, limit?: number}} props
  */
 export function Table({label, columns, rows, open, none = 'Nothing to show.', sort, limit = Infinity}) {
@@ -97,10 +97,15 @@ export function Table({label, columns, rows, open, none = 'Nothing to show.', so
       ? html`<button type="button" onClick=${click}>${column.name}<${Icon} name=${current ? (order?.descending ? 'down' : 'up') : 'sort'} /></button>`
       : html`<span class=${column.class?.includes('actions') ? 'unseen' : undefined}>${column.name}</span>`}</th>`;
   };
+  /** @type {(row: Row, column: Column<Row>, i: number) => Child} */
+  const cell = (row, column, i) => {
+    if (row.isGone && i > 0) return i === 1 ? html`<span class="quiet">No longer listed</span>` : html`<span class="gone">${column.of(row)}</span>`;
+    return open && i === 0 ? html`<a href=${open(row)}>${column.of(row)}</a>` : column.of(row);
+  };
   return html`<div class="scroll" ref=${region} tabindex="0" role="region" aria-label=${label}><table>
     <thead><tr>${columns.map(header)}</tr></thead>
     <tbody>${(keyOf ? sorted(rows, keyOf, order?.descending) : rows).slice(0, limit + added).map((row) => html`<tr key=${row.id}>${columns.map((column, i) => html`
-      <td class=${column.class} data-name=${column.name}>${open && i === 0 ? html`<a href=${open(row)}>${column.of(row)}</a>` : column.of(row)}</td>`)}</tr>`)}
+      <td class=${column.class} data-name=${column.name}>${cell(row, column, i)}</td>`)}</tr>`)}
     </tbody></table></div>
     ${rows.length > limit + added && html`<p><button type="button" onClick=${() => setAdded(added + 4 * limit)}>Show more (${count(rows.length - limit - added)} left)</button></p>`}`;
 }

@@ -37,6 +37,13 @@ export interface Task {
   compensates: string | null;
   rollback_of: string | null;
   settling: boolean;
+  subsystem: string;
+  workflow: string | null;
+  unique_key: string | null;
+  generation?: number;
+  snapshot: object | null;
+  snapshot_until: string | null;
+  required_gates: string[];
   running_steps?: {name: string; since: string}[];
   /** Absent in lists, like `changes`. */
   attempts?: Attempt[];
@@ -45,7 +52,7 @@ export interface Task {
 
 export interface Step {
   number: number;
-  kind: 'run' | 'sleep' | 'wait' | 'child' | 'signal' | 'value';
+  kind: 'run' | 'sleep' | 'wait' | 'child' | 'signal' | 'value' | 'rollback';
   name: string;
   status: string;
   attempt: number;

@@ -1,5 +1,7 @@
 // What all views are made of. Text of users goes in as text: nothing here takes HTML.
-import {html, useCallback, useEffect, useLayoutEffect, useRef, useState} from '../lib/preact.js';
+import {createContext, html, useCallback, useContext, useEffect, useLayoutEffect, useRef, useState} from '../lib/preact.js';
+import {onOutdated} from './api.js';
+import {isEdited} from './guards.js';
 import {Loading, Notice} from './layout.js';
 import {onEvents} from './live.js';
 import {ago, full, useZone} from './time.js';
@@ -27,7 +29,7 @@ export function useTick(ms) {
 
 /**
  * What `load(signal)` gives, loaded again when `wants(event)` is true of an event, or after `every` ms. Keeps what was there
- * when a load fails.
+ * when a load fails, unless the node refuses new inputs.
  * @template T
  * @param {(signal: AbortSignal) => Promise<T> | T} load
  * @param {unknown[]} on the inputs of `load`
@@ -42,6 +44,7 @@ export function useData(load, on, {wants, every} = {}) {
     const gone = new AbortController();
     let busy = false;
     let again = false;
+    let hasLoaded = false;
     run.current = async () => {
       if (busy) {
         again = true;
@@ -50,9 +53,11 @@ export function useData(load, on, {wants, every} = {}) {
       busy = true;
       try {
         const data = await load(gone.signal);
+        hasLoaded = true;
         if (!gone.signal.aborted) set({data, error: null, loading: false});
       } catch (error) {
-        if (!gone.signal.aborted) set((x) => ({...x, error, loading: false}));
+        const isRefused = !hasLoaded && [400, 404, 422].includes(error.status);
+        if (!gone.signal.aborted) set((x) => ({data: isRefused ? undefined : x.data, error, loading: false}));
       }
       busy = false;
       if (again && !gone.signal.aborted) {
@@ -64,7 +69,10 @@ export function useData(load, on, {wants, every} = {}) {
     run.current();
     const timer = every ? setInterval(() => document.hidden || run.current(), every) : 0;
     const end = wants && onEvents((events) => (!events || events.some(wants)) && run.current());
+    // What is read once belongs to a form, which a new version would empty.
+    const endOutdated = onOutdated(() => (every || wants || !hasLoaded) && run.current());
     return () => {
+      endOutdated();
       gone.abort();
       clearInterval(timer);
       end?.();
@@ -82,20 +90,32 @@ export function Loaded({of, children}) {
   return html`${of.error && html`<${Notice} role="status"><p>This data may be out of date: ${of.error.message}</p></${Notice}>`}${children}`;
 }
 
-/** Does `act()`, which may fail, and shows that it is at it. `ask`: what `confirm` shows first. */
+/** Runs an action of a button, a command or a shortcut, and shows its error. */
+export async function perform(act) {
+  try {
+    await act();
+  } catch (error) {
+    say(error.message.replace(/^./, (x) => x.toUpperCase()), true);
+  }
+}
+
+/** Does `act()`, which may fail, and shows that it is at it. `ask`: what `confirm` shows first, or a function that loads it. */
 export function Action({act, ask, class: look = '', children, ...rest}) {
   const [busy, setBusy] = useState(false);
+  const running = useRef(false); // `busy` changes only with the next render
   const click = async () => {
-    if (ask && !(await confirm({danger: look.includes('danger'), ...(typeof ask === 'string' ? {text: ask} : ask)}))) return;
+    if (running.current) return;
+    running.current = true;
     setBusy(true);
-    try {
-      await act();
-    } catch (error) {
-      say(error.message, true);
-    }
+    await perform(async () => {
+      const asked = typeof ask === 'function' ? await ask() : ask;
+      if (!asked || await confirm({danger: look.includes('danger'), ...asked})) await act();
+    });
+    running.current = false;
     setBusy(false);
   };
-  return html`<button type="button" class=${look} disabled=${busy} aria-busy=${busy} onClick=${click} ...${rest}>${children}</button>`;
+  // It is not disabled, because it would lose the focus.
+  return html`<button type="button" class=${look} data-acts aria-disabled=${busy} aria-busy=${busy} onClick=${click} ...${rest}>${children}</button>`;
 }
 
 let announce = () => {};
@@ -115,37 +135,71 @@ export function Messages() {
     </div>`)}</div>`;
 }
 
-let question = (_) => Promise.resolve(false);
+let host = (_) => {};
 
-/** A confirmation dialog: `{text, detail, yes, other, no, danger}`, or just the text. Resolves to whether the user confirmed, or to `'other'`. */
-export const confirm = (x) => question({yes: 'Confirm', no: 'Cancel', ...(typeof x === 'string' ? {text: x} : x)});
-
-export function Question() {
-  const [open, set] = useState(null);
-  question = (x) => new Promise((answer) => set({...x, answer}));
-  const close = (yes) => {
-    open.answer(yes);
-    set(null);
+/**
+ * Opens the dialog that `content(close)` returns. It belongs to the page, so it stays when the row that opened it goes. `onEnd` is called
+ * when it closes, which also happens when the user goes to another page.
+ */
+export function openDialog(content, onEnd = () => {}) {
+  const entry = {id: Math.random()};
+  entry.close = () => {
+    host((all) => all.filter((x) => x !== entry));
+    onEnd();
   };
-  return open && html`<${Dialog} title=${open.text} onClose=${() => close(false)}>
-    ${open.detail && html`<div class="question">${open.detail}</div>`}
-    <p class="row"><button class="main ${open.danger ? 'danger' : ''}" autofocus onClick=${() => close(true)}>${open.yes}</button>
-    ${open.other && html`<button onClick=${() => close('other')}>${open.other}</button>`}
-    <button onClick=${() => close(false)}>${open.no}</button></p></${Dialog}>`;
+  entry.content = content(entry.close);
+  host((all) => [...all, entry]);
 }
 
-/** Over the page, until Escape. Focus goes back to where it was. */
-export function Dialog({title, onClose, children, wide}) {
+/** Shows the dialogs of `openDialog`. `page` names the current page. */
+export function Dialogs({page}) {
+  const [all, set] = useState([]);
+  host = set;
+  useLayoutEffect(() => all.forEach((x) => x.close()), [page]);
+  return all.map((x) => html`<div key=${x.id}>${x.content}</div>`);
+}
+
+/**
+ * A confirmation dialog. Resolves to whether the user confirmed, or to the label of the button among `others`.
+ * @type {(question: {text: string, detail?: unknown, yes: string, others?: string[], no?: string, danger?: boolean}) => Promise<boolean | string>}
+ */
+export const confirm = ({text, detail, yes, others = [], no = 'Cancel', danger}) => new Promise((answer) => openDialog((close) => {
+  const end = (value) => () => {
+    answer(value);
+    close();
+  };
+  return html`<${Dialog} title=${text} onClose=${close}>${detail && html`<div class="question">${detail}</div>`}
+    <p class="row"><button class="main ${danger ? 'danger' : ''}" autofocus=${!danger} onClick=${end(true)}>${yes}</button>
+      ${others.map((x) => html`<button onClick=${end(x)}>${x}</button>`)}<button autofocus=${danger} onClick=${close}>${no}</button></p></${Dialog}>`;
+}, () => answer(false)));
+
+/** True while the user has to sign in again. */
+export const Suspended = createContext(false);
+
+/**
+ * Over the page, until Escape. Focus goes back to where it was. A click outside closes it, unless the user has typed into it or it shows a
+ * `secret`. Only such a dialog stays in front of the sign-in form.
+ */
+export function Dialog({title, onClose, children, wide, secret}) {
   const place = useRef();
+  const pressed = useRef();
+  const isHidden = useContext(Suspended) && !secret;
   useLayoutEffect(() => { // at once: the next key is for it
-    place.current.showModal();
-    return () => place.current?.close();
-  }, []);
-  return html`<dialog ref=${place} class=${wide ? 'wide' : ''} aria-label=${title}
-      onCancel=${(e) => { e.preventDefault(); onClose(); }} onClick=${(e) => e.target === place.current && onClose()}>
+    const dialog = place.current;
+    if (!isHidden) dialog.showModal();
+    return () => dialog.close();
+  }, [isHidden]);
+  const click = ({target, detail}) => target === place.current && pressed.current === target && detail < 2 && !secret && !isEdited(target) && onClose();
+  return html`<dialog ref=${place} class=${wide ? 'wide' : ''} aria-label=${title} onCancel=${(e) => { e.preventDefault(); onClose(); }}
+      onPointerDown=${(e) => { pressed.current = e.target; }} onClick=${click}>
     <div><header class="row"><h2>${title}</h2>
       <button class="plain end" aria-label="Close" onClick=${onClose}>✕</button></header>${children}</div></dialog>`;
 }
+
+/** Shows a secret that the node returns only once. `before` and `after` explain it. */
+export const showSecret = ({title, secret, before, after}) => openDialog((close) => html`<${Dialog} title=${title} secret onClose=${close}>
+  <p>${before}</p><div class="copy-line"><pre tabindex="0">${secret}</pre><${Copy} text=${secret} /></div>${after && html`<p>${after}</p>`}
+  <p><button class="main" onClick=${close}>Done</button></p></${Dialog}>`);
 
 /** Lets the browser save `text` as a file. */
 export function saveFile(name, text, type) {
@@ -154,28 +208,50 @@ export function saveFile(name, text, type) {
   URL.revokeObjectURL(link.href);
 }
 
-/** JSON as people read it; long ones at first in part, the rest as a file. */
-export function Json({value, name = 'value'}) {
+function isJson(text) {
+  try {
+    JSON.parse(text);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+/** JSON as people read it; long ones at first in part, the rest as a file. A string has quotes if it looks like JSON, unless it is `verbatim`. */
+export function Json({value, name = 'value', verbatim}) {
   const most = 64 * 1024;
-  const text = typeof value === 'string' ? value : JSON.stringify(value, null, 2) ?? '';
+  const text = typeof value === 'string' && (verbatim || !isJson(value)) ? value : JSON.stringify(value, null, 2) ?? '';
   const file = () => saveFile(`${name}.json`, text, 'application/json');
   return html`<pre tabindex="0">${text.slice(0, most)}</pre>
     <p class="row"><${Copy} text=${text} />${text.length > most &&
       html`<button onClick=${file}>Download all (${Math.ceil(text.length / 1024)} KB)</button>`}</p>`;
 }
 
+// Over plain HTTP from another host there is no clipboard API. While a dialog is open, nothing outside it can be selected.
+function copyBySelection(text) {
+  const focused = document.activeElement;
+  const field = Object.assign(document.createElement('textarea'), {value: text, className: 'unseen'});
+  ([...document.querySelectorAll('dialog[open]')].at(-1) ?? document.body).append(field);
+  field.focus({preventScroll: true});
+  field.select();
+  const isCopied = document.activeElement === field && document.execCommand('copy');
+  field.remove();
+  focused?.focus();
+  return isCopied;
+}
+
+/** The button shows the outcome itself, because a dialog would cover a message. */
 export function Copy({text, children = 'Copy'}) {
+  const [outcome, set] = useState('');
+  useEffect(() => {
+    const timer = outcome === 'Copied' ? setTimeout(() => set(''), 3000) : 0;
+    return () => clearTimeout(timer);
+  }, [outcome]);
   const copy = async () => {
-    if (navigator.clipboard) await navigator.clipboard.writeText(text);
-    else { // plain HTTP on another host
-      const field = document.body.appendChild(Object.assign(document.createElement('textarea'), {value: text}));
-      field.select();
-      document.execCommand('copy');
-      field.remove();
-    }
-    say('Copied');
+    const isCopied = await navigator.clipboard?.writeText(text).then(() => true, () => false) || copyBySelection(text);
+    set(isCopied ? 'Copied' : 'Not copied: select the text and copy it');
   };
-  return html`<${Action} class="plain" act=${copy}>${children}</${Action}>`;
+  return html`<${Action} class="plain" aria-live="polite" act=${copy}>${outcome || children}</${Action}>`;
 }
 
 /** A field with its name above it, and what is wrong with it below. */

@@ -18,8 +18,8 @@ const duration = (seconds) => durationText(seconds) || '0';
 
 const live = {
   'tasks.max-concurrent-tasks': {what: 'Concurrent tasks per node', type: 'number'},
-  'tasks.generation-interval': {what: 'Interval between rule evaluations; 0 disables them', of: duration},
-  'tasks.retention': {what: 'How long finished tasks are kept; 0 keeps them forever', of: duration},
+  'tasks.generation-interval': {what: 'Interval between rule evaluations; 0 disables them', type: 'duration', of: duration},
+  'tasks.retention': {what: 'How long finished tasks are kept; 0 keeps them forever', type: 'duration', of: duration},
   'log.level': {what: 'Minimum level of the node log', options: ['trace', 'debug', 'info', 'warning', 'error']},
 };
 

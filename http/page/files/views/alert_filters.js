@@ -14,6 +14,9 @@ const states = [['', 'Active'], ['open', 'Open'], ['acknowledged', 'Acknowledged
 const periods = [['', 'Any time'], ['-1d', 'Last 24 hours'], ['-7d', 'Last 7 days'], ['dates', 'Date range']];
 const dayMs = 86_400_000;
 
+/** By default, active alerts are sorted by severity and past ones by time. @param {URLSearchParams} query */
+export const isWorstFirst = (query) => (query.get('worst_first') ?? String(!query.get('state')?.includes('resolved'))) === 'true';
+
 /** The first moment of a date in `zone`, or of a later day. @type {(date: string, zone: string, later?: number) => string} */
 function startOfDay(date, zone, later = 0) {
   const day = new Date(Date.parse(date) + later * dayMs).toISOString().slice(0, 10);
@@ -40,6 +43,9 @@ export function AlertFilters({path, query}) {
   return html`<div class="toolbar" role="search"><${SearchBox} label="Search alerts" value=${query.get('q') ?? ''} onSearch=${(/** @type {string} */ q) => set({q})} />
     <select aria-label="Period" onChange=${choose}>${periods.map(([value, title]) => html`<option value=${value} selected=${value === period}>${title}</option>`)}</select>
     ${period === 'dates' && html`<span class="row">${dateField('from', 'First day', dateOf(Date.parse(from)), 0)}<span>to</span>${dateField('to', 'Last day', dateOf(Date.parse(to) - 1), 1)}</span>`}
+    <select aria-label="Order" onChange=${(/** @type {{target: HTMLSelectElement}} */ {target}) => set({worst_first: target.value})}>${[true, false].map((x) => html`
+      <option value=${String(x)} selected=${x === isWorstFirst(query)}>${x ? 'Worst first' : 'Newest first'}</option>`)}</select>
+    ${Date.parse(from) >= Date.parse(to) && html`<span class="problem" role="alert">The first day is after the last day.</span>`}
     <${Choices} path=${path} query=${query} name="state" label="State" options=${states} />
     ${['monitor', 'resource_type', 'resource_id'].filter((x) => query.get(x)).map((x) => html`<a class="chip on" title="Remove this filter"
       href=${linkWith(path, query, {[x]: '', cursor: ''})}>${x.replace('_', ' ')}: ${query.get(x)} ✕</a>`)}</div>`;

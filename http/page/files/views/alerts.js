@@ -6,7 +6,7 @@ import {useMay} from '../core/me.js';
 import {link} from '../core/route.js';
 import {length, useZone} from '../core/time.js';
 import {Action, html, Loaded, say, Status, Table, Time, useData} from '../core/ui.js';
-import {AlertFilters, allStates} from './alert_filters.js';
+import {AlertFilters, allStates, isWorstFirst} from './alert_filters.js';
 import {wallTime} from './inputs.js';
 import {DateTime, linkWith} from './parts.js';
 import {Range, rangeOf, Series} from './series.js';
@@ -42,14 +42,15 @@ function Outages({alert}) {
     <a class="small" href=${link(['health', 'alerts', alert.id])}>${all.length - shownOutages} earlier</a>`}`;
 }
 
-export function AlertList({alerts, reload, none = 'No alerts match these filters.'}) {
-  const {rows, hold} = useStill(alerts, (x) => ({...x, state: 'resolved'}));
+/** `isPart`: there are more alerts, so sorting these by severity would not find the worst. */
+export function AlertList({alerts, reload, isPart, none = 'No alerts match these filters.'}) {
+  const {rows, hold} = useStill(alerts);
   const may = useMay('operator');
   return html`<div ...${hold}><${Table} label="Alerts" rows=${rows} none=${none} columns=${[
     {name: 'Alert', sort: alertTitle, of: (x) => html`<a href=${link(['health', 'alerts', x.id])}>${alertTitle(x)}</a>${
       x.held_by && html`<div class="quiet small">${suppression(x)}</div>`}`},
-    {name: 'Severity', class: 'bare', sort: rank, of: (x) => html`<${Status} value=${x.severity} />`},
-    {name: 'State', class: 'bare tight', sort: (x) => x.state, of: (x) => html`<${Status} plain value=${x.state} />${x.acknowledged_by && ` by ${x.acknowledged_by}`}${
+    {name: 'Severity', class: 'bare', sort: isPart ? undefined : rank, of: (x) => html`<${Status} value=${x.severity} />`},
+    {name: 'State', class: 'bare tight', sort: (x) => x.state, of: (x) => html`<${Status} plain value=${x.state} />${x.state === 'acknowledged' && x.acknowledged_by && ` by ${x.acknowledged_by}`}${
       x.flapping && html` <span class="tag">flapping</span>`}`},
     {name: 'Started', class: 'bare', sort: (x) => x.started_at, of: (x) => html`<${Outages} alert=${x} />`},
     ...(may ? [{name: 'Actions', class: 'actions', of: (x) => html`<${Buttons} alert=${x} reload=${reload} />`}] : []),
@@ -59,12 +60,13 @@ export function AlertList({alerts, reload, none = 'No alerts match these filters
 export function Alerts({path, query}) {
   const asked = Object.fromEntries(query);
   const zone = useZone();
-  const found = useData((signal) => get('alerts', {limit: 50, ...asked}, signal), [query.toString()], live);
+  const found = useData((signal) => get('alerts', {limit: 50, ...asked, worst_first: isWorstFirst(query)}, signal), [query.toString()], live);
   const none = asked.q && !asked.state ? html`<${Empty} title="No active alerts match this search."><a href=${linkWith(path, query, {state: allStates})}>Search resolved alerts too</a></${Empty}>` : undefined;
   return html`<${AlertFilters} path=${path} query=${query} />
-    <${Loaded} of=${found}>${found.data && html`<${AlertList} key=${`${query} ${found.loading}`} alerts=${found.data.alerts} reload=${found.reload} none=${none} />
-      <p class="row">${asked.cursor && html`<a class="button" href=${linkWith(path, query, {cursor: ''})}>Newest</a>`}
-      ${found.data.next && html`<a class="button" href=${linkWith(path, query, {cursor: found.data.next})}>Older</a>`}</p>
+    <${Loaded} of=${found}>${found.data && html`<${AlertList} key=${`${query} ${found.loading}`} alerts=${found.data.alerts} reload=${found.reload} none=${none}
+      isPart=${found.data.next || asked.cursor} />
+      <p class="row">${asked.cursor && html`<a class="button" href=${linkWith(path, query, {cursor: ''})}>${isWorstFirst(query) ? 'First page' : 'Newest'}</a>`}
+      ${found.data.next && html`<a class="button" href=${linkWith(path, query, {cursor: found.data.next})}>${isWorstFirst(query) ? 'Next page' : 'Older'}</a>`}</p>
       <p class="quiet small">Resolved alerts are kept for 30 days, and at most 10,000 of them. Times are in ${zone}. An alert starts and ends when a check confirms the change,
         ${' '}so it can lag by the monitor's interval and confirmations.</p>`}</${Loaded}>`;
 }

@@ -1,11 +1,12 @@
 // Backups of files and of the node's store. Every operation is a task, and the URL names the one that is shown.
-import {get} from '../core/api.js';
-import {Empty, Panel} from '../core/layout.js';
-import {useMay} from '../core/me.js';
+import {get, submit as submitOnce} from '../core/api.js';
+import {Empty, Notice, Panel} from '../core/layout.js';
+import {useMayChange} from '../core/me.js';
 import {go, link} from '../core/route.js';
 import {length} from '../core/time.js';
-import {Action, Copy, html, Loaded, Status, Table, Time, useData, useEffect} from '../core/ui.js';
-import {Ask, OnNode, Progress, Show, size, start, useNodes, useRun} from './parts.js';
+import {Action, Copy, html, Loaded, perform, Status, Table, Time, useData, useEffect} from '../core/ui.js';
+import {Ask, OnNode, Show, size, start, useNodes, useRun} from './parts.js';
+import {RunProgress} from './task_actions.js';
 
 const here = ['admin', 'backups'];
 const kinds = {files: 'Files and databases', node: 'Node store'};
@@ -33,23 +34,35 @@ function Result({task, submit}) {
 }
 
 const restoreFields = [
-  {key: 'target', name: 'Target directory', required: true, placeholder: '/srv/restored', hint: '/etc/x is restored to DIRECTORY/etc/x. Use / to restore in place'},
+  {key: 'target', name: 'Target directory', required: true, placeholder: '/srv/restored', hint: "/etc/x is restored to DIRECTORY/etc/x. It must be under the node's backup.roots"},
   {key: 'paths', name: 'Only these paths', type: 'lines', hint: 'One per line; * is a wildcard. Empty: everything'},
   {key: 'overwrite', name: 'Overwrite existing files', type: 'checkbox'},
 ];
 const keepFields = ['last', 'daily', 'weekly', 'monthly'].map((key) => ({key, type: 'number', min: 0, name: `Keep ${key}`}));
 
+const endsBackupTask = (x) => ['task_completed', 'task_failed'].includes(x.kind) && x.task.task_type === 'data_backup';
+
+/** The finished backups, prunes and verifications of a destination among the newest tasks, whoever submitted them. The newest is first. */
+const useOperations = (node, destination) => useData(async (signal) => {
+  if (!destination) return [];
+  const newest = (more) => get('tasks', {task_type: 'data_backup', status: ['completed', 'failed'], limit: 100, ...more}, signal)
+    .then((all) => all.filter((x) => x.node === node && !x.tags.includes('backup-list')).slice(0, 5));
+  const ids = new Set((await Promise.all([newest(), newest({search: '"verify"'})])).flat().map((x) => x.id));
+  const tasks = await Promise.all([...ids].map((id) => get(`tasks/${id}`, {}, signal)));
+  return tasks.filter((x) => x.result?.destination === destination).sort((a, b) => b.finished_at.localeCompare(a.finished_at));
+}, [node, destination], {wants: endsBackupTask}).data ?? [];
+
 export default function Backups({query}) {
-  const may = useMay('operator');
+  const may = useMayChange({task_type: 'data_backup'});
   const nodes = useNodes();
   const config = useData((signal) => get('config', {}, signal), []);
   const store = query.get('kind') === 'node';
   const on = query.get('on') || nodes[0];
-  const set = config.data?.restart_settings || {};
+  const isHere = on === nodes[0]; // only this node's configuration is known
+  const set = (isHere && config.data?.restart_settings) || {};
   const usual = set['backup.destination'] && set['backup.destination'] + (store ? '-node' : '');
-  const at = query.get('at') || usual;
   const state = {kind: store ? 'node' : '', on: query.get('on'), at: query.get('at')};
-  const repository = `${store ? 'node' : 'files'} ${on} ${at}`;
+  const repository = `${store ? 'node' : 'files'} ${on} ${query.get('at') || (isHere ? usual : 'configured')}`;
   const run = useRun(query.get('run'));
   const lists = {task_type: 'data_backup', status: 'completed', tags: 'backup-list', 'context.repository': repository, limit: 1};
   const list = useData(async (signal) => {
@@ -58,20 +71,29 @@ export default function Backups({query}) {
     const [made] = store ? [] : await get('tasks', {task_type: 'data_backup', status: 'completed', limit: 1}, signal);
     return {unseen: made && repository};
   }, [repository], {wants: (x) => x.kind === 'task_completed' && x.task.context?.repository === repository});
-  const submit = (payload) => start({
+  const at = query.get('at') || (isHere ? usual : list.data?.context?.repository === repository && list.data.result.destination);
+  const isUsable = Boolean(at) || !isHere;
+  const taskOf = (payload) => ({
     name: names[payload.action], task_type: 'data_backup', priority: 'high',
     payload: {...store && {source: 'node'}, ...query.get('at') && {destination: at}, ...payload},
     tags: payload.action === 'list' && !payload.backup ? ['backup-list'] : [], context: {repository},
     placement: nodes.length > 1 ? {node: on} : undefined,
-  }, here, state);
+  });
+  const submit = (payload) => start(taskOf(payload), here, state);
   const task = run.data;
+  const operations = useOperations(on, list.data?.result?.destination);
   // What is listed is old once a backup was made or removed.
-  const changed = task?.status === 'completed' && ['create', 'prune'].includes(task.payload.action ?? 'create') && !task.payload.dry_run &&
-    task.context.repository === repository && list.data !== undefined && !(list.data?.created_at > task.finished_at);
+  const change = [task?.context.repository === repository && task, ...operations].find((x) => x?.status === 'completed' &&
+    ['create', 'prune'].includes(x.payload.action ?? 'create') && !x.payload.dry_run && list.data !== undefined && !(list.data.created_at > x.finished_at));
   const unseen = at && !query.get('run') && list.data?.unseen === repository; // others made some
   useEffect(() => {
-    if (may && (changed || unseen)) submit({action: 'list'});
-  }, [changed, unseen]);
+    if (may && (change || unseen)) perform(() => (unseen ? submit({action: 'list'}) : submitOnce('tasks', taskOf({action: 'list'}))));
+  }, [change?.id, unseen]);
+  const damageOf = (id) => {
+    const verified = operations.find((x) => x.result.whole !== undefined && (!store || [undefined, id].includes(x.payload.backup)));
+    return verified?.result.whole === false && verified;
+  };
+  const damage = list.data?.result?.backups.map((x) => damageOf(x.backup)).find(Boolean);
   const found = list.data?.result;
   const columns = [
     {name: 'Backup', class: 'tight', of: (x) => html`<code>${x.id}</code>`}, {name: 'Created', class: 'tight', of: (x) => html`<${Time} value=${x.started} />`},
@@ -79,6 +101,7 @@ export default function Backups({query}) {
     {name: 'Files', class: 'number', of: (x) => x.files}, {name: 'Size', class: 'number', of: (x) => size(x.bytes || 0)},
     {name: 'Added', class: 'number', of: (x) => size(x.stored_bytes || 0)},
     {name: 'State', of: (x) => x.damaged ? html`<${Status} value="unhealthy" word="damaged" />`
+      : damageOf(x.id) ? html`<${Status} value="unhealthy" word="may be damaged" />`
       : x.missing ? html`<${Status} value="unhealthy" word="incomplete" /> without ${x.missing.join(', ')}`
       : x.unreadable > 0 ? html`<${Status} value="unhealthy" word="incomplete" /> ${x.unreadable} unreadable`
       : x.vanished + x.changed > 0 ? `${x.vanished} vanished, ${x.changed} changed during the backup`
@@ -96,10 +119,10 @@ export default function Backups({query}) {
   return html`<div class="toolbar">${Object.entries(kinds).map(([key, title]) => html`<a href=${to({kind: key === 'node' ? key : '', at: ''})}
       class="chip ${store === (key === 'node') ? 'on' : ''}" aria-current=${store === (key === 'node')}>${title}</a>`)}
       <${OnNode} nodes=${nodes} on=${on} to=${(x) => to({on: x})} />
-      <span><span class="quiet">Destination:</span> ${at ? html`<code>${at}</code>` : 'none'}</span>
+      <span><span class="quiet">Destination:</span> ${at ? html`<code>${at}</code>` : isHere ? 'none' : `as configured on ${on}`}</span>
       ${may && html`<${Ask} class="plain" button="Change…" title="Backup destination" yes="Open" act=${async (x) => go(to({at: x.at}))}
-        fields=${[{key: 'at', name: 'Directory', value: at, hint: "Must be under the node's backup.roots"}]} />`}
-    ${may && at && html`<span class="row end">${store ? html`<${Action} class="main" act=${() => submit({action: 'create'})}>Back up now</${Action}>`
+        fields=${[{key: 'at', name: 'Directory', value: at || '', hint: "Must be under the node's backup.roots"}]} />`}
+    ${may && isUsable && html`<span class="row end">${store ? html`<${Action} class="main" act=${() => submit({action: 'create'})}>Back up now</${Action}>`
       : html`<${Ask} class="main" button="Back up now…" title="Back up now" yes="Back up" act=${(x) => submit({action: 'create', ...x})} fields=${[
         {key: 'sources', name: 'Files and directories', type: 'lines', placeholder: set['backup.sources'], hint: 'One per line. Empty: as configured'},
         {key: 'exclude', name: 'Exclude', type: 'lines', hint: 'Such as *.tmp or cache/'}]} />`}
@@ -107,13 +130,17 @@ export default function Backups({query}) {
       <${Action} act=${() => submit({action: 'verify'})}>Verify all</${Action}>
       <${Ask} button="Prune…" title="Prune old backups" yes="Preview" fields=${keepFields}
         act=${(keep) => submit({action: 'prune', dry_run: true, keep})} /></span>`}</div>
-    ${query.get('run') && html`<${Loaded} of=${run}>${task && html`<${Panel} title="Operation"><${Progress} task=${task} may=${may} />
+    ${query.get('run') && html`<${Loaded} of=${run}>${task && html`<${Panel} title="Operation"><${RunProgress} task=${task} />
       <${Result} task=${task} submit=${may && submit} /></${Panel}>`}</${Loaded}>`}
+    ${damage && html`<${Notice} tone="bad" label="Damage"><div class="row"><p><a href=${link(['tasks', damage.id])}>The latest verification</a> found damage.
+      ${!store && (damage.payload.mend ? ' Back up again to store what was lost, and then verify.' : ' A repair salvages the intact data, and the next backup stores what was lost.')}</p>
+      ${may && !store && !damage.payload.mend && html`<${Action} class="main end" act=${() => submit({action: 'verify', mend: true})}
+        ask=${{text: 'Repair the backups?', detail: 'The intact chunks of damaged packs are copied, and those packs are set aside.', yes: 'Repair'}}>Repair…</${Action}>`}</div></${Notice}>`}
     <${Panel} title="Backups" flush><${Loaded} of=${list}>${found ? html`
       <${Table} label="Backups" columns=${columns} none="No backups yet." limit=${50} rows=${found.backups.map((x) => ({...x, id: x.backup}))} />
       <p class="quiet">As of <${Time} value=${list.data.finished_at} />${found.repository_bytes !== undefined &&
         `; ${size(found.repository_bytes)} total, ${size(found.free_bytes)} free, ${found.encrypted ? 'encrypted' : 'not encrypted'}`}</p>`
-      : at ? html`<${Empty} title="No backups listed yet">Create a backup, or refresh the list.</${Empty}>`
+      : isUsable ? html`<${Empty} title="No backups listed yet">Create a backup, or refresh the list.</${Empty}>`
       : html`<${Empty} title="No backup destination">Set <code>backup.destination</code> in the configuration file.</${Empty}>`}</${Loaded}></${Panel}>
     <${Runs} />`;
 }

@@ -4,7 +4,7 @@ import {patch, post, remove} from '../core/api.js';
 import {count} from '../core/format.js';
 import {Panel} from '../core/layout.js';
 import {go, link} from '../core/route.js';
-import {Action, Copy, Dialog, html, say, Time, useState} from '../core/ui.js';
+import {Action, html, say, showSecret, Time} from '../core/ui.js';
 import {durationText, exactDuration, labelLines, readLabels} from './inputs.js';
 import {Ask} from './parts.js';
 import {amount} from './values.js';
@@ -17,7 +17,7 @@ import {amount} from './values.js';
 /** @type {(terms: Pick<Edge, 'labels' | 'offline' | 'any_work'>) => object[]} */
 const termFields = (terms) => [
   {key: 'labels', name: 'Labels', type: 'lines', value: labelLines(terms.labels), hint: 'One per line, such as role=web'},
-  {key: 'offline', name: 'Offline allowance', required: true, value: durationText(terms.offline), hint: 'Such as 72h. A node that is offline for longer is overdue'},
+  {key: 'offline', name: 'Offline allowance', type: 'duration', required: true, value: durationText(terms.offline), hint: 'Such as 72h. A node that is offline for longer is overdue'},
   {key: 'any_work', name: 'Also run tasks without a placement', type: 'checkbox', value: terms.any_work},
 ];
 
@@ -25,20 +25,18 @@ const termFields = (terms) => [
 const readTerms = (fields) => ({...fields, labels: readLabels(fields.labels ?? [], 'labels')});
 
 export function AddEdge() {
-  const [created, setCreated] = useState(/** @type {{token: string, expires_at: string, addresses: string[]} | null} */ (null));
-  const create = async (/** @type {TermFields} */ fields) =>
-    setCreated(await post('edges/tokens', {...readTerms(fields), ...fields.fleet && {uses: undefined}}));
+  const create = async (/** @type {TermFields} */ fields) => {
+    const created = await post('edges/tokens', {...readTerms(fields), ...fields.fleet && {uses: undefined}});
+    showSecret({title: 'Join token', secret: created.token,
+      before: html`Save it as <code>join.token</code> on the machine. It cannot be shown again, and expires <${Time} value=${created.expires_at} />.`,
+      after: html`Then run <code>overwatch start --join-file join.token</code> there. It connects to ${created.addresses.join(', ')}.`});
+  };
   const fields = [...termFields({labels: {}, offline: 600, any_work: false}),
     {key: 'uses', name: 'Number of machines', type: 'number', min: 1, max: 10000, required: true, value: 1},
     {key: 'fleet', name: 'Fleet token', type: 'checkbox', hint: 'For a device image: any number of machines can join, and a re-imaged one takes its name again'},
-    {key: 'expires_in', name: 'Token expires in', placeholder: '1h, or 3650d for a fleet token'}];
+    {key: 'expires_in', name: 'Token expires in', type: 'duration', placeholder: '1h, or 3650d for a fleet token'}];
   return html`<${Ask} class="main" button="Add edge node" yes="Create join token" fields=${fields} act=${create}>
-      <p>An edge node runs tasks and monitors. It connects to the servers and needs no open port.</p></${Ask}>
-    ${created && html`<${Dialog} title="Join token" onClose=${() => setCreated(null)}>
-      <p>Save it as <code>join.token</code> on the machine. It cannot be shown again, and expires <${Time} value=${created.expires_at} />.</p>
-      <div class="copy-line"><pre tabindex="0">${created.token}</pre><${Copy} text=${created.token} /></div>
-      <p>Then run <code>overwatch start --join-file join.token</code> there. It connects to ${created.addresses.join(', ')}.</p>
-      <p><button class="main" onClick=${() => setCreated(null)}>Done</button></p></${Dialog}>`}`;
+      <p>An edge node runs tasks and monitors. It connects to the servers and needs no open port.</p></${Ask}>`;
 }
 
 /** @param {{edge: Edge, done: () => void}} props */

@@ -35,6 +35,7 @@ const isConflict = (error) => /** @type {{status?: number}} */ (error).status ==
  * @param {object} body
  */
 export async function create(kind, name, body) {
+  if (/^\.{0,2}$/.test(name)) throw fieldError('name', 'Enter a name that has more than dots.'); // the browser would resolve them in the URL
   try {
     return await putIf(apiPath(kind, name), body, null);
   } catch (error) {
@@ -70,7 +71,7 @@ export function Editor({kind, name, form}) {
 
 /**
  * Deletes the definition as it was shown when the button was pressed.
- * @param {{kind: Kind, name: string, tag: string, detail?: string}} props
+ * @param {{kind: Kind, name: string, tag: string, detail?: string | (() => Promise<string>)}} props
  */
 export function Delete({kind, name, tag, detail}) {
   const act = async () => {
@@ -78,5 +79,6 @@ export function Delete({kind, name, tag, detail}) {
     say(`Deleted ${kind.noun} ${name}`);
     go(link(kind.list), {replace: true});
   };
-  return html`<${Action} class="danger" act=${act} ask=${{text: `Delete ${kind.noun} ${name}?`, detail, yes: 'Delete'}}>Delete</${Action}>`;
+  const ask = async () => ({text: `Delete ${kind.noun} ${name}?`, detail: typeof detail === 'function' ? await detail() : detail, yes: 'Delete'});
+  return html`<${Action} class="danger" act=${act} ask=${ask}>Delete</${Action}>`;
 }

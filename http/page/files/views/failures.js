@@ -8,13 +8,13 @@ import {go, link} from '../core/route.js';
 import {SearchBox} from '../core/search.js';
 import {html, Loaded, Status, Table, Time, useData} from '../core/ui.js';
 import {Log} from './logs.js';
-import {RetryGroup} from './task_actions.js';
+import {RetryGroup, tasksOfGroup} from './task_bulk.js';
 import {useStill} from './values.js';
 
 /** @import {Column} from '../core/table.js' */
 /** @import {Data, FailureGroup, FailurePage, Task, ViewProps} from '../core/types.js' */
 
-const periods = [['', 'All time'], ['-1h', 'Last hour'], ['-1d', 'Last day'], ['-7d', 'Last week']];
+const periods = [['', 'Created at any time'], ['-1h', 'Created in the last hour'], ['-1d', 'Created in the last day'], ['-7d', 'Created in the last week']];
 const longScan = 15; // seconds
 
 /** @type {(query: URLSearchParams) => {task_type?: string, created_from?: string}} */
@@ -44,7 +44,7 @@ function Incomplete({page, path, query}) {
  * @param {{groups: FailureGroup[], columns: Column<FailureGroup>[], none: unknown}} props
  */
 function GroupTable({groups, columns, none}) {
-  const {rows, hold} = useStill(groups, (group) => ({...group, count: 0, retrying: 0, held: 0}));
+  const {rows, hold} = useStill(groups);
   return html`<div ...${hold}><${Table} label="Failure groups" columns=${columns} rows=${rows} none=${none} /></div>`;
 }
 
@@ -86,8 +86,7 @@ function Groups({query}) {
 /** @param {{group: FailureGroup}} props */
 function NewestTasks({group}) {
   /** @type {Data<Task[]>} */
-  const found = useData(async (signal) => (await Promise.all(group.task_ids.map((id) => get(`tasks/${id}`, {}, signal)
-    .catch((error) => (error.status === 404 ? [] : Promise.reject(error)))))).flat(), [group.task_ids.join(), group.retrying]);
+  const found = useData((signal) => tasksOfGroup(group, signal), [group.task_ids.join(), group.retrying]);
   /** @type {Column<Task>[]} */
   const columns = [
     {name: 'Task', of: (task) => task.name},

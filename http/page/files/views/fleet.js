@@ -19,9 +19,9 @@ import {amount, ReadingMeter, resourcesOf, worst} from './values.js';
  * @import {Reading, Resource} from './uptime.js'
  * @typedef {Resource & {node: string | null, problem: string | null}} MachineResource
  * @typedef {{name: string, address: string, status: string, since: string, version: string | null, protocol: number, format: number,
- *   round_trip_ms: number, clock_offset_ms: number, draining: boolean, problem: string | null}} Member
+ *   round_trip_ms: number, clock_offset_ms: number, draining: boolean, problem: string | null, stop_obstacle: string | null}} Member
  * @typedef {{node: string, cpus: number, memory_mb: number, cpu_held: number, memory_mb_held: number, io_held: number, running: number,
- *   reserved_for: string | null, drain_until: string | null, labels: Record<string, string>}} Capacity
+ *   reserved_for: string | null, draining: boolean, drain_until: string | null, labels: Record<string, string>}} Capacity
  * @typedef {{node: string, waiting_for: string | null, nodes: Member[], partitions: {leader: string | null}[], removed: string[]}} Cluster
  * @typedef {ReturnType<typeof describeNodes>[number]} Node
  * @typedef {{path: string[], query: URLSearchParams}} Place
@@ -58,19 +58,20 @@ function describeNodes(cluster, edges, capacities, resources) {
   const capacity = new Map(capacities.map((x) => [x.node, x]));
   const machines = machinesOf(resources);
   const nodes = [...cluster.nodes.map((server) => ({...server, role: 'server', server, edge: null})),
-    ...edges.map((edge) => ({...edge, role: 'edge', status: edge.status === 'online' ? 'up' : edge.status, address: '', draining: false, problem: null, server: null, edge}))];
+    ...edges.map((edge) => ({...edge, role: 'edge', status: edge.status === 'online' ? 'up' : edge.status, address: '', problem: null,
+      draining: capacity.get(edge.name)?.draining ?? false, server: null, edge}))];
   return nodes.map((node) => {
     const own = (machines.get(node.name) ?? []).filter((x) => x.status !== 'paused');
     const current = node.status === 'up' ? own : []; // otherwise its last readings are stale
     const all = (/** @type {string} */ type, /** @type {string} */ metric) => current.filter((x) => x.resource_type === type)
       .flatMap((x) => x.readings.filter((r) => r.name === metric && r.value !== null).map((r) => ({...r, resource: x.resource_id})));
     const health = worst(own.filter((x) => x.status !== 'no_data'));
-    const state = node.status !== 'up' ? node.status : node.problem || ['critical', 'unhealthy'].includes(health) ? 'unhealthy'
-      : node.draining ? 'draining' : health === 'degraded' ? 'degraded' : 'up';
+    const condition = node.status !== 'up' ? node.status : node.problem || ['critical', 'unhealthy'].includes(health) ? 'unhealthy' : health === 'degraded' ? 'degraded' : 'up';
+    const state = node.draining && node.status === 'up' ? 'draining' : condition;
     const has = capacity.get(node.name);
     const disks = all('disk', 'used_percent').sort((a, b) => Number(b.value) - Number(a.value));
     return {
-      ...node, id: node.name, state, has, disks, disk: disks.at(0), cpu: all('system', 'cpu_percent').at(0), memory: all('system', 'memory_percent').at(0),
+      ...node, id: node.name, state, condition, has, disks, disk: disks.at(0), cpu: all('system', 'cpu_percent').at(0), memory: all('system', 'memory_percent').at(0),
       lag: all('node', 'lag_entries').at(0)?.value, problems: [node.problem, ...current.map((x) => x.problem)].filter(Boolean),
       labels: labelLines(node.edge?.labels ?? has?.labels), running: node.edge?.running ?? has?.running,
       leads: cluster.partitions.filter((x) => x.leader === node.name).length,
@@ -92,14 +93,15 @@ function useFleet() {
   const notices = html`${cluster.data?.waiting_for && html`<${Notice} role="status"><p>This node is not ready and is waiting for ${cluster.data.waiting_for}</p></${Notice}>`}
     ${edges.error && html`<${Notice} role="status"><p>Edge nodes may be missing or out of date: ${edges.error.message}</p></${Notice}>`}
     ${work.error && html`<${Notice} role="status"><p>Usage and health may be missing or out of date: ${work.error.message}</p></${Notice}>`}`;
-  return {cluster: edges.loading ? {...cluster, data: undefined} : cluster, nodes, reload, notices};
+  return {cluster: edges.loading ? {...cluster, data: undefined} : cluster, nodes, reload, notices, isCurrent: !cluster.error && !work.error};
 }
 
 /** @param {string} name */
 const nodePath = (name) => `cluster/nodes/${encodeURIComponent(name)}`;
 
 /** @param {{of: Node}} props */
-const State = ({of: x}) => html`<${Status} value=${states[x.state]} word=${x.state} />`;
+const State = ({of: x}) => [x.draining && 'draining', (x.condition !== 'up' || !x.draining) && x.condition]
+  .map((state) => state && html`<${Status} value=${states[state]} word=${state} /> `);
 
 /** @type {(reading: (Reading & {resource: string}) | undefined, label: string) => unknown} */
 const usage = (reading, label) => (reading ? html`<span class="gauge" title=${reading.resource}><${ReadingMeter} of=${reading} label=${label} />${
@@ -109,6 +111,8 @@ const usage = (reading, label) => (reading ? html`<span class="gauge" title=${re
 function AddServer({nodes, done}) {
   const add = async (/** @type {{name: string, address: string}} */ x) => {
     if (nodes.some((node) => node.name === x.name)) throw fieldError('name', `A node named "${x.name}" already exists. Choose another name.`);
+    const member = nodes.find((node) => node.address === x.address);
+    if (member) throw fieldError('address', `The server ${member.name} already has this address.`);
     await put(nodePath(x.name), {address: x.address});
     done();
   };
@@ -122,7 +126,7 @@ export function Fleet({path, query}) {
   const may = useMay('admin');
   const {cluster, nodes, reload, notices} = useFleet();
   const searched = nodes.filter((x) => matches(query.get('q'), x.name, x.role, x.address, x.version, ...x.labels)).sort((a, b) => a.name.localeCompare(b.name));
-  const inState = (/** @type {string | null} */ state) => searched.filter((x) => !state || x.state === state);
+  const inState = (/** @type {string | null} */ state) => searched.filter((x) => !state || x.state === state || (state !== 'up' && x.condition === state));
   const up = nodes.filter((x) => x.status === 'up');
   const [fullest] = nodes.filter((x) => x.disk).sort((a, b) => Number(b.disk?.value) - Number(a.disk?.value));
   const versions = [...new Set(nodes.map((x) => x.version).filter(Boolean))]
@@ -156,23 +160,34 @@ export function Fleet({path, query}) {
     ${cluster.data.removed.length > 0 && html`<p class="quiet small">Removed, and rejected until added again: ${cluster.data.removed.join(', ')}</p>`}`}</${Loaded}>`;
 }
 
-/** @param {{node: Node, self: boolean, done: () => void}} props */
-function ServerActions({node, self, done}) {
+/** @param {{node: Node, done: () => void}} props */
+function Drain({node, done}) {
   const change = (/** @type {string} */ what) => async (/** @type {object} */ body) => {
     await post(`${nodePath(node.name)}/${what}`, body);
     done();
   };
+  return node.draining ? html`<${Action} act=${change('resume')}>Resume</${Action}>`
+    : html`<${Ask} button="Drain…" title="Drain ${node.name}" yes="Drain" act=${change('drain')} fields=${[{key: 'limit', name: 'Time limit for running tasks',
+        type: 'duration', placeholder: 'None', hint: 'Such as 10m. After it, they are stopped and restarted on other nodes.'}]}>
+      <p>No new tasks start on this node${node.server && ', and it hands over the partitions it leads'}.</p></${Ask}>`;
+}
+
+/** @param {{node: Node}} props */
+function RemoveServer({node}) {
   const removeNode = async () => {
     await remove(nodePath(node.name));
     say(`Removed node ${node.name}`);
     go(link(['nodes']));
   };
-  return html`${node.draining ? html`<${Action} act=${change('resume')}>Resume</${Action}>`
-    : html`<${Ask} button="Drain…" title="Drain ${node.name}" yes="Drain" act=${change('drain')} fields=${[{key: 'limit', name: 'Time limit for running tasks',
-        placeholder: 'None', hint: 'Such as 10m. After it, they are stopped and restarted on other nodes.'}]}>
-      <p>No new tasks start on this node, and it hands over the partitions it leads.</p></${Ask}>`}
-    ${!self && html`<${Action} class="danger" act=${removeNode}
-      ask=${{text: `Remove node ${node.name}?`, detail: 'It is rejected until it is added again.', yes: 'Remove'}}>Remove</${Action}>`}`;
+  return html`<${Action} class="danger" act=${removeNode}
+    ask=${{text: `Remove node ${node.name}?`, detail: 'It is rejected until it is added again.', yes: 'Remove'}}>Remove</${Action}>`;
+}
+
+/** For a drained node that is up. @param {{node: Node}} props */
+function StopNotice({node}) {
+  const obstacle = node.server?.stop_obstacle;
+  if (obstacle) return html`<${Notice} tone="bad"><p><strong>It is not safe to stop this node:</strong> ${obstacle}.</p></${Notice}>`;
+  return node.has?.running === 0 && node.leads === 0 && html`<${Notice} tone="good"><p>Drained. It is safe to stop this node.</p></${Notice}>`;
 }
 
 /** @param {{node: Node, server: Member, self: boolean, partitions: number}} props */
@@ -188,16 +203,16 @@ const ServerFacts = ({node, server, self, partitions}) => html`<${Panel} title="
 /** @param {Place & {name: string}} props */
 export function NodePage({name, path, query}) {
   const may = useMay('admin');
-  const {cluster, nodes, reload, notices} = useFleet();
+  const {cluster, nodes, reload, notices, isCurrent} = useFleet();
   const node = nodes.find((x) => x.name === name);
   const self = name === cluster.data?.node;
   const has = node?.has;
   return html`<${PageHeader} title=${name} parent=${{href: link(['nodes']), title: 'Nodes'}} badge=${node && html`<${State} of=${node} />`}
-      meta=${self && 'This node serves the web UI.'}>${may && node && (node.edge ? html`<${EdgeActions} edge=${node.edge} done=${reload} />`
-        : html`<${ServerActions} node=${node} self=${self} done=${reload} />`)}</${PageHeader}>
+      meta=${self && 'This node serves the web UI.'}>${may && node && html`<${Drain} node=${node} done=${reload} />
+        ${node.edge ? html`<${EdgeActions} edge=${node.edge} done=${reload} />` : !self && html`<${RemoveServer} node=${node} />`}`}</${PageHeader}>
     <${Loaded} of=${cluster}>${!node ? html`<${Empty} title="This node is not in the cluster." />` : html`<div class="stack">${notices}
     ${node.problems.length > 0 && html`<${Notice} tone="bad">${node.problems.map((x) => html`<p>${x}</p>`)}</${Notice}>`}
-    ${node.draining && has?.running === 0 && node.leads === 0 && html`<${Notice} tone="good"><p>Drained. It is safe to stop this node.</p></${Notice}>`}
+    ${node.state === 'draining' && isCurrent && html`<${StopNotice} node=${node} />`}
     <div class="columns">${node.edge ? html`<${EdgeFacts} edge=${node.edge} />`
       : html`<${ServerFacts} node=${node} server=${node.server} self=${self} partitions=${cluster.data?.partitions.length} />`}
     <${Panel} title="Resources"><dl class="facts">${!has && node.edge && html`<dt>Running</dt><dd>${node.status === 'up' ? plural(node.edge.running, 'task') : 'Unknown'}</dd>`}${has && html`

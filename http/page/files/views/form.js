@@ -1,7 +1,9 @@
 // Forms: each field is read according to its type, and the node's validation errors appear at their fields.
-import {parseJson} from '../core/api.js';
+import {fieldTitle, parseJson, plainMessage} from '../core/api.js';
 import {Field, html, useEffect, useRef, useState} from '../core/ui.js';
-import {fieldError, readLines, readNumber} from './inputs.js';
+import {apiDuration, fieldError, readLines, readNumber} from './inputs.js';
+
+const errorText = (pointer, message) => [fieldTitle(pointer), plainMessage(message)].filter(Boolean).join(': ');
 
 /**
  * `send(fields, button)` gets the form's text by field name, and the value of the button. Returns {submit, busy, wrong(name), problem}.
@@ -11,6 +13,7 @@ export function useForm(send) {
   const [problem, set] = useState(null);
   const [busy, setBusy] = useState(false);
   const element = useRef();
+  const running = useRef(false); // `busy` changes only with the next render
   useEffect(() => {
     const first = problem && element.current.querySelector('[role=alert]');
     for (let x = first?.closest('details'); x; x = x.parentElement.closest('details')) x.open = true;
@@ -19,24 +22,29 @@ export function useForm(send) {
   }, [problem]);
   const submit = async (event) => {
     event.preventDefault();
+    if (running.current) return;
+    running.current = true;
     element.current = event.target;
     set(null);
     setBusy(true);
     try {
+      const blank = !event.submitter?.formNoValidate && [...event.target.querySelectorAll('[required]')].find((x) => !x.value.trim());
+      if (blank) throw fieldError(blank.name, 'Enter more than spaces.');
       await send(Object.fromEntries(new FormData(event.target)), event.submitter?.value);
     } catch (error) {
       set(error);
     }
+    running.current = false;
     setBusy(false);
   };
   const shown = new Set();
   const wrong = (name) => {
     const found = (problem?.fields ?? []).filter((x) => !shown.has(x) && (x.field === `/${name}` || x.field.startsWith(`/${name}/`)));
     for (const x of found) shown.add(x);
-    return found.map((x) => [x.field.slice(name.length + 2), x.message].filter(Boolean).join(': ')).join('; ');
+    return found.map((x) => errorText(x.field.slice(name.length + 1), x.message)).join('; ');
   };
   const rest = () => (problem?.fields?.length
-    ? problem.fields.filter((x) => !shown.has(x)).map((x) => [x.field, x.message].filter(Boolean).join(': ')).join('; ') : problem?.message);
+    ? problem.fields.filter((x) => !shown.has(x)).map((x) => errorText(x.field, x.message)).join('; ') : problem?.message);
   return {submit, busy, wrong, get problem() {
     return rest() && html`<p class="problem" role="alert">${rest()} ${problem.action && html`
       <button type="button" class="small" onClick=${problem.action.act}>${problem.action.label}</button>`}</p>`;
@@ -52,7 +60,7 @@ export const Select = ({options, value, ...rest}) => html`<select ...${rest}>${o
 function Input({type = 'text', name, value, options, ...rest}) {
   if (options) return html`<${Select} name=${name} options=${options} value=${value} />`;
   if (type === 'checkbox') return html`<input type="checkbox" name=${name} defaultChecked=${value} />`;
-  if (!['lines', 'code', 'json'].includes(type)) return html`<input type=${type} name=${name} defaultValue=${value ?? ''} autocomplete="off" ...${rest} />`;
+  if (!['lines', 'code', 'json'].includes(type)) return html`<input type=${type === 'duration' ? 'text' : type} name=${name} defaultValue=${value ?? ''} autocomplete="off" ...${rest} />`;
   const text = type === 'json' && value ? JSON.stringify(value, null, 2) : [value ?? []].flat().join('\n');
   return html`<textarea name=${name} rows="2" spellcheck=${false} defaultValue=${text} ...${rest} />`;
 }
@@ -69,6 +77,7 @@ function read(sent, {key, type, value}) {
   if (type === 'code') return withLineEnds(text, value) || undefined;
   if (text.trim() === '') return undefined;
   if (type === 'lines') return readLines(text);
+  if (type === 'duration') return apiDuration(text);
   if (type !== 'json') return type === 'number' ? readNumber(text, key) : text.trim();
   try {
     return parseJson(text);
@@ -79,7 +88,7 @@ function read(sent, {key, type, value}) {
 
 /**
  * `fields`: [{key, name, hint, type, value, options, ...}], where `type` is that of an input, `lines` for a list, `code` for verbatim
- * text, or `json`. `value`: initial values by key. `acts`: {button: f(values)}; the first is the primary one. Empty fields are
+ * text, `duration` or `json`. `value`: initial values by key. `acts`: {button: f(values)}; the first is the primary one. Empty fields are
  * omitted. `children` goes above the fields.
  */
 export function Form({fields, value = {}, acts, close, children}) {

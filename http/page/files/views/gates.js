@@ -1,59 +1,39 @@
-// Gates, and the buttons that unblock a waiting task.
-import {get, getTagged, post, put} from '../core/api.js';
+// Gates, and the buttons that open one or approve a task.
+import {get, getTagged, post, putIf} from '../core/api.js';
 import {count} from '../core/format.js';
 import {Empty, PageHeader, Panel} from '../core/layout.js';
-import {useMay, useMe} from '../core/me.js';
+import {useMay, useMayChange, useMe} from '../core/me.js';
 import {go, link} from '../core/route.js';
-import {render} from '../lib/preact.js';
-import {Action, Dialog, Field, html, Loaded, say, Status, Table, Time, useData, useState} from '../core/ui.js';
+import {Field, html, Loaded, say, Status, Table, Time, useData} from '../core/ui.js';
 import {apiPath, breadcrumb, Delete, Editor} from './editor.js';
 import {Select, useForm} from './form.js';
 import {exactDuration} from './inputs.js';
-import {matches, Named, Search, Submit, windowsText} from './parts.js';
-import {ResumeTenant} from './tenants.js';
+import {askFor, matches, Named, Search, Submit, windowsText} from './parts.js';
 
 const kind = {noun: 'gate', title: 'Gates', list: ['plans', 'gates']};
 const path = (name) => apiPath(kind, name);
 
-function Reason({title, detail, yes, me, act, close}) {
-  const [error, set] = useState('');
-  const name = localStorage.getItem('overwatch.name') || '';
-  const submit = async (event) => {
-    event.preventDefault();
-    const sent = Object.fromEntries(new FormData(event.target));
-    if (sent.by) localStorage.setItem('overwatch.name', sent.by);
-    try {
-      await act(sent);
-      close();
-    } catch (problem) {
-      set(problem.message);
-    }
-  };
-  return html`<${Dialog} title=${title} onClose=${close}><form onSubmit=${submit}>${detail && html`<p>${detail}</p>`}
-    ${!me.key && html`<${Field} name="Your name"><input name="by" required maxlength="200" autocomplete="name" autofocus=${!name}
-      defaultValue=${name} /></${Field}>`}
-    <${Field} name="Reason" error=${error}><input name="reason" required maxlength="4000" autofocus autocomplete="off" /></${Field}>
-    <p class="row"><button class="main">${yes}</button><button type="button" onClick=${close}>Cancel</button></p></form></${Dialog}>`;
-}
-
 /** `const ask = useReason(); ask({title, detail, yes, act})`: asks for a name and a reason, then calls `act({by, reason})` and shows its error. */
 export function useReason() {
   const me = useMe();
-  return (question) => {
-    const place = document.body.appendChild(document.createElement('div'));
-    const close = () => {
-      render(null, place);
-      place.remove();
-    };
-    render(html`<${Reason} ...${question} me=${me} close=${close} />`, place);
+  return ({detail, act, ...question}) => {
+    const name = localStorage.getItem('overwatch.name') || '';
+    const fields = [...me.key ? [] : [{key: 'by', name: 'Your name', required: true, maxlength: 200, autocomplete: 'name', autofocus: !name, value: name}],
+      {key: 'reason', name: 'Reason', required: true, maxlength: 4000, autofocus: true}];
+    askFor({...question, fields, children: detail && html`<p>${detail}</p>`, act: (sent) => {
+      if (sent.by) localStorage.setItem('overwatch.name', sent.by);
+      return act(sent);
+    }});
   };
 }
 
-function Switch({gate, done, named, class: look}) {
+export function Switch({gate, done, named, class: look}) {
   const ask = useReason();
   const open = !gate.open;
   const click = () => ask({title: `${open ? 'Open' : 'Close'} the gate ${gate.name}`, yes: open ? 'Open' : 'Close', act: async (x) => {
-    await put(path(gate.name), {...x, open});
+    await putIf(path(gate.name), {...x, open}, '*').catch((error) => {
+      throw error.status === 412 ? new Error('Someone has deleted this gate.') : error;
+    });
     say(`${open ? 'Opened' : 'Closed'} gate ${gate.name}`);
     done?.();
   }});
@@ -68,31 +48,6 @@ export function Approve({id, task, gate, done, class: look}) {
     done?.();
   }});
   return html`<button type="button" class=${look} onClick=${click}>Approve</button>`;
-}
-
-/**
- * The button that unblocks a waiting task, if there is one. `why`: the response of `GET /tasks/{id}/why`; `task`: its name; `done()` is
- * called afterwards.
- */
-export function Help({id, task, why, done}) {
-  const may = useMay('operator');
-  const name = why.kind === 'gate' ? why.data.name : '';
-  const gate = useData((signal) => (name ? get(path(name), {}, signal) : null), [name]).data;
-  if (gate && name && !['manual', 'approval'].includes(gate.kind)) return html`<a href=${link(['plans', 'gates', name])}>View gate</a>`;
-  if (!may) return null;
-  const act = (what, text) => async () => {
-    await what();
-    say(text);
-    done?.();
-  };
-  if (gate?.kind === 'approval') return html`<${Approve} id=${id} task=${task} gate=${name} done=${done} class="main" />`;
-  if (gate) return gate.open ? null : html`<${Switch} gate=${gate} done=${done} named class="main" />`;
-  if (why.kind === 'time' || why.kind === 'backoff') return html`<${Action} class="main" act=${act(() => post(`tasks/${id}/run-now`), 'Queued')}>Run now</${Action}>`;
-  if (why.kind === 'pause' && why.data.fairness_key) return html`<${ResumeTenant} class="main" tenant=${why.data.fairness_key} done=${done} />`;
-  if (why.kind === 'pause' && why.data.task_type)
-    return html`<${Action} class="main" act=${act(() => post(`task-types/${encodeURIComponent(why.data.task_type)}/resume`), 'Task type resumed')}>Resume task type</${Action}>`;
-  if (why.kind === 'pause') return html`<${Action} class="main" act=${act(() => post('start'), 'Dispatch resumed')}>Resume dispatch</${Action}>`;
-  return null;
 }
 
 const stateOf = (x) => (x.kind === 'approval' ? ['waiting', 'per task'] : x.open ? ['completed', 'open'] : ['degraded', 'closed']);
@@ -123,19 +78,25 @@ async function waiting(signal) {
   return Object.assign(all.filter((x) => x.waits_for?.startsWith('gate:')).reverse(), {cut: all.length === scanned});
 }
 
+/** A task names only the first gate that it waits for. */
+const waitsFor = (gate) => (task) => task.waits_for === `gate:${gate.name}` || (task.required_gates.includes(gate.name) &&
+  (gate.kind === 'approval' ? !task.approvals.some((x) => x.gate === gate.name) : !gate.open));
+
+/** One row for each task and each of these gates that it waits for. */
+const waitsAt = (gates, tasks) => gates.flatMap((gate) => tasks.filter(waitsFor(gate)).map((x) => ({...x, id: `${x.id} ${gate.name}`, task: x.id, gate})));
+
 const on = {every: 10000, wants: (x) => x.kind.startsWith('gate') || x.kind === 'task_approved'}; // not each task: the list is long
 
-function Waiting({title, tasks, gates, done}) {
-  const may = useMay('operator');
-  const gateOf = (x) => x.waits_for.slice('gate:'.length);
+function Waiting({title, tasks, done}) {
+  const may = useMayChange();
   const columns = [
     {name: 'Task', of: (x) => x.name},
-    {name: 'Gate', of: gateOf},
+    {name: 'Gate', of: (x) => x.gate.name},
     {name: 'Created', class: 'tight', of: (x) => html`<${Time} value=${x.created_at} />`},
-    ...(may && tasks.some((x) => gates.get(gateOf(x))?.kind === 'approval') ? [{name: 'Actions', class: 'actions',
-      of: (x) => html`<${Approve} id=${x.id} task=${x.name} gate=${gateOf(x)} done=${done} class="small" />`}] : []),
+    ...(may && tasks.some((x) => x.gate.kind === 'approval') ? [{name: 'Actions', class: 'actions',
+      of: (x) => html`<${Approve} id=${x.task} task=${x.name} gate=${x.gate.name} done=${done} class="small" />`}] : []),
   ];
-  return html`<${Panel} title=${title} flush><${Table} label=${title} columns=${columns} rows=${tasks} limit=${25} open=${(x) => link(['tasks', x.id])}
+  return html`<${Panel} title=${title} flush><${Table} label=${title} columns=${columns} rows=${tasks} limit=${25} open=${(x) => link(['tasks', x.task])}
     none="No tasks are waiting." /></${Panel}>`;
 }
 
@@ -145,7 +106,7 @@ function Details({name}) {
   const may = useMay('operator');
   const all = useData(async (signal) => {
     const [{value: gate, tag}, tasks] = await Promise.all([getTagged(path(name), signal), waiting(signal)]);
-    return {gate, tag, cut: tasks.cut, tasks: tasks.filter((x) => x.waits_for === `gate:${name}`)};
+    return {gate, tag, cut: tasks.cut, tasks: waitsAt([gate], tasks)};
   }, [name], on);
   const {gate, tag, tasks, cut} = all.data || {};
   return html`<${PageHeader} title=${name} parent=${breadcrumb(kind)} badge=${gate && html`<${GateState} gate=${gate} />`}
@@ -153,7 +114,7 @@ function Details({name}) {
     ${may && gate && html`${gate.kind === 'manual' && html`<${Switch} gate=${gate} done=${all.reload} class="main" />`}
       <${Delete} kind=${kind} name=${name} tag=${tag} detail="A deleted gate counts as open, so its waiting tasks start." />`}</${PageHeader}>
     <${Loaded} of=${all}>${gate && html`<div class="stack">
-    <${Waiting} title="Waiting tasks" tasks=${tasks} gates=${new Map([[name, gate]])} done=${all.reload} />${cut && html`<${Cut} />`}
+    <${Waiting} title="Waiting tasks" tasks=${tasks} done=${all.reload} />${cut && html`<${Cut} />`}
     <${Panel} title="History" flush><${Table} label="Gate history" rows=${gate.history.map((x, i) => ({...x, id: gate.history.length - i}))} columns=${[
       {name: 'Change', of: (x) => (gate.kind === 'approval' ? 'Defined' : x.open ? 'Opened' : 'Closed')},
       {name: 'Time', class: 'tight bare', of: (x) => html`<${Time} value=${x.time} />`},
@@ -176,11 +137,11 @@ export function Gates({path: here, query}) {
   const may = useMay('operator');
   const all = useData(async (signal) => {
     const [{gates}, tasks] = await Promise.all([get('gates', {}, signal), waiting(signal)]);
-    return {gates, tasks, known: new Map(gates.map((x) => [x.name, x]))};
+    return {gates, tasks};
   }, [], on);
-  const {gates, tasks, known} = all.data || {};
-  const approvals = tasks?.filter((x) => known.get(x.waits_for.slice('gate:'.length))?.kind === 'approval');
-  const blocked = (x) => tasks.filter((y) => y.waits_for === `gate:${x.name}`).length;
+  const {gates, tasks} = all.data || {};
+  const approvals = gates && waitsAt(gates.filter((x) => x.kind === 'approval'), tasks);
+  const blocked = (x) => tasks.filter(waitsFor(x)).length;
   const columns = [
     {name: 'Gate', sort: (x) => x.name, of: (x) => html`<${Named} href=${link([...kind.list, x.name])} name=${x.name} detail=${x.description} />`},
     {name: 'State', class: 'bare', sort: (x) => stateOf(x)[1], of: (x) => html`<${GateState} gate=${x} />`},
@@ -196,6 +157,6 @@ export function Gates({path: here, query}) {
     <${Table} label="Gates" columns=${columns} limit=${50} rows=${gates.filter((x) => matches(query.get('q'), x.name, x.description)).map((x) => ({...x, id: x.name}))}
       none=${gates.length ? 'No gates match this search.'
         : html`<${Empty} title="No gates yet">A task starts only while the gates it requires are open. An undefined gate counts as open.</${Empty}>`} />
-    ${approvals.length > 0 && html`<${Waiting} title="Awaiting approval" tasks=${approvals} gates=${known} done=${all.reload} />`}
+    ${approvals.length > 0 && html`<${Waiting} title="Awaiting approval" tasks=${approvals} done=${all.reload} />`}
     ${tasks.cut && html`<${Cut} />`}</div>`}</${Loaded}>`;
 }

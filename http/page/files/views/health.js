@@ -76,7 +76,7 @@ const optional = (promise) => promise.catch(() => null);
 function Summary() {
   const found = useData(async (signal) => {
     const [monitors, alerts, stats, running, status, self, requests] = await Promise.all([
-      get('monitors', {}, signal), get('alerts', {limit: 10}, signal), get('stats', {}, signal), get('tasks', {status: 'running', limit: 5}, signal),
+      get('monitors', {}, signal), get('alerts', {limit: 10, worst_first: true}, signal), get('stats', {}, signal), get('tasks', {status: 'running', limit: 5}, signal),
       get('status', {}, signal), optional(get('../monitoring/metrics/latest', {}, signal)), optional(get('../metrics', {}, signal))]);
     return {monitors: monitors.monitors, alerts, stats, running, here: status.node.name, self, requests};
   }, [], {wants: (event) => event.kind.startsWith('alert_'), every: 5000});
@@ -87,8 +87,8 @@ function Summary() {
   const cards = worstFirst([...machines].map(([name, resources]) => ({name, resources, status: worst(resources)})), (m) => m.name);
   return html`<${Loaded} of=${found}>${x && html`<div class="stack">
     ${x.alerts.open ? html`<${Panel} title=${plural(x.alerts.open, 'active alert')} flush actions=${html`<a href=${link(['health', 'alerts'])}>All alerts</a>`}>
-      <${AlertList} alerts=${worstFirst(x.alerts.alerts, (a) => a.message)} reload=${found.reload} /></${Panel}>`
-      : html`<p><${Status} value="healthy" word="No active alerts" /></p>`}
+      <${AlertList} alerts=${x.alerts.alerts} reload=${found.reload} /></${Panel}>`
+      : !found.error && html`<p><${Status} value="healthy" word="No active alerts" /></p>`}
     <h2 class="unseen">Machines</h2><div class="cards fill">${cards.slice(0, shownMachines).map((m) => html`
       <${Machine} key=${m.name} ...${m} self=${m.name === x.here && x.self?.process ? x.self : null} />`)}<${TaskNumbers} ...${x} /></div>
     ${cards.length > shownMachines && html`<p><a href=${link(['nodes'])}>All ${count(cards.length)} nodes</a></p>`}

@@ -40,6 +40,12 @@ export function readDuration(text) {
 }
 
 /**
+ * Typed text for the API, which refuses a duration as views show it: `1 min`. Other text is left to the node.
+ * @param {string} text
+ */
+export const apiDuration = (text) => (/\d\s+[a-z]|min/.test(text) && durationText((readDuration(text) ?? 0) / 1000)) || text.trim();
+
+/**
  * An error that a form shows at one of its fields.
  * @param {string} field
  * @param {string} message

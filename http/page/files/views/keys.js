@@ -4,8 +4,8 @@ import {Empty, Notice, Panel} from '../core/layout.js';
 import {useMe} from '../core/me.js';
 import {go} from '../core/route.js';
 import {useZone} from '../core/time.js';
-import {Action, Copy, Dialog, html, Loaded, Status, Table, Time, useData, useState} from '../core/ui.js';
-import {readTime} from './inputs.js';
+import {Action, html, Loaded, showSecret, Status, Table, Time, useData} from '../core/ui.js';
+import {apiDuration, readTime} from './inputs.js';
 import {Ask, linkWith, matches, Search} from './parts.js';
 
 const roles = [['viewer', 'Viewer: read only'], ['worker', 'Worker: claims and finishes tasks'],
@@ -30,10 +30,10 @@ export function Keys() {
   const me = useMe();
   const zone = useZone();
   const access = useData((signal) => get('access', {}, signal), [], {every: 10000});
-  const [fresh, setFresh] = useState(null);
   const open = access.data?.mode === 'open';
   const create = async ({expires_at: expires, ...x}) => {
-    setFresh(await post('access/keys', {...x, expires_at: expires && readTime(/^\d[\d.]*[a-z]/.test(expires) ? `+${expires}` : expires, 'expires_at')}));
+    const made = await post('access/keys', {...x, expires_at: expires && readTime(/^\d[\d.]* ?[a-z]/.test(expires) ? `+${apiDuration(expires)}` : expires, 'expires_at')});
+    showSecret({title: `Access key ${made.name}`, secret: made.secret, before: 'Copy it now. It cannot be shown again.'});
     access.reload();
   };
   const toggle = async () => {
@@ -44,13 +44,20 @@ export function Keys() {
     await remove(`access/keys/${encodeURIComponent(id)}`);
     access.reload();
   };
+  const revocation = (x) => async () => {
+    const isAdmin = (key) => key.role === 'admin' && !key.expired && key.task_types.length === 0 && !key.subsystem;
+    const isLast = !open && isAdmin(x) && !access.data.keys.some((key) => key.name !== x.name && isAdmin(key));
+    const local = isLast && (await get('config')).restart_settings['http.loopback-role'];
+    return {yes: 'Revoke', text: `Revoke access key ${x.id}?`, detail: html`${x.id === me.key && 'You are signed in with this key. '}It stops working on all nodes.
+      ${isLast && html`<p><strong>It is the last admin key.</strong> ${local === 'admin' ? "Afterwards, only a client on a node's own machine can create another."
+        : `With http.loopback-role = ${local}, nobody can create another until you change that setting and restart a node.`}</p>`}`};
+  };
   const columns = [
     {name: 'Name', sort: (x) => x.id, of: (x) => html`<strong>${x.id}</strong>`},
     {name: 'Role', class: 'bare', sort: (x) => x.role, of: (x) => html`<span class="tag">${x.role}</span>`}, {name: 'Limits', of: limits},
     {name: 'Expires', sort: (x) => x.expires_at, of: (x) => html`<span>${x.expired && html`<${Status} value="failed" word="expired" /> `}<${Time} value=${x.expires_at} none="never" /></span>`},
     {name: 'Created', sort: (x) => x.created_at, of: (x) => html`<span><${Time} value=${x.created_at} />${x.by && ` by ${x.by}`}</span>`},
-    {name: 'Actions', class: 'actions', of: (x) => html`<${Action} class="danger" act=${revoke(x.id)} ask=${{yes: 'Revoke', text: `Revoke access key ${x.id}?`,
-      detail: `${x.id === me.key ? 'You are signed in with this key. ' : ''}It stops working on all nodes.`}}>Revoke</${Action}>`},
+    {name: 'Actions', class: 'actions', of: (x) => html`<${Action} class="danger" act=${revoke(x.id)} ask=${revocation(x)}>Revoke</${Action}>`},
   ];
   const question = open ? {yes: 'Enable authentication', text: 'Enable authentication?', detail: 'Remote clients will need an access key.'}
     : {yes: 'Disable authentication', text: 'Disable authentication?', detail: 'Anyone who can reach a node will have full access.'};
@@ -61,10 +68,7 @@ export function Keys() {
     <${Panel} title="Access keys" flush actions=${html`<${Ask} class="main" button="New access key" yes="Create key" fields=${fields(zone)} act=${create}>${
       open && html`<${Notice}><p>Creating the first key enables authentication. Save the key, or you will be locked out.</p></${Notice}>`}</${Ask}>`}>
       <${Table} label="Access keys" columns=${columns} limit=${50} rows=${(access.data?.keys || []).map((x) => ({...x, id: x.name}))}
-        none=${html`<${Empty} title="No access keys">Create one for each person or program that connects from another machine.</${Empty}>`} /></${Panel}>
-    ${fresh && html`<${Dialog} title="Access key ${fresh.name}" onClose=${() => setFresh(null)}>
-      <p>Copy it now. It cannot be shown again.</p><div class="copy-line"><pre tabindex="0">${fresh.secret}</pre><${Copy} text=${fresh.secret} /></div>
-      <p><button class="main" onClick=${() => setFresh(null)}>Done</button></p></${Dialog}>`}</${Loaded}>`;
+        none=${html`<${Empty} title="No access keys">Create one for each person or program that connects from another machine.</${Empty}>`} /></${Panel}></${Loaded}>`;
 }
 
 const outcome = (status) => status < 400 ? ['completed', 'succeeded'] : [401, 403, 421, 429].includes(status) ? ['failed', 'denied'] : ['degraded', 'failed'];

@@ -4,7 +4,7 @@ import {get, patch, remove} from '../core/api.js';
 import {Empty} from '../core/layout.js';
 import {useMay} from '../core/me.js';
 import {go, link} from '../core/route.js';
-import {Action, html, Loaded, Status, Table, Time, useData} from '../core/ui.js';
+import {Action, html, Loaded, say, Status, Table, Time, useData} from '../core/ui.js';
 import {Ask} from './parts.js';
 import {PausedTenants} from './tenants.js';
 
@@ -15,7 +15,7 @@ import {PausedTenants} from './tenants.js';
 
 const here = ['plans', 'limits'];
 
-/** @param {Limit} x */
+/** @param {{name: string}} x */
 const pathOf = (x) => `limits/${encodeURIComponent(x.name)}`;
 
 /** @param {{limit: number | null, per: number | null}} x */
@@ -38,16 +38,27 @@ function state(x) {
 /** @param {Limit} x */
 const fieldsOf = (x) => [
   {key: 'limit', name: x.kind === 'rate' ? 'Starts' : 'Running tasks', type: 'number', min: 1, required: true, value: x.limit},
-  ...(x.kind === 'rate' ? [{key: 'per', name: 'Per', hint: 'Such as 1s or 1m', required: true, value: `${x.per ?? 1}s`}] : []),
+  ...(x.kind === 'rate' ? [{key: 'per', name: 'Per', type: 'duration', hint: 'Such as 1s or 1m', required: true, value: `${x.per ?? 1}s`}] : []),
 ];
+
+/** Ends a pause or a hold. @param {{name: string, done: () => void, label?: string, class?: string}} props */
+export function ResumeLimit({name, done, label = 'Resume limit', class: look}) {
+  const resume = async () => {
+    await patch(pathOf({name}), {paused: false});
+    say(`Resumed limit ${name}.`);
+    done();
+  };
+  return useMay('operator') && html`<${Action} class=${look} act=${resume}>${label}</${Action}>`;
+}
 
 /** @param {{limit: Limit, done: () => void}} props */
 function Actions({limit: x, done}) {
   const change = (/** @type {object} */ body) => patch(pathOf(x), body).then(done);
   const stopped = Boolean(x.paused || x.held_until);
-  return html`<${Action} act=${() => change({paused: !stopped})}>${stopped ? 'Resume' : 'Pause'}</${Action}>
+  const reset = {text: `Remove the override of ${x.name}?`, yes: 'Reset', detail: `The limits that its tasks state apply again.${stopped ? ' It stays paused.' : ''}`};
+  return html`${stopped ? html`<${ResumeLimit} name=${x.name} label="Resume" done=${done} />` : html`<${Action} act=${() => change({paused: true})}>Pause</${Action}>`}
     ${x.kind !== 'exclusive' && html`<${Ask} button="Override…" title="Override ${x.name}" fields=${fieldsOf(x)} act=${change} done="Saved" />`}
-    ${x.overridden && html`<${Action} act=${() => remove(pathOf(x)).then(done)}>Reset</${Action}>`}`;
+    ${x.overridden && html`<${Action} ask=${reset} act=${() => remove(pathOf(x), {keep_pause: true}).then(done)}>Reset</${Action}>`}`;
 }
 
 /** @param {{query: URLSearchParams}} props */

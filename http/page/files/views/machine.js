@@ -2,13 +2,13 @@
 // The last health check, security scan and backup of a server, and buttons that run machine tasks on it.
 import {get, parseJson, post} from '../core/api.js';
 import {Panel} from '../core/layout.js';
-import {useMay} from '../core/me.js';
+import {mayChange, useMe} from '../core/me.js';
 import {go, link} from '../core/route.js';
 import {Action, html, Loaded, Time, useData} from '../core/ui.js';
 
 const reported = [['system_health', 'Health check'], ['security_scan', 'Security scan'], ['data_backup', 'Backup']];
-const shortcuts = [['health-check', 'Check health'], ['performance-check', 'Check performance'], ['security-scan', 'Scan'],
-  ['backup', 'Back up'], ['maintenance', 'Run maintenance']];
+const shortcuts = [['health-check', 'Check health', 'system_health'], ['performance-check', 'Check performance', 'performance_check'],
+  ['security-scan', 'Scan', 'security_scan'], ['backup', 'Back up', 'data_backup'], ['maintenance', 'Run maintenance', 'maintenance']];
 
 /**
  * The last completed machine tasks of a node, by task type. They outlive their tasks.
@@ -26,7 +26,8 @@ export function useReports(node) {
 
 /** @param {{node: string}} props */
 export function Machine({node}) {
-  const may = useMay('operator');
+  const me = useMe();
+  const allowed = shortcuts.filter(([, , type]) => mayChange(me, {task_type: type, subsystem: 'core'}));
   const reports = useReports(node);
   /** @param {string} path */
   const run = (path) => async () => go(link(['tasks', (await post(`tasks/${path}`, undefined, {node})).id]));
@@ -35,6 +36,6 @@ export function Machine({node}) {
     const x = reports.data?.[type];
     return html`<dt>${title}</dt><dd>${x ? html`<${Time} value=${x.finished_at} />: ${x.summary}` : 'Never completed'}</dd>`;
   })}</dl></${Loaded}>
-    ${may && html`<div class="toolbar">${shortcuts.map(([path, title]) => html`
+    ${allowed.length > 0 && html`<div class="toolbar">${allowed.map(([path, title]) => html`
       <${Action} act=${run(path)} ask=${path === 'maintenance' && ask}>${title}</${Action}>`)}</div>`}</${Panel}>`;
 }

@@ -2,9 +2,10 @@
 // The form of a monitor. A test runs one check without saving, and reveals the metrics that can have thresholds.
 import {get, post} from '../core/api.js';
 import {Panel} from '../core/layout.js';
+import {currentZone} from '../core/time.js';
 import {Field, html, Loaded, Status, useData, useState} from '../core/ui.js';
 import {Select, useForm} from './form.js';
-import {durationText, labelLines, readLabels, readLines, readNumber} from './inputs.js';
+import {apiDuration, durationText, labelLines, readLabels, readLines, readNumber} from './inputs.js';
 import {OptionField, readOptions} from './monitor_options.js';
 import {Pairs, usePairs} from './pairs.js';
 import {Submit, ZoneField} from './parts.js';
@@ -61,7 +62,7 @@ const textOf = (x) => ({warning: String(x.warning ?? ''), critical: String(x.cri
  */
 function readThreshold(metric, text) {
   const [warning, critical, clear] = [text.warning, text.critical, text.clear].map((x) => readNumber(x, `thresholds/${metric}`));
-  return {warning, critical, clear, for: text.for.trim() || 0, bad_when: text.bad_when};
+  return {warning, critical, clear, for: apiDuration(text.for) || 0, bad_when: text.bad_when};
 }
 
 /** @type {(resources: Resource[]) => Record<string, Reading>} */
@@ -94,7 +95,7 @@ function DefinitionForm({old, save, back, table}) {
   const stored = old?.thresholds ?? {};
   const form = useForm(async (/** @type {Record<string, string>} */ sent, /** @type {string} */ button) => {
     const body = {
-      kind, target: sent.target?.trim() ?? '', description: sent.description, interval: sent.interval, timeout: sent.timeout.trim() || undefined,
+      kind, target: sent.target?.trim() ?? '', description: sent.description, interval: apiDuration(sent.interval), timeout: apiDuration(sent.timeout) || undefined,
       node: sent.node.trim() || null, depends_on: readLines(sent.depends_on), time_zone: sent.time_zone ?? old?.time_zone, paused: old?.paused,
       options: {...others.read('options'), ...readOptions(fields, sent, old?.options ?? {})},
       node_labels: readLabels(readLines(sent.node_labels), 'node_labels'),
@@ -107,6 +108,10 @@ function DefinitionForm({old, save, back, table}) {
     setResult(found);
     setReadings((before) => ({...before, ...byMetric(found.resources)}));
   });
+  const edited = (/** @type {Edit} */ event) => {
+    routing.onInput(event);
+    setResult(null);
+  };
   const changeKind = (/** @type {Edit} */ event) => {
     setKind(event.target.value);
     setReadings({});
@@ -123,7 +128,7 @@ function DefinitionForm({old, save, back, table}) {
   const ofKind = fields.filter((x) => x.kind);
   const folded = ofKind.length > mostOptionsInView ? ofKind.filter((x, i) => i > 1 && old?.options[x.name] === undefined) : [];
   const repairs = [['', 'None'], ...(old?.repair ? [[keepRepair, `Current: ${old.repair.task.name ?? 'a task'}`]] : []), ...commands];
-  return html`<form class="editor stack" onSubmit=${form.submit} onInput=${routing.onInput}><${ReceiverNotice} />
+  return html`<form class="editor stack" onSubmit=${form.submit} onInput=${edited}><${ReceiverNotice} />
     <${Panel} title="Monitor"><div class="pair">
       ${!old && html`<${Field} name="Name" error=${form.wrong('name')}><input name="name" required maxlength="256" autocomplete="off" /></${Field}>`}
       <${Field} name="Kind" error=${form.wrong('kind')}><${Select} name="kind" value=${kind} onChange=${changeKind} disabled=${Boolean(old)}
@@ -132,7 +137,7 @@ function DefinitionForm({old, save, back, table}) {
         <input name="interval" required defaultValue=${old ? durationText(old.interval) : isHeartbeat ? '1d' : '30s'} /></${Field}></div>
       ${targetHint && html`<${Field} name="Target" hint=${targetHint} error=${form.wrong('target')}><input name="target" autocomplete="off" defaultValue=${old?.target} /></${Field}>`}
       <div class="pair two">${ofKind.filter((x) => !folded.includes(x)).map(field)}
-        ${isHeartbeat && html`<${ZoneField} value=${old?.time_zone ?? 'UTC'} error=${form.wrong('time_zone')} />`}</div>
+        ${isHeartbeat && html`<${ZoneField} value=${old?.time_zone ?? currentZone()} error=${form.wrong('time_zone')} />`}</div>
       ${folded.length > 0 && html`<details onToggle=${() => setUnfolded(true)}><summary>More options</summary>
         <div class="pair two">${isUnfolded && folded.map(field)}</div></details>`}
       <div class="pair two">${common('tags', 'failures')}</div>${routing.view}
@@ -150,14 +155,15 @@ function DefinitionForm({old, save, back, table}) {
           <textarea name="depends_on" rows="1" defaultValue=${old?.depends_on.join('\n')} /></${Field}></div></details>
       ${families.length + others.rows.length > 0 && html`<${Pairs} of=${others} legend="Other options" noun="option" error=${form.wrong('options')}
         hint=${families.map((x) => `${x.name}.NAME (${x.description})`).join('. ')} />`}</${Panel}>
-    <${Panel} title="Thresholds">${metrics.length === 0 && html`<p class="quiet">Run a test to see this monitor's metrics and set their thresholds.</p>`}
+    <${Panel} title="Thresholds">${metrics.length === 0 && html`<p class="quiet">${
+      isHeartbeat ? 'Its metrics appear here after the first pings.' : "Run a test to see this monitor's metrics and set their thresholds."}</p>`}
       ${metrics.map((metric) => (hasHours(metric) ? html`<p key=${metric} class="quiet">${word(metric)} has thresholds by time of day, which are kept unchanged.</p>`
         : html`<${ThresholdFields} key=${metric} metric=${metric} reading=${readings[metric]} error=${form.wrong(`thresholds/${metric}`)}
           text=${edits[metric] ?? textOf([stored[metric] ?? readings[metric]].flat()[0])}
           change=${(/** @type {ThresholdText} */ text) => setEdits((before) => ({...before, [metric]: text}))} />`))}</${Panel}>
     <div role="status" hidden=${!result}>${result && html`<strong>Test result</strong> <${Status} value=${result.status} /> ${
       result.resources.slice(0, 10).filter((x) => x.problem).map((x) => html`<p class="problem"><${Problem} of=${x} /></p>`)}`}</div>
-    <${Submit} form=${form} back=${back} label=${old ? 'Save' : 'Create monitor'}><button value="test" formnovalidate disabled=${form.busy}>Test</button></${Submit}></form>`;
+    <${Submit} form=${form} back=${back} label=${old ? 'Save' : 'Create monitor'}>${!isHeartbeat && html`<button value="test" formnovalidate disabled=${form.busy}>Test</button>`}</${Submit}></form>`;
 }
 
 /** @param {FormProps} props */

@@ -2,6 +2,7 @@
 // The fields of a monitor's options, as the node describes them.
 import {Field, html} from '../core/ui.js';
 import {Select, withLineEnds} from './form.js';
+import {apiDuration} from './inputs.js';
 
 /** @typedef {{name: string, kind: string | null, type: string, default: string, choices: string[], description: string}} Option */
 
@@ -35,5 +36,5 @@ export const readOptions = (fields, sent, stored) => Object.fromEntries(fields.f
   const before = stored[x.name];
   const text = withLineEnds(sent[`option ${x.name}`] ?? before ?? '', before);
   if (text === before) return [[x.name, before]];
-  return text.trim() ? [[x.name, hasLines(x, before) ? text : text.trim()]] : [];
+  return text.trim() ? [[x.name, hasLines(x, before) ? text : x.type === 'duration' ? apiDuration(text) : text.trim()]] : [];
 }));

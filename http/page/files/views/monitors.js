@@ -4,13 +4,13 @@ import {count} from '../core/format.js';
 import {Empty, Notice, PageHeader, Panel, Stat} from '../core/layout.js';
 import {useMay} from '../core/me.js';
 import {go, link} from '../core/route.js';
-import {Action, Copy, Dialog, html, Loaded, say, Status, Table, Time, useData, useState} from '../core/ui.js';
+import {Action, Copy, html, Loaded, say, Status, Table, Time, useData} from '../core/ui.js';
 import {AlertList} from './alerts.js';
 import {apiPath, breadcrumb, Delete, Editor} from './editor.js';
 import {exactDuration, labelLines} from './inputs.js';
 import {MonitorForm, monitorKinds, Problem} from './monitor_form.js';
 import {Outages} from './outages.js';
-import {Choices, linkWith, matches, Named, Search} from './parts.js';
+import {Choices, linkWith, matches, Named, Search, show} from './parts.js';
 import {Notified} from './routing.js';
 import {Range, rangeOf, Series} from './series.js';
 import {useMaintenance} from './silences.js';
@@ -106,11 +106,26 @@ function Charts({monitor: x, path, query}) {
       detail=${x.resources.length > 1 && y.resource_id} path=${path} query=${query} />`)}</div></div>`;
 }
 
+/** Only servers can be asked for a recorded check. For other monitors, a test shows what a check would find. */
+async function checkNow(name) {
+  const result = await post(`${apiPath(kind, name)}/check`).catch(async (error) =>
+    (error.status === 409 ? {...await post('monitors/test', {name}), unrecorded: error.message} : Promise.reject(error)));
+  const isUnconfirmed = result.resources.some((x) => x.problem && ['healthy', 'degraded'].includes(x.status));
+  show({title: 'Check result', wide: true}, html`<p>${isUnconfirmed ? html`<${Status} value="warning" word="failed" /> The status changes once further checks confirm this.`
+      : html`<${Status} value=${result.status} />`} ${result.unrecorded ? `This is only a test, and was not recorded, because ${result.unrecorded}.` : 'The result was recorded.'}</p>
+    <${Problems} resources=${result.resources} /><${Readings} resources=${result.resources} />`);
+}
+
+async function deletionText(x) {
+  const dependents = (await get('monitors')).monitors.filter((y) => y.depends_on.includes(x.name)).map((y) => y.name);
+  return ['Its alerts are resolved.', x.options['public-name'] && 'It leaves the status page.',
+    dependents.length > 0 && `These monitors depend on it, and cannot be saved until you remove that dependency: ${dependents.slice(0, 20).join(', ')}.`].filter(Boolean).join(' ');
+}
+
 export function Monitor({name, path, query}) {
   const at = apiPath(kind, name);
   const found = useData((signal) => getTagged(at, signal), [name], {every: 5000, wants: ofAlerts});
   const alerts = useData((signal) => get('alerts', {monitor: name, state: 'open,acknowledged,resolved', limit: 5}, signal), [name], {every: 30000, wants: ofAlerts});
-  const [result, setResult] = useState(null);
   const maintenance = useMaintenance(`monitor/${name}`);
   const may = useMay('operator');
   const {value: x, tag} = found.data ?? {};
@@ -119,13 +134,19 @@ export function Monitor({name, path, query}) {
     say(x.paused ? 'Monitor resumed' : 'Monitor paused');
     found.reload();
   };
+  const pausing = x?.options['public-name'] && !x.paused && {text: `Pause ${name}?`, yes: 'Pause',
+    detail: `The status page will show ${x.options['public-name']} as unknown, and "Status unknown" at its top. To announce work, plan a maintenance instead.`};
+  const check = async () => {
+    await checkNow(name);
+    setTimeout(found.reload, 500); // the server reports the result a moment later
+  };
   const nodeLabels = labelLines(x?.node_labels).join(', ');
   const checked = x?.resources.filter((y) => y.status !== 'no_data').map((y) => y.checked_at).sort().at(-1);
   return html`<${PageHeader} title=${name} parent=${breadcrumb(kind)} badge=${x && html`<${Status} value=${statusOf(x)} />`}
       meta=${x && [kindOf(x), x.target, x.description].filter(Boolean).join(' · ')}>
-    ${may && x && html`${x.kind !== 'heartbeat' && html`<${Action} act=${async () => setResult(await post('monitors/test', {name}))}>Check now</${Action}>`}
-      <${Action} act=${togglePause}>${x.paused ? 'Resume' : 'Pause'}</${Action}>${maintenance.button}<a class="button" href=${link(['health', 'new-monitor'], {like: name})}>Edit</a>
-      <${Delete} kind=${kind} name=${name} tag=${tag} detail="Its alerts are resolved." />`}</${PageHeader}>
+    ${may && x && html`${x.kind !== 'heartbeat' && html`<${Action} act=${check}>Check now</${Action}>`}
+      <${Action} act=${togglePause} ask=${pausing}>${x.paused ? 'Resume' : 'Pause'}</${Action}>${maintenance.button}<a class="button" href=${link(['health', 'new-monitor'], {like: name})}>Edit</a>
+      <${Delete} kind=${kind} name=${name} tag=${tag} detail=${() => deletionText(x)} />`}</${PageHeader}>
     <${Loaded} of=${found}>${x && html`<div class="stack">${!x.paused && html`<${Problems} resources=${x.resources} />`}
     ${maintenance.notice}<${Notified} noun="monitor" receivers=${x.receivers} />
     <${Panel} title="Availability" actions=${html`<div class="toolbar bare"><${Choices} path=${path} query=${query} name="period" label="Period of the bars"
@@ -136,7 +157,7 @@ export function Monitor({name, path, query}) {
       <${Stat} label="Last check" value=${html`<${Time} value=${checked} />`} hint=${expectedText(x)} /></div>
     ${x.ping_path && html`<${PingUrl} monitor=${x} />`}
     ${x.heartbeat && html`<${Pings} heartbeat=${x.heartbeat} />`}
-    <${Outages} monitor=${x} path=${path} query=${query} />
+    <${Outages} monitor=${x} alerts=${alerts.data?.alerts} path=${path} query=${query} />
     <${Charts} monitor=${x} path=${path} query=${query} />
     ${alerts.data?.alerts.length > 0 && html`<${Panel} title="Recent alerts" flush
       actions=${html`<a href=${link(['health', 'alerts'], {monitor: name, state: 'open,acknowledged,resolved'})}>All alerts</a>`}>
@@ -147,9 +168,7 @@ export function Monitor({name, path, query}) {
       ${Object.entries(x.options).map(([option, value]) => html`<dt>${option}</dt><dd class="mono">${value}</dd>`)}
       ${x.depends_on.length > 0 && html`<dt>Depends on</dt><dd>${x.depends_on.join(', ')}</dd>`}
       ${x.repair && html`<dt>Repair</dt><dd>${x.repair.task.name || x.repair.task.task_type}; at most ${x.repair.most_per_hour} per hour, verified after ${
-        exactDuration(x.repair.check_after)}</dd>`}</dl></${Panel}></div></div>
-    ${result && html`<${Dialog} wide title="Check result" onClose=${() => setResult(null)}><p><${Status} value=${result.status} /></p>
-      <${Problems} resources=${result.resources} /><${Readings} resources=${result.resources} /></${Dialog}>`}`}</${Loaded}>`;
+        exactDuration(x.repair.check_after)}</dd>`}</dl></${Panel}></div></div>`}</${Loaded}>`;
 }
 
 /** Creates a monitor, or edits the one that the URL parameter `like` names. */

@@ -118,7 +118,7 @@ export async function loadOutages(monitor, period, signal) {
     const isWanted = (/** @type {Slice} */ x) => (x.down > 0 || x.start < from) && x.width > width && x.start > now - kept;
     slices = await refine(slices, slices.filter(isWanted), width, read);
   }
-  slices = slices.filter((x) => x.start >= from);
+  slices = slices.filter((x) => x.start + x.width > from);
   const samples = sum(slices, (x) => x.samples);
   return {outages: outagesIn(slices, from, now), from, partial, downtime: sum(slices, downtimeOf), unobserved: Math.max(0, now - from - sum(slices, observed)),
     uptime: samples ? 100 - 100 * sum(slices, (x) => x.down * x.samples) / samples : null};

@@ -1,10 +1,10 @@
 // @ts-check
 // The start page: what needs attention, whether everything is up, how the queue is doing, the task types, and the fullest resources.
-import {get, post} from '../core/api.js';
+import {get, post, submit} from '../core/api.js';
 import {Meter} from '../core/charts.js';
 import {count, percent, plural} from '../core/format.js';
 import {PageHeader, Panel} from '../core/layout.js';
-import {useMay} from '../core/me.js';
+import {useMay, useMayChange} from '../core/me.js';
 import {go, link} from '../core/route.js';
 import {toneOf} from '../core/status.js';
 import {length} from '../core/time.js';
@@ -29,11 +29,13 @@ import {amount, useStill} from './values.js';
  * @property {number} waiting pending tasks, which wait for a signal, a time, a gate or other tasks
  * @property {number} queued
  * @property {number} completed
- * @property {number} failed
+ * @property {number} failed tasks that no retry has recovered, as under Failures
+ * @property {boolean} isCut `failed` is a lower bound
  * @property {number} held
  */
 
 const backlogStatuses = ['queued', 'retrying'];
+const mostGroups = 1000;
 const generatedTypes = ['system_health', 'performance_check', 'maintenance', 'notification']; // a node submits these by itself
 
 /**
@@ -47,19 +49,32 @@ async function loadTypes(signal) {
   const [stats, {task_types: declared}, {pools}] = await Promise.all([get('stats', {}, signal), get('task-types', {}, signal), get('pools', {}, signal)]);
   const used = [...Object.keys(stats.by_type), ...declared.filter((type) => type.paused).map((type) => type.task_type),
     ...pools.filter((pool) => pool.worker).map((pool) => pool.task_type)];
-  /** @type {FailurePage['groups']} */
-  const heldGroups = stats.by_status.pending ? (await get('failures', {held: true, limit: 1000}, signal)).groups : [];
+  /** @type {FailurePage | undefined} */
+  const failures = stats.by_status.pending || stats.by_status.failed ? await get('failures', {limit: mostGroups}, signal) : undefined;
+  const isCut = failures !== undefined && (!failures.complete || failures.total_groups > failures.groups.length);
   const types = [...new Set(used)].sort((a, b) => (stats.by_type[b] ?? 0) - (stats.by_type[a] ?? 0)).map((id) => {
     const type = declared.find((other) => other.task_type === id);
     const counts = stats.counts.filter((entry) => entry.task_type === id);
     /** @type {(...statuses: string[]) => number} */
     const sum = (...statuses) => counts.reduce((n, entry) => n + (statuses.includes(entry.status) ? entry.count : 0), 0);
-    const held = heldGroups.reduce((n, group) => n + (group.task_type === id ? group.held : 0), 0);
-    return {id, held, known: Boolean(type), paused: type?.paused ?? false, slots: type?.slots ?? 0, workers: pools.filter((pool) => pool.task_type === id).length,
-      running: sum('running'), backlog: sum(...backlogStatuses), waiting: Math.max(0, sum('pending') - held), queued: sum('queued'), completed: sum('completed'), failed: sum('failed')};
+    const groups = failures?.groups.filter((group) => group.task_type === id) ?? [];
+    const held = groups.reduce((n, group) => n + group.held, 0);
+    const failed = groups.reduce((n, group) => n + group.count, 0) - held;
+    return {id, held, failed, isCut: isCut && sum('failed') > failed, known: Boolean(type), paused: type?.paused ?? false, slots: type?.slots ?? 0, workers: pools.filter((pool) => pool.task_type === id).length,
+      running: sum('running'), backlog: sum(...backlogStatuses), waiting: Math.max(0, sum('pending') - held), queued: sum('queued'), completed: sum('completed')};
   });
   const fresh = Object.keys(stats.by_type).every((type) => generatedTypes.includes(type)) && (await get('tasks', {origin: 'api', limit: 1}, signal)).length === 0;
   return {stats, types, fresh};
+}
+
+/** The node knows only the histogram bucket of a percentile. Buckets double in size from 0.1 ms. @param {number} [seconds] */
+function boundText(seconds) {
+  if (seconds === undefined) return '–';
+  const [smallest, largest] = [1e-4, 1e-4 * 2 ** 24];
+  if (seconds >= largest) return `> ${length(Math.floor(largest / 60) * 60)}`;
+  const bound = smallest * 2 ** Math.max(0, Math.ceil(Math.log2(seconds / smallest) - 1e-9));
+  const step = bound < 1 ? 0.001 : bound < 10 ? 0.1 : bound < 60 ? 1 : 60;
+  return `≤ ${length(Math.ceil(bound / step) * step)}`;
 }
 
 /** @param {{types: TypeRow[], reload: () => void}} props */
@@ -69,7 +84,7 @@ function TaskTypes({types, reload}) {
   const {data: percentiles} = useData((signal) => get('stats', {percentiles: true}, signal), [], {every: 30000});
   const p95 = new Map(Object.entries(percentiles?.p95_execution_time ?? {}));
   /** @type {(type: TypeRow, n: number, status: string | string[]) => unknown} */
-  const tasks = (type, n, status) => (n ? html`<a class=${status === 'failed' ? 'bad' : ''} href=${link(['tasks'], {task_type: type.id, status})}>${count(n)}</a>` : html`<span class="quiet">0</span>`);
+  const tasks = (type, n, status) => (n ? html`<a href=${link(['tasks'], {task_type: type.id, status})}>${count(n)}</a>` : html`<span class="quiet">0</span>`);
   /** @type {(type: TypeRow) => () => Promise<void>} */
   const toggle = (type) => async () => {
     await post(`task-types/${encodeURIComponent(type.id)}/${type.paused ? 'resume' : 'pause'}`);
@@ -83,9 +98,10 @@ function TaskTypes({types, reload}) {
     {name: 'Backlog', class: 'number', sort: (type) => type.backlog, of: (type) => html`${tasks(type, type.backlog, backlogStatuses)}`},
     {name: 'Waiting', class: 'number optional', sort: (type) => type.waiting, of: (type) => html`${tasks(type, type.waiting, 'pending')}`},
     {name: 'Completed', class: 'number optional', sort: (type) => type.completed, of: (type) => count(type.completed)},
-    {name: 'Failed', class: 'number', sort: (type) => type.failed, of: (type) => html`${tasks(type, type.failed, 'failed')}${type.held > 0 && html`
+    {name: 'Failed', class: 'number', sort: (type) => type.failed, of: (type) => html`${type.failed || type.isCut
+      ? html`<a class="bad" href=${link(['failures'], {task_type: type.id})}>${count(type.failed)}${type.isCut && '+'}</a>` : html`<span class="quiet">0</span>`}${type.held > 0 && html`
       <a class="tight" href=${link(['tasks'], {task_type: type.id, held: 'true'})}> + ${count(type.held)} held</a>`}`},
-    {name: 'p95', class: 'number', sort: (type) => p95.get(type.id), of: (type) => html`<span title="95th percentile of the run time since this node started">${length(p95.get(type.id))}</span>`},
+    {name: 'p95', class: 'number', sort: (type) => p95.get(type.id), of: (type) => html`<span class="tight" title="A bound for the 95th percentile of the run time since this node started">${boundText(p95.get(type.id))}</span>`},
   ];
   if (may) columns.push({name: 'Actions', class: 'actions', of: (type) => type.known && html`<${Action} act=${toggle(type)}
     aria-label="${type.paused ? 'Resume' : 'Pause'} ${type.id}">${type.paused ? 'Resume' : 'Pause'}</${Action}>`});
@@ -128,9 +144,9 @@ function FirstTask() {
     ['From the command line', 'overwatch create-task hello --type system_health --wait'],
     ['Over HTTP', `curl ${api} -d '{"name": "hello", "task_type": "system_health"}'`],
   ];
-  const run = async () => go(link(['tasks', (await post('tasks', {name: 'hello', task_type: 'system_health'})).id]));
+  const run = async () => go(link(['tasks', (await submit('tasks', {name: 'hello', task_type: 'system_health'})).id]));
   return html`<${Panel} title="Run your first task"><p>The built-in type <code>system_health</code> checks this machine and needs no setup.</p>
-    ${useMay('operator') && html`<p><${Action} class="main" act=${run}>Run a health check</${Action}></p>`}
+    ${useMayChange({task_type: 'system_health'}) && html`<p><${Action} class="main" act=${run}>Run a health check</${Action}></p>`}
     ${examples.map(([title, command]) => html`<div class="row"><span class="quiet">${title}</span><span class="end"><${Copy} text=${command} /></span></div><pre>${command}</pre>`)}
     <p class="quiet">To run your own code, name a command in the node's configuration, or attach a Python or TypeScript worker.</p></${Panel}>`;
 }
@@ -144,8 +160,8 @@ export default function Overview({query}) {
   const summary = stats && [plural(stats.total_submitted, 'task'), `${count(stats.currently_running)} running`,
     ended > 0 && `success rate ${percent(100 * stats.total_completed / ended)}`].filter(Boolean).join(' · ');
   return html`<${PageHeader} title="Overview" badge=${html`<span class="quiet">${summary}</span>`} />
-    <div class="stack"><${ReceiverNotice} withGaps /><${Attention} types=${types} reloadTypes=${found.reload} onChange=${statuses.reload} />
+    <div class="stack"><${ReceiverNotice} withGaps /><${Attention} types=${types} areTypesKnown=${found.data && !found.error} reloadTypes=${found.reload} onChange=${statuses.reload} />
       <${StatusBoard} ...${statuses} />
       <${Loaded} of=${found}>${fresh && html`<${FirstTask} />`}${Boolean(stats?.total_submitted) && html`<${QueueCharts} range=${query.get('range')} />`}
-        <div class="with-aside"><${TaskTypes} types=${types} reload=${found.reload} /><${Resources} found=${statuses.monitors} /></div></${Loaded}></div>`;
+        <div class="with-aside types"><${TaskTypes} types=${types} reload=${found.reload} /><${Resources} found=${statuses.monitors} /></div></${Loaded}></div>`;
 }

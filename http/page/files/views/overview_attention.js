@@ -7,9 +7,11 @@ import {useMay} from '../core/me.js';
 import {link} from '../core/route.js';
 import {Action, html, Status, Time, useData, useEffect, useRef} from '../core/ui.js';
 import {exactDuration} from './inputs.js';
-import {ResumeWorkflow, RetryGroup} from './task_actions.js';
+import {ResumeLimit} from './limits.js';
+import {ResumeWorkflow} from './task_actions.js';
+import {RetryGroup} from './task_bulk.js';
 import {loadPausedTenants, ResumeTenant} from './tenants.js';
-import {useStill, worstFirst} from './values.js';
+import {useStill} from './values.js';
 
 /** @import {Child} from '../lib/preact.js' */
 /** @import {Data, Edge, FailurePage, Task, Workflow} from '../core/types.js' */
@@ -59,9 +61,8 @@ const alertProblem = (alert) => ({id: alert.id, status: alert.severity, kind: 'A
 /** @type {Source} */
 async function alerts(signal) {
   /** @type {{alerts: Alert[], open: number}} */
-  const page = await get('alerts', {state: 'open', limit: 200}, signal);
-  /** @type {Alert[]} */
-  const others = worstFirst(page.alerts.filter((alert) => alert.resource_type !== 'schedule'), () => '');
+  const page = await get('alerts', {state: 'open', worst_first: true, limit: 200}, signal);
+  const others = page.alerts.filter((alert) => alert.resource_type !== 'schedule');
   return firstOf(others.map(alertProblem), link(['health', 'alerts']), 'alert', others.length + page.open - page.alerts.length);
 }
 
@@ -91,7 +92,7 @@ async function workflows(signal) {
 /** Schedules with an open alert. If a run failed, the problem leads to that run. @type {Source} */
 async function schedules(signal) {
   /** @type {{alerts: Alert[]}} */
-  const page = await get('alerts', {state: 'open', resource_type: 'schedule', limit: 200}, signal);
+  const page = await get('alerts', {state: 'open', resource_type: 'schedule', worst_first: true, limit: 200}, signal);
   const problems = await Promise.all(page.alerts.slice(0, perSource).map(async (alert) => {
     /** @type {Task[]} */
     const [run] = await get('tasks', {origin: 'schedule', origin_id: alert.resource_id, status: ['completed', 'failed'], limit: 1}, signal);
@@ -107,15 +108,38 @@ const tenants = async (signal) => firstOf((await loadPausedTenants(signal)).map(
   id: `tenant ${key}`, status: 'paused', kind: 'Paused', title: `Tenant ${key}`, href: link(['tasks'], {fairness_key: key, status: 'queued'}), time: since,
   action: (done) => html`<${ResumeTenant} class="small" tenant=${key} done=${done} />`})), link(['plans', 'limits']), 'paused tenant');
 
-const sources = {nodes, edges, alerts, failures, workflows, schedules, tenants};
+/** Paused and held ones with waiting tasks, among the first 1,000. @type {Source} */
+async function limits(signal) {
+  /** @type {{limits: import('./limits.js').Limit[]}} */
+  const page = await get('limits', {limit: 1000}, signal);
+  return firstOf(page.limits.filter((x) => (x.paused || x.held_until) && x.waiting > 0).map(({name, waiting, paused}) => ({
+    id: `limit ${name}`, status: 'paused', kind: paused ? 'Paused' : 'Held', title: `Limit ${name}`, detail: `${plural(waiting, 'task')} queued`,
+    href: link(['plans', 'limits'], {prefix: name}), action: (done) => html`<${ResumeLimit} class="small" name=${name} done=${done} />`})), link(['plans', 'limits']), 'paused limit');
+}
+
+const sources = {nodes, edges, alerts, failures, workflows, schedules, tenants, limits};
 
 /**
- * A source that cannot be read is a problem itself, so the list never claims that all is well without knowing.
+ * A source that cannot be read is a problem itself, and its known problems stay. So the list never claims that all is well without knowing.
+ * @param {Map<string, Findings>} known the latest findings of each source
  * @param {AbortSignal} signal
  * @returns {Promise<Findings[]>}
  */
-const loadFindings = (signal) => Promise.all(Object.entries(sources).map(([name, source]) => source(signal).catch((error) => ({
-  problems: [{id: name, status: 'no_data', kind: 'Unknown', title: `Could not check ${name}`, detail: error.message, href: link(['nodes'])}]}))));
+async function loadFindings(known, signal) {
+  /** @type {[string, string][]} */
+  const errors = [];
+  await Promise.all(Object.entries(sources).map(([name, source]) => source(signal).then((x) => known.set(name, x), (error) => errors.push([name, error.message]))));
+  const title = `Could not check ${errors.map(([name]) => name).sort().join(', ')}`;
+  const unknown = errors.slice(0, 1).map(([, detail]) => ({id: 'unknown', status: 'no_data', kind: 'Unknown', title, detail, href: link(['nodes'])}));
+  return [{problems: unknown}, ...Object.keys(sources).flatMap((name) => known.get(name) ?? [])];
+}
+
+/** Queued and waiting tasks can be stalled for reasons that only their own pages show. @type {(types: TypeRow[], areKnown: boolean) => string} */
+function calmText(types, areKnown) {
+  const waiting = types.reduce((n, type) => n + type.backlog + type.waiting, 0);
+  if (areKnown && waiting === 0) return 'No open alerts, failures or stalled queues.';
+  return `No open alerts or failures.${areKnown ? ` ${plural(waiting, 'task is', 'tasks are')} queued or waiting.` : ''}`;
+}
 
 /** @type {(types: TypeRow[], may: boolean) => Findings} */
 const stalledTypes = (types, may) => firstOf(types.filter((type) => type.queued > 0 && (type.paused || type.slots === 0)).map((type) => ({
@@ -124,10 +148,11 @@ const stalledTypes = (types, may) => firstOf(types.filter((type) => type.queued 
   action: (done) => may && type.paused && html`<${Action} class="small"
     act=${() => post(`task-types/${encodeURIComponent(type.id)}/resume`).then(done)}>Resume</${Action}>`})), link(['nodes', 'pools']), 'stalled task type');
 
-/** `onChange` is called when problems come or go. @param {{types: TypeRow[], reloadTypes: () => void, onChange: () => void}} props */
-export function Attention({types, reloadTypes, onChange}) {
+/** `onChange` is called when problems come or go. @param {{types: TypeRow[], areTypesKnown: boolean, reloadTypes: () => void, onChange: () => void}} props */
+export function Attention({types, areTypesKnown, reloadTypes, onChange}) {
+  const known = useRef(new Map());
   /** @type {Data<Findings[]>} */
-  const found = useData(loadFindings, [], {every: 10000, wants: (event) => event.kind === 'alert_raised' || event.kind === 'alert_resolved'});
+  const found = useData((signal) => loadFindings(known.current, signal), [], {every: 10000, wants: (event) => event.kind === 'alert_raised' || event.kind === 'alert_resolved'});
   const ids = found.data?.flatMap(({problems}) => problems.map(({id}) => id)).join();
   const before = useRef(ids);
   useEffect(() => {
@@ -141,10 +166,10 @@ export function Attention({types, reloadTypes, onChange}) {
   };
   /** @type {{rows: Problem[], hold: object}} */
   const {rows, hold} = useStill(found.data ? findings.flatMap(({problems}) => problems) : [],
-    (problem) => ({...problem, status: 'skipped', kind: 'Cleared', action: undefined}));
+    (problem) => ({...problem, status: 'pending', kind: 'Not listed', action: undefined}));
   const more = findings.flatMap((finding) => finding.more || []);
   return html`<${Panel} title="Needs attention" flush>${!found.data ? html`<${Loading} />` : rows.length === 0
-    ? html`<p><${Status} plain value="healthy" word="No open alerts, failures or stalled queues." /></p>`
+    ? html`<p><${Status} plain value="healthy" word=${calmText(types, areTypesKnown)} /></p>`
     : html`<ul class="problems" aria-label="Needs attention" ...${hold}>${rows.map((problem) => html`<li key=${problem.id}>
         <span><${Status} value=${problem.status} word=${problem.kind} /></span>
         <span class="clip" title="${problem.title} ${problem.detail ?? ''}"><a class="title" href=${problem.href}>${problem.title}</a> <span class="quiet">${problem.detail}</span></span>

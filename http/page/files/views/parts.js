@@ -1,11 +1,11 @@
 // Components that several views share: tabs, filters, dialogs with fields, and the progress of a task that a view started.
-import {get, post} from '../core/api.js';
+import {get, submit} from '../core/api.js';
 import {useCommands} from '../core/commands.js';
 import {count} from '../core/format.js';
 import {Empty, PageHeader, Tabs} from '../core/layout.js';
 import {go, link} from '../core/route.js';
 import {full, useZone} from '../core/time.js';
-import {Action, Dialog, Field, html, say, Status, useData, useState} from '../core/ui.js';
+import {Dialog, Field, html, openDialog, say, Status, useData} from '../core/ui.js';
 import {Form, Select} from './form.js';
 
 /** `80.6 KB` */
@@ -48,47 +48,49 @@ export const Choices = ({path, query, name, label, options}) => html`<nav class=
 export const Named = ({href, name, detail}) => html`<div class="named">${href ? html`<a href=${href}>${name}</a>` : html`<strong>${name}</strong>`}${
   detail && html`<div class="quiet small">${detail}</div>`}</div>`;
 
-/** A date and a time to the minute, in the selected zone. A narrow column breaks only between the two. */
-export function DateTime({value, weekday}) {
+/** A date and a time to the minute or with `seconds`, in the selected zone. A narrow column breaks only between the two. */
+export function DateTime({value, weekday, seconds}) {
   const text = full(value, useZone());
   const day = weekday ? `${new Date(text.slice(0, 10)).toUTCString().slice(0, 3)} ` : '';
-  return html`<time class="date" datetime=${new Date(value).toISOString()} title=${text}><span>${day}${text.slice(0, 10)}</span> ${text.slice(11, 16)}</time>`;
+  return html`<time class="date" datetime=${new Date(value).toISOString()} title=${text}><span>${day}${text.slice(0, 10)}</span> ${text.slice(11, seconds ? 19 : 16)}</time>`;
 }
 
 /** The end of a form from `useForm`: its remaining errors and its buttons. */
 export const Submit = ({form, label, back, children}) => html`<div>${form.problem}<div class="row">
   <button class="main" disabled=${form.busy} aria-busy=${form.busy}>${label}</button>${children}<a class="button" href=${back}>Cancel</a></div></div>`;
 
+// Browsers list some zones under the names that they had first.
+const renamedZones = {Calcutta: 'Kolkata', Kiev: 'Kyiv', Katmandu: 'Kathmandu', Rangoon: 'Yangon', Saigon: 'Ho_Chi_Minh', Godthab: 'Nuuk', Faeroe: 'Faroe', Asmera: 'Asmara'};
+const allZones = () => Intl.supportedValuesOf('timeZone').map((x) => x.replace(/\w+$/, (city) => renamedZones[city] ?? city)).sort();
+
 export const ZoneField = ({value, hint, error, ...rest}) => html`<${Field} name="Time zone" hint=${hint} error=${error}><${Select} name="time_zone" value=${value}
-  options=${[...new Set([value, 'UTC', ...Intl.supportedValuesOf('timeZone')])]} ...${rest} /></${Field}>`;
+  options=${[...new Set([value, 'UTC', ...allZones()])]} ...${rest} /></${Field}>`;
 
 /** Recurring time windows in words. */
 export const windowsText = (windows, zone) =>
   `${windows.map((x) => `${x.days.length % 7 ? x.days.join(', ').replace('mon, tue, wed, thu, fri', 'mon–fri') : 'daily'} ${x.from}–${x.to}`).join('; ')} (${zone})`;
 
-/** A button that opens a dialog with `children`, or with `children(close)`. */
-export function Show({button, title = button, wide, children, ...rest}) {
-  const [open, set] = useState(false);
-  const close = () => set(false);
-  return html`<button type="button" onClick=${() => set(true)} ...${rest}>${button}</button>
-    ${open && html`<${Dialog} title=${title.replace('…', '')} wide=${wide} onClose=${close}>${
-      typeof children === 'function' ? children(close) : children}</${Dialog}>`}`;
-}
+/** Opens a dialog with `content`, or with `content(close)`. */
+export const show = ({title, wide = false}, content) => openDialog((close) => html`<${Dialog} title=${title.replace('…', '')} wide=${wide} onClose=${close}>${
+  typeof content === 'function' ? content(close) : content}</${Dialog}>`);
 
-// Keeps `fields` and `act` as they were when the dialog opened. A refresh behind it must not renew the version that `act` expects.
-function AskedFields({close, children, ...props}) {
-  const [{fields, yes, act, done}] = useState(props);
-  return html`<${Form} fields=${fields} close=${close} acts=${{[yes]: async (x) => {
+/** A button that calls `show` with its `children`. */
+export const Show = ({button, title = button, wide, children, ...rest}) => html`<button type="button" onClick=${() => show({title, wide}, children)} ...${rest}>${button}</button>`;
+
+/**
+ * Asks for `fields` like `Form`, and calls `act(values)`. The dialog stays open on an error; `done` is announced afterwards. A refresh behind
+ * it changes neither its fields nor the version that `act` expects.
+ */
+export const askFor = ({title, wide = false, fields, yes = 'Save', act, done = '', children = null}) => show({title, wide}, (close) => html`
+  <${Form} fields=${fields} close=${close} acts=${{[yes]: async (x) => {
     await act(x);
     close();
     if (done) say(done);
-  }}}>${children}</${Form}>`;
-}
+  }}}>${children}</${Form}>`);
 
-/** A button that asks for `fields` like `Form`, and calls `act(values)`. The dialog stays open on an error; `done` is announced afterwards. */
-export function Ask({fields, yes = 'Save', act, done, children, ...rest}) {
-  return html`<${Show} ...${rest}>${(close) => html`<${AskedFields} ...${{fields, yes, act, done, close}}>${children}</${AskedFields}>`}</${Show}>`;
-}
+/** A button that calls `askFor`. */
+export const Ask = ({button, title = button, wide, fields, yes, act, done, children, ...rest}) => html`<button type="button"
+  onClick=${() => askFor({title, wide, fields, yes, act, done, children})} ...${rest}>${button}</button>`;
 
 /** The names of the cluster's nodes, those that are up first. */
 export function useNodes() {
@@ -105,7 +107,7 @@ export function OnNode({nodes, on, to}) {
 
 /** Submits a task, and puts its id into the URL as `run`. */
 export async function start(task, path, query) {
-  const {id} = await post('tasks', task);
+  const {id} = await submit('tasks', task);
   go(link(path, {...query, run: id}));
 }
 
@@ -113,13 +115,4 @@ export async function start(task, path, query) {
 export function useRun(id) {
   const run = useData((signal) => id ? get(`tasks/${id}`, {}, signal) : null, [id], {wants: (x) => x.task?.id === id});
   return {...run, data: run.data?.id === id ? run.data : undefined};
-}
-
-/** A task's progress in one line. */
-export function Progress({task, may}) {
-  const ended = task.finished_at;
-  return html`<p class="row" role="status"><${Status} value=${task.status} /><span>${task.name}: ${
-      task.error_message || task.progress.message || (ended ? 'done' : `${Math.round(task.progress.percent)}%`)}</span>
-    <a href=${link(['tasks', task.id])}>View task</a>
-    ${may && !ended && html`<${Action} class="small" act=${() => post(`tasks/${task.id}/cancel`)}>Cancel</${Action}>`}</p>`;
 }

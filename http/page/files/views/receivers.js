@@ -92,7 +92,7 @@ function OptionsForm({old, save, back, kinds, options}) {
     : html`<${OptionField} key=${x.name} option=${x.name === 'command' ? {...x, choices: commands} : x} stored=${stored[x.name]} example=${examples[x.name]}
       error=${form.wrong(`options/${x.name}`)} />`);
   const others = used.filter((x) => !x.routing && !(x.name in examples));
-  return html`<form class="editor stack" onSubmit=${form.submit}>
+  return html`<form class="editor stack" onSubmit=${form.submit} onInput=${() => setResult(null)}>
     <${Panel} title="Receiver"><div class="pair two">
       ${!old && html`<${Field} name="Name" error=${form.wrong('name')}><input name="name" required maxlength="64" autocomplete="off" /></${Field}>`}
       <${Field} name="Kind" error=${form.wrong('kind')}><${Select} name="kind" options=${kinds} value=${chosen} onChange=${changeKind} /></${Field}></div>

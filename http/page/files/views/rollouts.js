@@ -1,9 +1,9 @@
 // @ts-check
 // Rollouts: the list, a form for a new one, and the nodes of one rollout.
-import {get, post} from '../core/api.js';
+import {get, post, submit} from '../core/api.js';
 import {count, plural} from '../core/format.js';
 import {Empty, PageHeader} from '../core/layout.js';
-import {useMay} from '../core/me.js';
+import {useMayChange} from '../core/me.js';
 import {go, link} from '../core/route.js';
 import {length} from '../core/time.js';
 import {Action, html, Loaded, Status, Table, Time, useData} from '../core/ui.js';
@@ -38,7 +38,7 @@ const fields = [
   {key: 'all', name: 'All servers and edge nodes', type: 'checkbox'},
   {key: 'parallel', name: 'Nodes at a time', type: 'number', min: 1, placeholder: 'All'},
   {key: 'max_failures', name: 'Stop after this many failures', type: 'number', min: 1, placeholder: 'No limit'},
-  {key: 'timeout', name: 'Timeout on each node', required: true, value: '30m'},
+  {key: 'timeout', name: 'Timeout on each node', type: 'duration', required: true, value: '30m'},
   {key: 'wait_offline', name: 'Wait for offline nodes', type: 'checkbox'},
   {key: 'wait_restart', name: 'Wait for each node to restart after the command', type: 'checkbox'},
 ];
@@ -46,12 +46,12 @@ const fields = [
 /** @param {RolloutFields} values */
 async function create({command, timeout, labels = [], ...rest}) {
   if (rest.all === Boolean(labels.length || rest.nodes)) throw fieldError('all', 'Either enter labels or names, or select all nodes.');
-  const {id} = await post('rollouts', {...rest, labels: readLabels(labels, 'labels'), task: {name: command, payload: {command}, timeout}});
+  const {id} = await submit('rollouts', {...rest, labels: readLabels(labels, 'labels'), task: {name: command, payload: {command}, timeout}});
   go(link(['nodes', 'rollouts', id]));
 }
 
 export function Rollouts() {
-  const may = useMay('operator');
+  const may = useMayChange();
   const found = useData((signal) => get('rollouts', {limit: 1000}, signal), [], {every: 3000});
   /** @type {import('../core/table.js').Column<Rollout>[]} */
   const columns = [
@@ -87,7 +87,7 @@ const nodeColumns = [
 
 /** @param {{id: string, path: string[], query: URLSearchParams}} props */
 export function RolloutPage({id, path, query}) {
-  const may = useMay('operator');
+  const may = useMayChange();
   const found = useData((signal) => get(`rollouts/${encodeURIComponent(id)}`, {}, signal), [id], {every: 2000});
   const parent = {href: link(['nodes', 'rollouts']), title: 'Rollouts'};
   /** @type {Rollout | undefined} */

@@ -1,19 +1,20 @@
 // Rules: conditions that create tasks, with a test before saving.
 import {get, getTagged, post, put} from '../core/api.js';
-import {count} from '../core/format.js';
+import {count, plural} from '../core/format.js';
 import {Empty, Notice, PageHeader, Panel, Stat} from '../core/layout.js';
 import {useMay} from '../core/me.js';
 import {go, link} from '../core/route.js';
 import {Action, Field, html, Json, Loaded, say, Status, Table, Time, useData, useEffect, useRef, useState} from '../core/ui.js';
 import {apiPath, breadcrumb, Delete, Editor} from './editor.js';
 import {useForm, withLineEnds} from './form.js';
-import {durationText, exactDuration, readLines} from './inputs.js';
+import {apiDuration, durationText, exactDuration, readLines} from './inputs.js';
 import {matches, Named, Search, Submit} from './parts.js';
 import {TemplateFacts, useTemplate} from './template.js';
 
 const kind = {noun: 'rule', title: 'Rules', list: ['plans', 'rules']};
 
-const stateOf = (x) => (!x.enabled ? ['paused', 'disabled'] : x.error ? ['failed', 'error'] : x.holds_since ? ['running', 'condition met'] : ['healthy', 'enabled']);
+const stateOf = (x) => (!x.enabled ? ['paused', 'disabled'] : x.error ? ['failed', 'error'] : x.lost_events ? ['degraded', 'lost events']
+  : x.holds_since ? ['running', 'condition met'] : ['healthy', 'enabled']);
 const State = ({of: x}) => html`<${Status} value=${stateOf(x)[0]} word=${stateOf(x)[1]} />`;
 
 function Toggle({rule: x, done, look}) {
@@ -25,13 +26,16 @@ function Toggle({rule: x, done, look}) {
   }}>${verb}</${Action}>`;
 }
 
+// A test has no event, so it says little about a rule that events trigger.
 function TestResult({of: x}) {
+  const isOpen = x.hasEvents && !x.would_fire;
   const place = useRef();
   useEffect(() => {
     place.current.scrollIntoView({block: 'nearest'});
   }, [x]);
-  return html`<div role="status" ref=${place}><${Panel} title="Test result"><p><${Status} value=${x.error ? 'failed' : x.would_fire ? 'completed' : 'skipped'}
-      word=${x.error ? 'error' : x.would_fire ? 'would fire' : 'would not fire'} /> ${x.why}</p>
+  return html`<div role="status" ref=${place}><${Panel} title="Test result"><p>${isOpen
+      ? html`<${Status} value="no_data" word="not conclusive" /> A test has no event, so it cannot show whether an event would fire this rule. Without one: `
+      : html`<${Status} value=${x.error ? 'failed' : x.would_fire ? 'completed' : 'skipped'} word=${x.error ? 'error' : x.would_fire ? 'would fire' : 'would not fire'} /> `}${x.why}</p>
     ${x.error && html`<pre class="problem">${x.error}</pre>`}
     ${x.printed.length > 0 && html`<h3>Output</h3><pre tabindex="0">${x.printed.join('\n')}</pre>`}
     ${x.tasks.length > 0 && html`<h3>Tasks it would create</h3><${Json} value=${x.tasks} name="tasks" />`}</${Panel}></div>`;
@@ -43,16 +47,16 @@ function RuleForm({old, save, back}) {
   const template = useTemplate(old?.task ?? {});
   const form = useForm(async (sent, button) => {
     const name = old?.name ?? sent.name.trim();
-    const timing = {for: sent.for.trim() || 0, cooldown: sent.cooldown.trim() || 0};
+    const timing = {for: apiDuration(sent.for) || 0, cooldown: apiDuration(sent.cooldown) || 0};
     const body = old?.built_in ? timing : {
       ...timing, enabled: old?.enabled, description: sent.description, on: readLines(sent.on), condition: withLineEnds(sent.condition, old?.condition ?? ''),
       ...(scripted ? {make: withLineEnds(sent.make, old?.make ?? '')} : {task: template.read(sent, name || 'test')}),
     };
-    if (button === 'test') setResult(await post(old ? `${apiPath(kind, name)}/test` : 'rules/test', body));
+    if (button === 'test') setResult({...await post(old ? `${apiPath(kind, name)}/test` : 'rules/test', body), hasEvents: body.on?.length > 0});
     else await save(name, body);
   });
   const own = !old?.built_in;
-  return html`<form class="editor stack" onSubmit=${form.submit}>
+  return html`<form class="editor stack" onSubmit=${form.submit} onInput=${() => setResult(null)}>
     <${Panel} title="Rule">${own ? html`<div class="pair">
         ${!old && html`<${Field} name="Name" error=${form.wrong('name')}><input name="name" required autocomplete="off" /></${Field}>`}
         <${Field} name="Description" error=${form.wrong('description')}><textarea name="description" rows="1" defaultValue=${old?.description} /></${Field}></div>
@@ -78,11 +82,14 @@ function Details({name}) {
   const all = useData((signal) => getTagged(apiPath(kind, name), signal), [name], {every: 10000});
   const {value: x, tag} = all.data ?? {};
   return html`<${PageHeader} title=${name} parent=${breadcrumb(kind)} badge=${x && html`<${State} of=${x} />`} meta=${x?.description}>
-    ${may && x && html`<${Action} act=${async () => setResult(await post(`${apiPath(kind, name)}/test`))}>Test</${Action}>
+    ${may && x && html`<${Action} act=${async () => setResult({...await post(`${apiPath(kind, name)}/test`), hasEvents: x.on.length > 0})}>Test</${Action}>
       <${Toggle} rule=${x} done=${all.reload} /><a class="button" href=${link([...kind.list, name], {edit: 1})}>Edit</a>
       ${!x.built_in && html`<${Delete} kind=${kind} name=${name} tag=${tag} />`}`}</${PageHeader}>
     <${Loaded} of=${all}>${x && html`<div class="stack">
     ${x.error && html`<${Notice} tone="bad"><p><strong>The last evaluation failed:</strong> ${x.error}</p></${Notice}>`}
+    ${x.lost_events > 0 && html`<${Notice} label="Lost events"><div class="row"><p><strong>${plural(x.lost_events, 'event was', 'events were')} lost</strong> since the rule was saved,
+      ${' '}because its script failed for them or it fell behind. The node log has the errors.</p>
+      ${may && html`<${Action} class="small end" act=${() => put(apiPath(kind, name), {enabled: true}).then(all.reload)}>Reset the count</${Action}>`}</div></${Notice}>`}
     <div class="stats"><${Stat} label="Last evaluated" value=${html`<${Time} value=${x.judged_at} none="never" />`} />
       <${Stat} label="Last fired" value=${html`<${Time} value=${x.fired_at} none="never" />`} /><${Stat} label="Times fired" value=${count(x.fired)} />
       <${Stat} label="Tasks created" value=${count(x.created)} href=${link(['tasks'], {origin: 'rule', origin_id: name})} /></div>

@@ -5,7 +5,7 @@ import {currentZone} from '../core/time.js';
 import {Field, html, useState} from '../core/ui.js';
 import {describeCron} from './cron.js';
 import {Select, useForm} from './form.js';
-import {durationText, readTime, wallTime} from './inputs.js';
+import {apiDuration, durationText, readTime, wallTime} from './inputs.js';
 import {Submit, ZoneField} from './parts.js';
 import {useRouting} from './routing.js';
 import {useTemplate} from './template.js';
@@ -35,7 +35,7 @@ export function ScheduleForm({old, save, back}) {
     const time = (/** @type {'starts_at' | 'ends_at'} */ field) =>
       (sent[field] === shown(field) ? old?.[field] : readTime(sent[field].trim(), field, displayZone)) || null;
     return save(name, {
-      ...(byCron ? {cron: cron.trim()} : {interval: sent.interval}), time_zone: zone, description: sent.description, missed: sent.missed,
+      ...(byCron ? {cron: cron.trim()} : {interval: apiDuration(sent.interval)}), time_zone: zone, description: sent.description, missed: sent.missed,
       overlap: sent.overlap, starts_at: time('starts_at'), ends_at: time('ends_at'), paused: old?.paused, task: template.read(sent, name),
       each_node: 'each_node' in sent || undefined,
     });

@@ -1,11 +1,12 @@
 // The newest security scan of each node's machine: its findings and their remediation.
 import {get, parseJson, put} from '../core/api.js';
 import {Empty, Panel, Stat} from '../core/layout.js';
-import {useMay, useMe} from '../core/me.js';
+import {useMay, useMayChange, useMe} from '../core/me.js';
 import {link} from '../core/route.js';
 import {Action, html, Loaded, Status, Table, Time, useData} from '../core/ui.js';
 import {useReports} from './machine.js';
-import {Ask, Named, OnNode, Progress, start, useNodes, useRun} from './parts.js';
+import {Ask, Named, OnNode, start, useNodes, useRun} from './parts.js';
+import {RunProgress} from './task_actions.js';
 
 const here = ['admin', 'security'];
 const levels = ['high', 'medium', 'low', 'info'];
@@ -104,12 +105,12 @@ export default function Security({query}) {
   ];
   if (may) columns.push({name: 'Actions', class: 'actions', of: (x) => html`<${Action} act=${again(x.id)}>Unsuppress</${Action}>`});
   return html`<div class="toolbar"><${OnNode} nodes=${nodes} on=${on} to=${(x) => link(here, {on: x})} />
-      ${may && html`<${Ask} class="main end" button="Scan now…" title="Scan ${on}" yes="Scan" act=${begin} fields=${scanFields}>
+      ${useMayChange({task_type: 'security_scan'}) && html`<${Ask} class="main end" button="Scan now…" title="Scan ${on}" yes="Scan" act=${begin} fields=${scanFields}>
         <p>A scan is read-only.</p></${Ask}>`}</div>
     <${Loaded} of=${scans}>${!run.data && !query.get('run') && mine.length === 0
       ? kept ? html`<${Scan} scan=${kept} may=${may} silent=${silent.data?.all || {}} reload=${silent.reload} />`
         : html`<${Empty} title="No recent scan of this node">A scan checks permissions, accounts, SSH, open ports and packages.</${Empty}>`
-      : html`<${Loaded} of=${run}>${scan && html`${scan.status !== 'completed' && html`<${Progress} task=${scan} may=${may} />`}
+      : html`<${Loaded} of=${run}>${scan && html`${scan.status !== 'completed' && html`<${RunProgress} task=${scan} />`}
         <${Scan} scan=${scan} may=${may} silent=${silent.data?.all || {}} reload=${silent.reload} />`}</${Loaded}>`}</${Loaded}>
     ${rows.length > 0 && html`<${Panel} title="Suppressed findings" flush><${Table} label="Suppressed findings" columns=${columns} rows=${rows} /></${Panel}>`}
     ${mine.length > 1 && html`<${Panel} title="Recent scans"><ul>${mine.slice(0, 10).map((x) => html`

@@ -9,7 +9,12 @@ import {amount, unitOf, Value, word} from './values.js';
 const ranges = [['1h', '1h'], ['6h', '6h'], ['1d', '24h'], ['7d', '7d'], ['30d', '30d'], ['365d', '1y']];
 
 /** {from, to} of the address, as the node takes them. */
-export const rangeOf = (query) => ({from: query.get('from') || '-6h', to: query.get('to') || undefined});
+export function rangeOf(query) {
+  const [from, to] = [query.get('from') ?? '', query.get('to') ?? ''];
+  if (/^-\d+[hd]$/.test(from)) return {from};
+  if (!/^\d{4}-/.test(from) || Number.isNaN(Date.parse(from))) return {from: '-6h'};
+  return {from, to: Date.parse(to) > Date.parse(from) ? to : undefined};
+}
 
 /** Links to ranges, and to the time before and after a chosen one. */
 export function Range({path, query}) {

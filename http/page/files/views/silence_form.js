@@ -68,7 +68,8 @@ const TargetPreview = ({targets, narrowing, when}) => html`<${Notice} tone=${tar
   : html`<p>Nothing is selected yet.</p>`}</${Notice}>`;
 
 /** @param {{value?: string, error: string}} props */
-const Reason = ({value, error}) => html`<${Field} name="Reason" error=${error}><input name="reason" required autocomplete="off" defaultValue=${value} /></${Field}>`;
+const Reason = ({value, error}) => html`<${Field} name="Reason" hint="Begin it with public: to show it on the status page" error=${error}>
+  <input name="reason" required autocomplete="off" defaultValue=${value} /></${Field}>`;
 
 /**
  * For a dialog. It starts with the patterns `first`, with the picked `target`, or with the stored `group`, which it then changes.

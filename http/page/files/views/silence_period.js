@@ -53,7 +53,8 @@ export function usePeriod(old) {
   const choose = (/** @type {boolean} */ next) => {
     setRecurring(next);
     if (!next) setWeekly(initial);
-    if (next ? typeof ending === 'number' : !(lasting > 0)) setEnding(next ? '' : 2 * hourMs);
+    // The end of a single maintenance would also end the series.
+    if (next ? typeof ending === 'number' || !recurring && !old.hours?.length && ending === shown.end : !(lasting > 0)) setEnding(next ? '' : 2 * hourMs);
   };
   /** @type {(set: (text: string) => void) => (event: {target: HTMLInputElement}) => void} */
   const typed = (set) => (event) => set(event.target.value);

@@ -50,7 +50,7 @@ export function useMaintenance(target) {
     reload: found.reload,
     button: html`<${SilenceButton} button="Plan maintenance…" target=${target} reload=${found.reload} />`,
     notice: planned.length > 0 && html`<${Notice} tone="busy" label="Maintenance">${planned.slice(0, mostNamed).map((x) => html`<p>
-      <strong>${x.active ? 'Silenced' : 'Maintenance planned'}:</strong> ${x.hours.length ? windowsText(x.hours, x.time_zone)
+      <strong>${x.active ? 'Silenced' : 'Maintenance planned'}:</strong> ${x.hours.length ? html`${windowsText(x.hours, x.time_zone)}${x.ends_at && html` until <${DateTime} value=${x.ends_at} />`}`
         : html`<${DateTime} value=${x.starts_at} /> to <${DateTime} value=${x.ends_at} />`}${only(x) && `, only ${only(x)}`} · <a
         href=${link(kind.list)}>${x.reason}</a></p>`)}</${Notice}>`,
   };

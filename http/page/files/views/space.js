@@ -31,7 +31,7 @@ function Key({name}) {
       ${x.value !== undefined && html`<${Ask} button="Edit…" title="Edit ${name}" act=${change} done="Saved" wide fields=${[{...text, value: x.value}]} />`}
       <${Action} class="danger" act=${drop} ask=${{text: `Delete key ${name}?`, yes: 'Delete'}}>Delete</${Action}>`}>
     <p class="quiet">Version ${x.version}, changed <${Time} value=${x.changed_at} />${x.value_base64 && '. The value is binary, and shown as base64.'}</p>
-    <${Json} value=${x.value ?? x.value_base64} name=${name} /></${Panel}>`}</${Loaded}>`;
+    <${Json} value=${x.value ?? x.value_base64} name=${name} verbatim /></${Panel}>`}</${Loaded}>`;
 }
 
 function List({query}) {

@@ -1,20 +1,20 @@
 // One task: why it waits or failed, its timeline, its log, its payload and result.
-import {get, patch, post, remove} from '../core/api.js';
+import {get, patch, post} from '../core/api.js';
 import {useCommands} from '../core/commands.js';
 import {plural} from '../core/format.js';
 import {Empty, Notice, PageHeader, Panel} from '../core/layout.js';
 import {onEvents} from '../core/live.js';
-import {useMay} from '../core/me.js';
+import {useMayChange} from '../core/me.js';
 import {go, link} from '../core/route.js';
 import {length} from '../core/time.js';
-import {Action, Copy, html, Json, Loaded, say, Status, Time, useData, useEffect, useMemo, useState} from '../core/ui.js';
-import {Help, useReason} from './gates.js';
+import {Action, Copy, html, Json, Loaded, perform, say, Status, Time, useData, useEffect, useMemo, useState} from '../core/ui.js';
+import {useReason} from './gates.js';
 import {exactDuration} from './inputs.js';
 import {Log} from './logs.js';
-import {retryWithChoice} from './retry_choice.js';
-import {awaited, awaitedSignal, isSuspended, SendSignal} from './task_actions.js';
+import {awaited, cancelTask, deleteTask, isSuspended, retryTask, retryVerb} from './task_actions.js';
 import {after, ended, isChange, priorities, Progress} from './task_parts.js';
 import {failedStep, TaskTimeline, useHistory} from './task_timeline.js';
+import {Remedy, WaitReason} from './waits.js';
 
 const task = (id, name = id) => html`<a href=${link(['tasks', id])}>${name}</a>`;
 const many = (all) => all.map((x, i) => html`${i > 0 && ', '}${x}`);
@@ -31,10 +31,8 @@ function Why({task: x, reload}) {
     why.reload();
     reload();
   };
-  const signal = awaitedSignal(x);
-  return html`<${Notice} label="Waiting"><div class="row"><p>${why.data.sentence}</p><span class="end">
-      ${signal && html`<${SendSignal} class="main" id=${x.id} signal=${signal} done=${done} />`}
-      ${!isSuspended(x) && html`<${Help} id=${x.id} task=${x.name} why=${why.data} done=${done} />`}</span></div>
+  return html`<${Notice} label="Waiting"><div class="row"><p><${WaitReason} task=${x} why=${why.data} /></p>
+      <span class="row end"><${Remedy} task=${x} why=${why.data} done=${done} /></span></div>
     ${parents?.filter((y) => !ended(y)).map((y) => html`<p key=${y.id}><${Status} value=${y.status} /> ${task(y.id, y.name)}</p>`)}</${Notice}>`;
 }
 
@@ -83,45 +81,27 @@ function Actions({task: x, steps, reload}) {
   const succeeded = x.status === 'completed';
   const hasSteps = steps.some((y) => y.status === 'completed');
   const covered = !succeeded && ['unfinished', 'completed'].includes(x.retried_by?.status);
-  const verb = succeeded ? 'Run again' : hasSteps || x.workflow ? 'Resume' : 'Retry';
-  const again = async (fresh = succeeded) => {
-    const retry = await retryWithChoice(x.name, (choice) => post(`tasks/${x.id}/retry`, fresh && hasSteps ? {fresh} : choice));
-    if (retry) go(link(['tasks', retry.id]));
-  };
-  const isEntity = x.unique_key && (x.generation || steps.some((y) => y.kind === 'signal'));
-  const loss = isEntity && 'Its state and its unread signals are discarded. The next task with its unique key starts without them.';
-  const cancel = async () => {
-    await post(`tasks/${x.id}/cancel`);
-    reload();
-  };
-  const resume = async () => {
-    await post(`tasks/${x.id}/retry`);
-    reload();
-  };
-  const drop = async () => {
-    await remove(`tasks/${x.id}`);
-    say(`Deleted ${x.name}.`);
-    go(link(['tasks']));
-  };
-  const undo = () => ask({title: `Roll back ${x.name}`, yes: 'Roll back', act: async (why) => {
-    await post(`tasks/${x.id}/rollback`, why);
-    say('Rolled back.');
+  const verb = retryVerb(x, steps);
+  const mayRetry = x.held || (over && !covered);
+  const retry = () => retryTask(x.id, reload);
+  const cancel = () => cancelTask(x.id, reload);
+  const undo = () => ask({title: `Roll back ${x.name}`, yes: 'Roll back',
+    detail: `This restores ${[...x.snapshot.files, ...x.snapshot.keys].join(', ')} to the state before the task ran.`, act: async (why) => {
+    const {rollback} = await post(`tasks/${x.id}/rollback`, why);
+    if (rollback === 'done') say('Rolled back.');
     reload();
   }});
-  const change = (event) => patch(`tasks/${x.id}`, {priority: event.target.value}).then(reload, (error) => say(error.message, true));
+  const change = (event) => perform(() => patch(`tasks/${x.id}`, {priority: event.target.value}).finally(reload));
   const edit = link(['tasks', 'new'], {from: x.id});
-  const report = (act) => () => act().catch((error) => say(error.message, true));
-  useCommands([{name: 'Edit and run again', key: 'e', act: () => go(edit)},
-    over ? {name: `${verb}: ${x.name}`, act: report(again)} : {name: 'Cancel task', act: report(cancel)}], [x.id, over, verb, hasSteps]);
-  return html`${over && !covered && html`<${Action} class=${succeeded ? '' : 'main'} act=${again}>${verb}</${Action}>
-      ${hasSteps && !succeeded && html`<${Action} act=${() => again(true)}
-        ask=${{text: `Restart ${x.name}?`, detail: 'Every step runs again with a new idempotency key, including those that completed.', yes: 'Restart'}}>Restart</${Action}>`}`}
-    ${x.held && html`<${Action} class="main" act=${resume}>Resume</${Action}>`}
+  useCommands([{name: 'Edit and run again', key: 'e', act: () => go(edit)}, ...mayRetry ? [{name: `${verb}: ${x.name}`, act: retry}] : [],
+    ...over ? [] : [{name: 'Cancel task…', act: cancel}]], [x.id, over, mayRetry, verb]);
+  return html`${mayRetry && html`<${Action} class=${succeeded ? '' : 'main'} act=${retry}>${verb}</${Action}>
+      ${over && hasSteps && !succeeded && html`<${Action} act=${() => retryTask(x.id, reload, true)}>Restart</${Action}>`}`}
     <a class="button" href=${edit}>Edit and run again</a>
     ${succeeded && x.snapshot_until && x.rollback === 'none' && html`<button onClick=${undo}>Roll back</button>`}
-    ${over ? html`<${Action} class="danger" act=${drop} ask=${{text: `Delete ${x.name} and its log?`, yes: 'Delete'}}>Delete</${Action}>` : html`
+    ${over ? html`<${Action} class="danger" act=${() => deleteTask(x.id)}>Delete</${Action}>` : html`
       <select aria-label="Priority" value=${x.priority} onChange=${change}>${priorities.map((y) => html`<option value=${y}>Priority: ${y}</option>`)}</select>
-      <${Action} class="danger" act=${cancel} ask=${{text: `Cancel ${x.name}?`, detail: loss, yes: 'Cancel task', no: 'Keep it'}}>Cancel</${Action}>`}`;
+      <${Action} class="danger" act=${cancel}>Cancel</${Action}>`}`;
 }
 
 const plans = {schedule: 'schedules', rule: 'rules'};
@@ -164,7 +144,7 @@ function Facts({task: x}) {
     ['Deadline', x.deadline && html`<${Time} value=${x.deadline} />`],
     ['Node', x.node], ['Worker', x.worker !== x.task_type && x.worker],
     ['Attempts', attemptsOf(x)], ['Timeout', exactDuration(x.timeout)],
-    ['Tags', x.tags.length > 0 && many(x.tags.map((y) => html`<a href=${link(['tasks'], {tags: y})}>${y}</a>`))],
+    ['Tags', x.tags.length > 0 && many(x.tags.map((y) => html`<a href=${link(['tasks'], y.includes(',') ? {search: y} : {tags: y})}>${y}</a>`))],
     ['Assigned to', x.assigned_to], ['Subsystem', x.subsystem !== 'core' && x.subsystem], ['Context', object(x.context)],
     ['Depends on', x.depends_on.length > 0 && many(x.depends_on.slice(0, 20).map((y) => task(y)))],
     ['Gates', x.required_gates.length > 0 && many(x.required_gates.map((y) => html`<a href=${link(['plans', 'gates', y])}>${y}</a>`))],
@@ -198,7 +178,6 @@ function Undone({task: x}) {
 
 /** `line`: of its log, by its sequence number; `search`: in its log. */
 export function Task({id, line, search}) {
-  const may = useMay('operator');
   const found = useData((signal) => get(`tasks/${id}`, {}, signal), [id], {wants: (x) => (x.task?.id === id || x.task?.origin.id === id && x.kind.match(/created|completed|failed|cancelled/)) && isChange(x)});
   const [live, setLive] = useState(null);
   useEffect(() => setLive(found.data), [found.data]);
@@ -207,6 +186,7 @@ export function Task({id, line, search}) {
     if (mine.length) setLive((old) => old && mine.reduce(after, old));
   }), [id]);
   const x = live?.id === id ? live : found.data;
+  const may = useMayChange(x);
   const polls = x?.settling || x?.status === 'running';
   useEffect(() => { // neither a cleanup nor a running step raises an event for its task
     const timer = polls ? setInterval(found.reload, 3000) : 0;
@@ -220,10 +200,10 @@ export function Task({id, line, search}) {
   };
   // Large ones are drawn anew only when they change.
   const log = useMemo(() => x && html`<${Log} task=${x} line=${line} search=${search} />`, [x?.id, x?.status, line, search]);
-  const value = (title, what) => useMemo(() => !['{}', 'null', undefined].includes(JSON.stringify(what)) && html`
+  const value = (title, what, empty) => useMemo(() => ![empty, 'null', undefined].includes(JSON.stringify(what)) && html`
     <${Panel} title=${title}><${Json} value=${what} name=${title.toLowerCase()} /></${Panel}>`, [what]);
   const result = value('Result', x?.result);
-  const payload = value('Payload', x?.payload);
+  const payload = value('Payload', x?.payload, '{}');
   useEffect(() => {
     if (x) document.title = `${x.name} · Overwatch`;
     return () => {
@@ -233,7 +213,8 @@ export function Task({id, line, search}) {
   const parent = x?.workflow ? {href: link(['workflows', x.workflow]), title: 'Workflow'} : {href: '#/tasks', title: 'Tasks'};
   if (x?.deleted) return html`<${PageHeader} title=${x.name} parent=${parent} /><${Empty} title="This task was deleted." />`;
   if (!x) return html`${found.error && html`<${PageHeader} title="Task" parent=${parent} />`}<${Loaded} of=${found} />`;
-  const badge = x.held ? html`<${Status} value="degraded" word="held" />` : isSuspended(x) ? html`<${Status} value="pending" word="waiting for ${awaited(x)}" />`
+  const signals = new Set(steps.flatMap((y) => (y.status === 'waiting' && y.signal) || []));
+  const badge = x.held ? html`<${Status} value="degraded" word="held" />` : isSuspended(x) ? html`<${Status} value="pending" word="waiting for ${signals.size > 1 ? `signals ${[...signals].join(', ')}` : awaited(x)}" />`
     : html`<${Status} value=${x.status} word=${x.cancel_requested && !ended(x) ? 'cancelling' : undefined} /><${Progress} task=${x} />`;
   return html`<${PageHeader} title=${x.name} parent=${parent} badge=${badge} meta=${x.description}>${may && html`<${Actions} task=${x} steps=${steps} reload=${reload} />`}</${PageHeader}>
     <${Loaded} of=${found}><div class="stack">

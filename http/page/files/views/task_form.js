@@ -1,11 +1,11 @@
 // The form for a new task, blank or copied from another. Its fields come from the OpenAPI document, so it has all of them.
-import {get, parseJson, post} from '../core/api.js';
+import {get, parseJson, plainMessage, submit as submitOnce} from '../core/api.js';
 import {PageHeader, Panel} from '../core/layout.js';
-import {useMay} from '../core/me.js';
+import {useMayChange} from '../core/me.js';
 import {go, link} from '../core/route.js';
 import {useZone} from '../core/time.js';
 import {Field, html, Loaded, useData, useLayoutEffect, useRef, useState} from '../core/ui.js';
-import {readLines as lines, readTime} from './inputs.js';
+import {apiDuration, readLines as lines, readTime} from './inputs.js';
 import './values.js';
 
 const first = ['name', 'task_type', 'payload', 'priority', 'scheduled_at', 'tags']; // have their own places, above the others
@@ -65,7 +65,7 @@ function read(schema, all, form, name, initial) {
   if (kind.type === 'array') return lines(text);
   if (kind.type === 'object') return Object.fromEntries(lines(text).map((x) => [x.split('=')[0].trim(), x.slice(x.indexOf('=') + 1).trim()]));
   if (kind.type === 'boolean') return text === 'true';
-  return ['number', 'integer', 'duration'].includes(kind.type) && Number.isFinite(Number(text)) ? Number(text) : text;
+  return ['number', 'integer', 'duration'].includes(kind.type) && Number.isFinite(Number(text)) ? Number(text) : kind.type === 'duration' ? apiDuration(text) : text;
 }
 
 function Input({name, schema, all, value, errors}) {
@@ -92,7 +92,7 @@ function taken(old, properties) {
   const found = {};
   for (const name of Object.keys(properties))
     if (!hidden.includes(name) && old[name] !== null && old[name] !== undefined && old[name] !== '') found[name] = old[name];
-  for (const name of ['scheduled_at', 'deadline', 'unique_key', 'unique_for', 'on_conflict', 'max_delay']) delete found[name]; // were for then
+  for (const name of ['scheduled_at', 'deadline', 'unique_key', 'unique_for', 'on_conflict', 'max_delay', 'cache']) delete found[name]; // were for then
   return found;
 }
 
@@ -105,6 +105,7 @@ function Form({api, config, types, old, query}) {
   const [errors, setErrors] = useState({});
   const [busy, setBusy] = useState(false);
   const begin = useRef();
+  const running = useRef(false); // `busy` changes only with the next render
   useLayoutEffect(() => begin.current.focus(), []); // after the paint, it could take the focus from another field
   let parsed;
   try {
@@ -114,6 +115,7 @@ function Form({api, config, types, old, query}) {
   }
   const submit = async (event) => {
     event.preventDefault();
+    if (running.current) return;
     const form = event.target;
     const data = new FormData(form);
     const task = {};
@@ -124,11 +126,14 @@ function Form({api, config, types, old, query}) {
       return;
     }
     if (old) task.origin = {kind: 'task', id: old.id};
+    running.current = true;
     setBusy(true);
     try {
       for (const [name, schema] of Object.entries(properties))
         if (name !== 'payload' && !hidden.includes(name)) task[name] = read(schema, all, data, name, start[name]);
-      go(link(['tasks', (await post('tasks', task)).id]));
+      const made = await submitOnce('tasks', task);
+      if (made.isOlder) setErrors({'': html`No task was created, because <a href=${link(['tasks', made.id])}>${made.name}</a> holds this unique key.`});
+      else go(link(['tasks', made.id]));
     } catch (error) {
       const told = {};
       const fields = [];
@@ -136,14 +141,15 @@ function Form({api, config, types, old, query}) {
         const field = x.field.replace(/^\//, '').replace(/\/\d+$/, '').replaceAll('/', '.');
         const input = form.elements.namedItem(field);
         if (!input) continue;
-        told[field] = x.message.replace(/^\/\S+: /, '');
+        told[field] = plainMessage(x.message.replace(/^\/\S+: /, ''));
         fields.push(input);
         if (input.closest('details')) input.closest('details').open = true;
       }
       setErrors(fields.length && fields.length === error.fields.length ? told : {...told, '': error.message});
-      setBusy(false);
       fields[0]?.focus();
     }
+    running.current = false;
+    setBusy(false);
   };
   const one = (name) => html`<${Input} key=${name} name=${name} schema=${properties[name]} all=${all} value=${start[name]} errors=${errors} />`;
   const placed = new Set([...first, ...hidden, ...groups.flatMap(([, x]) => x)]);
@@ -168,7 +174,7 @@ function Form({api, config, types, old, query}) {
 /** `query`: `from`: the id of a task to begin with; all else are values of fields. */
 export function NewTask({query}) {
   const from = query.get('from');
-  const may = useMay('operator');
+  const may = useMayChange();
   const known = useData(async (signal) => {
     const [api, config, {pools, types_without_handler: others}, old] = await Promise.all([
       get('openapi.json', {}, signal), get('config', {}, signal), get('pools', {}, signal), from && get(`tasks/${from}`, {}, signal)]);

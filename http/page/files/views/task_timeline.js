@@ -115,7 +115,7 @@ function stepSpans(step, task, reload) {
     detail: () => html`${step.error && html`<pre class="problem">${step.error}</pre>`}
       ${waiting && !abandoned && html`<p class="row">${step.signal && html`<span>Waiting for signal <code>${step.signal}</code>.</span>`}
         ${step.until && html`<span>${step.signal ? 'Times out' : 'Wakes'} <${Time} value=${step.until} />.</span>`}
-        ${step.signal && html`<${SendSignal} class="small" id=${task.id} signal=${step.signal} done=${reload} />`}</p>`}
+        ${step.signal && html`<${SendSignal} class="small" task=${task} signal=${step.signal} done=${reload} />`}</p>`}
       ${step.child && html`<p><a href=${link(['tasks', step.child])}>View child task</a></p>`}
       ${(step.result ?? null) !== null && html`<${Json} value=${step.result} name=${step.name} />`}`,
   };

@@ -1,15 +1,16 @@
 // All tasks: found by filters that are in the address, followed while they run, and changed many at once.
-import {get, page} from '../core/api.js';
+import {get, onOutdated, page} from '../core/api.js';
 import {useCommands} from '../core/commands.js';
 import {count, percent} from '../core/format.js';
 import {Empty, PageHeader} from '../core/layout.js';
 import {onEvents} from '../core/live.js';
-import {useMay} from '../core/me.js';
+import {useMayChange} from '../core/me.js';
 import {go, link} from '../core/route.js';
 import {SearchBox} from '../core/search.js';
 import {length} from '../core/time.js';
-import {html, Loaded, Status, Table, Time, useData, useEffect, useLayoutEffect, useMemo, useRef, useState} from '../core/ui.js';
+import {html, Loaded, perform, Status, Table, Time, useData, useEffect, useLayoutEffect, useMemo, useRef, useState} from '../core/ui.js';
 import {awaited, isSuspended} from './task_actions.js';
+import {mostIds} from './task_bulk.js';
 import {Chosen} from './task_many.js';
 import {after, isChange, priorities, Progress, statuses} from './task_parts.js';
 import {Task} from './task.js';
@@ -99,7 +100,9 @@ function useRows(filter, cursor) {
       });
       if (about.some(isChange)) soon();
     });
+    const endOutdated = onOutdated(load);
     return () => {
+      endOutdated();
       gone.abort();
       clearTimeout(timer);
       end();
@@ -182,7 +185,7 @@ function Filters({filter, set, stats, rows}) {
       <button class="chip" aria-pressed=${String(!!filter.status?.includes(x))} onClick=${() => toggle('status', x)}><${Status} plain value=${x} /> ${
         counts && html`<b>${count(counts[x])}</b>`}</button>`)}
       <button class="chip" aria-pressed=${String(!!filter.held)} onClick=${() => toggle('held', 'true')}><${Status} plain value="degraded" word="held" /></button>
-      ${['-1h', '-1d'].map((x, i) => html`<button class="chip ${i ? '' : 'end'}" aria-pressed=${String(filter.created_from?.[0] === x)}
+      <span class="quiet small end">Created</span>${['-1h', '-1d'].map((x) => html`<button class="chip" aria-pressed=${String(filter.created_from?.[0] === x)}
         onClick=${() => set({...filter, created_from: filter.created_from?.[0] === x ? [] : [x]})}>${x === '-1h' ? 'Last hour' : 'Last day'}</button>`)}</div>`;
 }
 
@@ -216,36 +219,41 @@ function arrows(event) {
 
 /** `at`: where the list is shown, as its address follows the filter. */
 export function List({query, at = ['tasks']}) {
-  const may = useMay('operator');
+  const may = useMayChange();
   const filter = filterOf(query);
   const cursor = query.get('cursor') || '';
   const key = JSON.stringify(filter);
   const found = useRows(filter, cursor);
   const stats = useData((signal) => get('stats', {}, signal), [], {every: 5000}).data;
-  const [chosen, choose] = useState(new Set());
+  const [chosen, choose] = useState(new Map());
   const [all, setAll] = useState(false);
   const clear = () => {
-    choose(new Set());
+    choose(new Map());
     setAll(false);
   };
   useEffect(clear, [key]);
   const rows = found.data || [];
   const set = (next, replace = false) => go(link(at, next), {replace});
-  const mark = (id) => () => {
+  const mark = (task) => (event) => perform(async () => {
+    let from = chosen;
+    if (all) { // the API cannot exclude a task from all matches, so the others are listed
+      event.target.checked = true;
+      const others = await page('tasks', {...filter, limit: mostIds});
+      if (others.next) throw new Error(`A task can be left out only of up to ${count(mostIds)} matches. Narrow the filter first.`);
+      from = new Map(others.rows.map((x) => [x.id, x]));
+    }
+    const next = new Map(from);
+    if (!next.delete(task.id) && !all) next.set(task.id, task);
     setAll(false);
-    choose((old) => {
-      const next = new Set(all ? rows.map((x) => x.id) : old); // the API cannot exclude a task from all matches
-      if (!next.delete(id)) next.add(id);
-      return next;
-    });
-  };
+    choose(next);
+  });
   useCommands([
     ...(may ? [{name: 'New task', key: 'n', act: () => go(link(['tasks', 'new']))}] : []),
-    {name: 'Show tasks that failed in the last day', key: 'f', act: () => set({status: 'failed', created_from: '-1d'})},
+    {name: 'Show failed tasks that were created in the last day', key: 'f', act: () => set({status: 'failed', created_from: '-1d'})},
     {name: 'Show running tasks', act: () => set({status: 'running'})}, {name: 'Show all tasks', act: () => set({})},
   ], [may]);
   const columns = [
-    ...(may ? [{name: 'Select', class: 'actions select', of: (x) => html`<input type="checkbox" aria-label="Select ${x.name}" checked=${all || chosen.has(x.id)} onChange=${mark(x.id)} />`}] : []),
+    ...(may ? [{name: 'Select', class: 'actions select', of: (x) => html`<input type="checkbox" aria-label="Select ${x.name}" checked=${all || chosen.has(x.id)} onChange=${mark(x)} />`}] : []),
     {name: 'Task', class: 'bare task', of: (x) => html`<div><a href=${link(['tasks', x.id])}>${x.name}</a><${Subject} task=${x} />${x.tags.slice(0, 5).map((y) => html` <span class="tag">${y}</span>`)}</div>${detailOf(x)}`},
     {name: 'Status', class: 'bare tight', of: (x) => x.deleted ? html`<${Status} value="cancelled" word="deleted" />` : isHeld(x) ? html`<${Status} value="degraded" word="held" />` : html`<${Status} value=${x.status} word=${isSuspended(x) && 'waiting'} />${
       x.retried_by && html` <span class="tag">${x.retried_by.status === 'completed' ? 'recovered' : 'retried'}</span>`}`},

@@ -3,7 +3,7 @@
 import {get} from '../core/api.js';
 import {Field, html, useData, useState} from '../core/ui.js';
 import {Select} from './form.js';
-import {durationText, exactDuration, labelLines, readLabels, readLines, readNumber} from './inputs.js';
+import {apiDuration, durationText, exactDuration, fieldError, labelLines, readLabels, readLines, readNumber} from './inputs.js';
 import {Pairs, usePairs} from './pairs.js';
 import {priorities} from './task_parts.js';
 
@@ -49,14 +49,16 @@ export function useTemplate(old) {
 
   const read = (/** @type {Record<string, string>} */ sent, /** @type {string} */ name) => {
     const changed = (/** @type {keyof typeof shown} */ x) => sent[`task.${x}`] !== shown[x];
+    const given = {...(sent['task.command'] && {command: sent['task.command']}), ...payload.read('task/payload')};
+    if (type === 'user_task' && !old.name && Object.keys(given).length === 0) throw fieldError('task/command', 'Choose a command, or another task type.');
     return {
       ...old,
       name: sent['task.name'] || name,
       task_type: type,
       metadata: undefined,
-      payload: {...(sent['task.command'] && {command: sent['task.command']}), ...payload.read('task/payload')},
+      payload: given,
       ...(changed('priority') && {priority: sent['task.priority']}),
-      ...(changed('timeout') && {timeout: sent['task.timeout'].trim() || undefined}),
+      ...(changed('timeout') && {timeout: apiDuration(sent['task.timeout']) || undefined}),
       ...(changed('tags') && {tags: readLines(sent['task.tags'])}),
       ...((changed('node') || changed('labels')) && {
         placement: {...old.placement, node: sent['task.node'].trim() || undefined, labels: readLabels(readLines(sent['task.labels']), 'task/placement/labels')}}),
@@ -69,7 +71,7 @@ export function useTemplate(old) {
   const fields = (/** @type {(name: string) => string} */ wrong) => html`<div class="pair">
       <${Field} name="Task type" error=${wrong('task/task_type')}><${Select} name="task.task_type" value=${type}
         options=${[...new Set([...types, type])].sort()} onChange=${(/** @type {{target: HTMLSelectElement}} */ e) => setType(e.target.value)} /></${Field}>
-      ${type === 'user_task' && html`<${Field} name="Command" hint="For a command that only other nodes have, add the payload field command">
+      ${type === 'user_task' && html`<${Field} name="Command" hint="For a command that only other nodes have, add the payload field command" error=${wrong('task/command')}>
         <${Select} name="task.command" value=${command}
           options=${[['', 'None'], ...choices.map((x) => [x, commands[x] ? `${x}: ${commands[x]}` : x])]} /></${Field}>`}
       <${Field} name="Task name" error=${wrong('task/name')}><input name="task.name" defaultValue=${old.name} placeholder="Same as the name above" autocomplete="off" /></${Field}></div>

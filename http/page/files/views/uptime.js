@@ -76,9 +76,11 @@ export function HeartbeatBar({monitor, period, slots = 24, ends}) {
   const series = {resource: `monitor/${monitor.name}`, monitor, period, slots};
   const {data: uptimes, error: uptimeError, step} = useBuckets({...series, name: 'uptime'});
   const worst = useBuckets({...series, name: 'severity'});
-  const error = uptimeError ?? worst.error;
+  // A monitor that was always healthy has no severities, which the node cannot confirm while a server is down. The bar is then marked as partial.
+  const hasNone = uptimes?.partial && /** @type {{status?: number} | null} */ (worst.error)?.status === 503;
+  const error = uptimeError ?? (hasNone ? null : worst.error);
   if (error) return html`<span class="quiet small" title=${error.message}>History unavailable</span>`;
-  const data = worst.data && uptimes; // uptime alone could be green for a critical period
+  const data = worst.data || hasNone ? uptimes : undefined; // uptime alone could be green for a critical period
   const buckets = data?.buckets ?? [];
   const current = severities.indexOf(monitor.status === 'unhealthy' ? 'critical' : monitor.status); // it may not have been sampled yet
   const items = buckets.slice(Math.max(0, buckets.findIndex((x) => x.mean !== null))).map(({time, mean}) => {

@@ -65,20 +65,28 @@ export const resourcesOf = (monitors) => monitors.flatMap((x) => (x.paused ? x.r
 
 /**
  * Rows stay where they are while a pointer or the keyboard is among them: new ones go to the end, and of those that are gone
- * `gone(row)` stays. `hold` belongs to the element around them.
+ * `gone(row)` stays. A row can leave a list for many reasons, so that says nothing about its state. `hold` belongs to the element around them.
  */
-export function useStill(rows, gone = (x) => x) {
+export function useStill(rows, gone = (x) => ({...x, isGone: true})) {
   const held = useRef(null);
   const shown = useRef(rows);
   const [, draw] = useState(0);
   const hold = useMemo(() => {
-    const begin = () => { held.current ||= shown.current; };
-    const end = (event) => {
+    const holders = new Set();
+    const begin = (holder) => (event) => {
+      if (holder === 'focus' && !event.target.matches(':focus-visible')) return;
+      holders.add(holder);
+      held.current ||= shown.current;
+    };
+    const end = (holder) => (event) => {
       if (event.currentTarget.contains(event.relatedTarget)) return;
+      holders.delete(holder);
+      if (!event.currentTarget.contains(document.activeElement)) holders.delete('focus'); // its element was removed
+      if (holders.size > 0) return;
       held.current = null;
       draw((n) => n + 1);
     };
-    return {onPointerEnter: begin, onPointerLeave: end, onFocusIn: begin, onFocusOut: end};
+    return {onPointerEnter: begin('pointer'), onPointerLeave: end('pointer'), onFocusIn: begin('focus'), onFocusOut: end('focus')};
   }, []);
   if (held.current) {
     const now = new Map(rows.map((x) => [x.id, x]));

@@ -1,11 +1,13 @@
 // Vehicles: trouble codes, readiness monitors, sensor values and live data.
-import {get, post} from '../core/api.js';
+import {get, post, postOnLeaving, submit} from '../core/api.js';
 import {Sparkline} from '../core/charts.js';
 import {Empty, Notice, PageHeader, Panel} from '../core/layout.js';
-import {useMay} from '../core/me.js';
+import {useMayChange} from '../core/me.js';
 import {link} from '../core/route.js';
 import {Action, html, Loaded, say, Status, Table, Time, useData, useEffect, useRef, useState} from '../core/ui.js';
 import {Approve, useReason} from './gates.js';
+import {useNodes} from './parts.js';
+import {cancelTask} from './task_actions.js';
 import {amount, isOfVehicle, resourcesOf, Value, word, worst} from './values.js';
 
 const at = (name) => `vehicles/${encodeURIComponent(name)}`;
@@ -30,7 +32,7 @@ async function read(name, reload) {
 function List() {
   const found = useData((signal) => get('vehicles', {}, signal), [], {wants: ofVehicles, every: 60000});
   const resources = useResources();
-  const may = useMay('operator');
+  const may = useMayChange({task_type: 'obd2_diagnostic'});
   const all = found.data?.vehicles ?? [];
   return html`<${PageHeader} title="Vehicles" /><${Loaded} of=${found}>
     ${all.length === 0 && html`<${Empty} title="No vehicles yet"><p>Add a vehicle and its OBD2 adapter to a node's configuration file:</p>
@@ -43,7 +45,7 @@ function List() {
       ${x.timestamp ? html`<p class="row"><${Lamp} on=${x.malfunction_lamp} /> ${x.battery_voltage !== undefined && html`<span>Battery ${amount(x.battery_voltage, 'V')}</span>`}</p>
         ${x.diagnostic_codes?.length > 0 ? html`<dl class="facts">${x.diagnostic_codes.map((y) => html`<dt class="mono">${y.code}</dt><dd>${y.description}</dd>`)}</dl>`
           : x.diagnostic_codes && html`<p>No stored trouble codes${x.problem && ' at the last successful read'}</p>`}` : html`<p class="quiet">No response yet.</p>`}
-      <p class="quiet small">${x.timestamp && html`Read <${Time} value=${x.timestamp} /> · `}${x.adapter ?? 'Adapter'} on ${x.node}</p>
+      <p class="quiet small">${x.timestamp && html`${x.problem ? 'The last read failed' : 'Last read'} <${Time} value=${x.timestamp} />${x.problem && x.diagnostic_codes && ', so the codes are older'} · `}${x.adapter ?? 'Adapter'} on ${x.node}</p>
       ${may && x.present && html`<${Action} act=${() => read(x.name, found.reload)}>Read now</${Action}>`}</section>`)}</div></${Loaded}>`;
 }
 
@@ -59,18 +61,14 @@ const useWork = (name) => useData(async (signal) => {
 
 // A task that clears waits here for its approval.
 function Work({title, rows, done}) {
-  const may = useMay('operator');
-  const stop = (x) => async () => {
-    await post(`tasks/${x.id}/cancel`);
-    done();
-  };
+  const may = useMayChange({task_type: 'obd2_diagnostic'});
   return rows.length > 0 && html`<${Panel} title=${title} flush><${Table} label=${title} rows=${rows} open=${(x) => link(['tasks', x.id])} columns=${[
     {name: 'Task', of: (x) => x.name},
     {name: 'Status', class: 'bare', of: (x) => html`<${Status} value=${x.status} />${x.waits_for?.startsWith('gate:') && ' awaiting approval'}${x.error_message && html`<div class="problem">${x.error_message}</div>`}`},
     {name: 'Created', class: 'tight', of: (x) => html`<${Time} value=${x.created_at} />`},
     {name: 'Actions', class: 'actions', of: (x) => may && unfinished.includes(x.status) && html`<span class="row">
       ${x.required_gates.includes('clear-codes') && x.waits_for === 'gate:clear-codes' && html`<${Approve} id=${x.id} task=${x.name} gate="clear-codes" done=${done} class="main" />`}
-      <${Action} act=${stop(x)}>Cancel</${Action}></span>`}]} /></${Panel}>`;
+      <${Action} act=${() => cancelTask(x.id, done)}>Cancel</${Action}></span>`}]} /></${Panel}>`;
 }
 
 // One task reads the values again and again; it is cancelled when one leaves, and ends by itself.
@@ -80,19 +78,25 @@ function Live({name, namedByNode, known}) {
   const [all, set] = useState({});
   const running = useRef(null);
   const end = () => {
-    if (running.current) post(`tasks/${running.current}/cancel`).catch(() => {});
+    if (running.current) postOnLeaving(`tasks/${running.current}/cancel`);
     running.current = null;
     setTask(null);
   };
   const start = async () => {
     set({});
-    const made = await post('tasks', {name: `Live values of ${name}`, task_type: 'obd2_diagnostic',
+    const made = await submit('tasks', {name: `Live values of ${name}`, task_type: 'obd2_diagnostic',
       ...(namedByNode && {placement: {node: name}}),
       payload: {vehicle: namedByNode ? undefined : name, action: 'live', for: '10m', ...(chosen.length && {values: chosen})}});
     running.current = made.id;
     setTask(made.id);
   };
-  useEffect(() => end, [name]);
+  useEffect(() => {
+    addEventListener('pagehide', end);
+    return () => {
+      removeEventListener('pagehide', end);
+      end();
+    };
+  }, [name]);
   useEffect(() => {
     if (!task) return undefined;
     let after = 0;
@@ -182,8 +186,9 @@ function Report({x, name, watched}) {
 
 function Vehicle({name}) {
   const found = useData((signal) => get(at(name), {}, signal), [name], {wants: ofVehicles, every: 5000});
-  const may = useMay('operator');
+  const may = useMayChange({task_type: 'obd2_diagnostic'});
   const ask = useReason();
+  const servers = useNodes(); // an edge node cannot clear codes
   const work = useWork(name);
   const tasks = work.data ?? [];
   const open = (y) => unfinished.includes(y.status);
@@ -208,7 +213,7 @@ function Vehicle({name}) {
   return html`<${PageHeader} title=${name} parent=${{href: link(['vehicles']), title: 'Vehicles'}} meta=${x?.description}
       badge=${html`${resources && html`<${Health} resources=${resources} />`}<${Lamp} on=${report?.malfunction_lamp} />`}>
     ${may && x && html`<${Action} class="main" act=${() => read(name, again)}>Read now</${Action}>
-      ${(report?.diagnostic_codes?.length > 0 || report?.pending_codes?.length > 0) && html`<button class="danger" onClick=${clear}>Clear codes…</button>`}`}</${PageHeader}>
+      ${servers.includes(x.node) && (report?.diagnostic_codes?.length > 0 || report?.pending_codes?.length > 0) && html`<button class="danger" onClick=${clear}>Clear codes…</button>`}`}</${PageHeader}>
     <${Loaded} of=${found}>${x && html`<div class="split"><div class="stack">
     ${!x.present && problem(`Its node ${x.node} is unreachable.`)}
     ${last?.status === 'failed' ? problem(html`<a href=${link(['tasks', last.id])}>${last.name}</a> failed: ${last.error_message}`) : x.problem && problem(x.problem)}

@@ -1,17 +1,18 @@
 // Workflows: the list, and one workflow as a timeline and a graph.
-import {get, post} from '../core/api.js';
+import {get, submit} from '../core/api.js';
 import {useCommands} from '../core/commands.js';
 import {count, plural} from '../core/format.js';
 import {Empty, Notice, PageHeader, Panel} from '../core/layout.js';
-import {useMay} from '../core/me.js';
+import {useMay, useMayChange} from '../core/me.js';
 import {go, link} from '../core/route.js';
 import {length} from '../core/time.js';
-import {Action, Dialog, html, Loaded, Status, Table, Time, useData, useRef, useState} from '../core/ui.js';
-import {Help} from './gates.js';
+import {Action, html, Loaded, Status, Table, Time, useData, useRef, useState} from '../core/ui.js';
 import {Graph} from './graph.js';
-import {Form} from './form.js';
-import {awaitedSignal, isSuspended, ResumeWorkflow, SendSignal} from './task_actions.js';
+import {askFor} from './parts.js';
+import {cancelWorkflow, ResumeWorkflow} from './task_actions.js';
+import {loadSteps, namesOf} from './task_effects.js';
 import {ended} from './task_parts.js';
+import {Remedy, WaitReason, waitText} from './waits.js';
 import {WorkflowTimeline} from './workflow_timeline.js';
 
 const page = 50;
@@ -30,6 +31,10 @@ async function load(id, signal) {
   flow.left = new Set(flow.tasks.filter((x) => !ended(x)).map((x) => x.name));
   const next = flow.tasks.filter((x) => waits.includes(x.status) && !x.depends_on.some((name) => flow.left.has(name)));
   const whys = await Promise.all(next.slice(0, asked).map((x) => get(`tasks/${x.id}/why`, {}, signal).catch(() => null)));
+  // A waiting step can be older than the newest tasks. Only a task's own page of the API has what it still owes.
+  const stopped = flow.tasks.filter((x) => flow.unsuccessful.has(x.name) && flow.told.get(x.id)?.attempt > 0).slice(0, asked);
+  for (const x of await Promise.all([...next.slice(0, asked).filter((y) => !flow.told.has(y.id)), ...stopped].map((y) => get(`tasks/${y.id}`, {}, signal)))) flow.told.set(x.id, x);
+  flow.undone = new Map(await Promise.all(stopped.map(async (x) => [x.id, (await loadSteps(x.id, signal)).filter((y) => y.undone_at && !y.defer && !y.undo_skipped)])));
   return {...flow, next: next.length, why: new Map(whys.map((x, i) => [next[i].name, x]).filter(([, x]) => x && x.kind !== 'nothing'))};
 }
 
@@ -44,7 +49,7 @@ function says(flow, x) {
   if (x.status === 'failed') return told?.error_message || '';
   if (x.status === 'running') return told?.progress.message || '';
   const why = flow.why.get(x.name);
-  if (why) return why.sentence;
+  if (why) return waitText(why);
   const left = waits.includes(x.status) ? x.depends_on.filter((name) => flow.left.has(name)) : [];
   return left.length ? `after ${left.slice(0, 3).join(', ')}${left.length > 3 ? ` and ${left.length - 3} more` : ''}` : '';
 }
@@ -59,12 +64,13 @@ function note(flow, x) {
   return why.kind === 'gate' ? `waiting: gate ${why.data.name}` : `waiting: ${why.kind.replace('_', ' ')}`;
 }
 
-// The action that lets a waiting step go on.
-function Unblock({flow, step, done}) {
-  const task = flow.told.get(step.id);
-  const signal = awaitedSignal(task);
-  if (signal) return html`<${SendSignal} class="main" id=${step.id} signal=${signal} done=${done} />`;
-  return flow.why.has(step.name) && !isSuspended(task) && html`<${Help} id=${step.id} task=${step.name} why=${flow.why.get(step.name)} done=${done} />`;
+/** What became of a step's own undos, or of its compensation. */
+function rollbackText(flow, x) {
+  const task = flow.told.get(x.id);
+  const undone = flow.undone.get(x.id) ?? [];
+  if (task?.settling || x.rollback === 'running') return 'It is being rolled back.';
+  if (x.rollback === 'failed' || task?.unsettled?.some((y) => y.kind !== 'signal')) return `Its rollback has failed or is still owed. ${task?.rollback_message ?? ''}`;
+  return undone.length > 0 && `These steps were undone: ${namesOf(undone)}.`;
 }
 
 const compensations = {ready: 'rolls back on failure', running: 'rolling back', done: 'rolled back', failed: 'rollback failed'};
@@ -92,10 +98,7 @@ function Workflow({id, query}) {
   const counts = Object.entries(flow.tasks.reduce((n, x) => ({...n, [x.status]: (n[x.status] || 0) + 1}), {}));
   const chosen = query.get('status');
   const rows = flow.tasks.filter((x) => !chosen || x.status === chosen);
-  const cancel = async () => {
-    await post(`workflows/${id}/cancel`);
-    all.reload();
-  };
+  const rollbacks = flow.tasks.filter((x) => rollbackText(flow, x));
   const meta = html`Started <${Time} value=${flow.created_at} /> · ${[flow.finished_at && `duration ${took(flow)}`, plural(flow.tasks.length, 'step'),
     compensations[flow.compensation], flow.cancel_reason && `cancelled: ${flow.cancel_reason}`].filter(Boolean).join(' · ')}`;
   const filters = html`<nav class="chips" aria-label="Steps by status">${[['', flow.tasks.length], ...counts].map(([x, n]) => html`
@@ -103,14 +106,16 @@ function Workflow({id, query}) {
       x ? html`<${Status} plain value=${x} />` : 'all'} <b>${count(n)}</b></a>`)}</nav>`;
   return html`<${PageHeader} title=${flow.name} parent=${parent} badge=${html`<${Status} value=${flow.status} />`} meta=${meta}>
       ${(failed || ['failed', 'cancelled'].includes(flow.status)) && html`<${ResumeWorkflow} class="main" workflow=${flow} done=${all.reload} />`}
-      ${may && flow.status === 'running' && html`<${Action} class="danger" act=${cancel}
-        ask=${{text: `Cancel ${flow.name} and its unfinished steps?`, yes: 'Cancel workflow', no: 'Keep it'}}>Cancel workflow</${Action}>`}</${PageHeader}>
+      ${may && flow.status === 'running' && html`<${Action} class="danger" act=${() => cancelWorkflow(id, all.reload)}>Cancel workflow</${Action}>`}</${PageHeader}>
     <${Loaded} of=${all}><div class="stack">
       ${failed && html`<${Notice} tone="bad" label="Error"><p><strong>Step ${failed.name} failed${failures.length > 1 && `, and ${count(failures.length - 1)} more`}</strong></p>
         <p class="mono message">${says(flow, failed)}</p></${Notice}>`}
+      ${rollbacks.length > 0 && html`<${Notice} label="Rollback">${rollbacks.slice(0, asked).map((x) => html`
+        <p><a href=${link(['tasks', x.id])}>${x.name}</a>: ${rollbackText(flow, x)}</p>`)}</${Notice}>`}
       ${blocked.length > 0 && html`<${Panel} title="Waiting steps" flush><${Table} label="Waiting steps" rows=${blocked} open=${(x) => link(['tasks', x.id])} columns=${[
-          {name: 'Step', of: (x) => x.name}, {name: 'Status', of: (x) => html`<${Status} value=${x.held ? 'degraded' : x.status} word=${x.held ? 'held' : undefined} />`}, {name: 'Reason', class: 'wide bare', of: (x) => says(flow, x)},
-          {name: 'Actions', class: 'actions', of: (x) => html`<${Unblock} flow=${flow} step=${x} done=${all.reload} />`}]} />
+          {name: 'Step', of: (x) => x.name}, {name: 'Status', of: (x) => html`<${Status} value=${x.held ? 'degraded' : x.status} word=${x.held ? 'held' : undefined} />`},
+          {name: 'Reason', class: 'wide bare', of: (x) => (flow.why.has(x.name) ? html`<span><${WaitReason} task=${flow.told.get(x.id)} why=${flow.why.get(x.name)} /></span>` : says(flow, x))},
+          {name: 'Actions', class: 'actions', of: (x) => flow.why.has(x.name) && html`<span class="row"><${Remedy} task=${flow.told.get(x.id)} why=${flow.why.get(x.name)} done=${all.reload} /></span>`}]} />
         ${flow.next > asked && html`<p class="quiet">${plural(flow.next - asked, 'more step')} waiting.</p>`}</${Panel}>`}
       <${Panel} title="Timeline" flush actions=${(counts.length > 1 || chosen) && filters}>${rows.length === 0 ? html`<${Empty} title="No steps have this status." />` : html`
         <${WorkflowTimeline} steps=${rows} all=${flow.tasks} tasks=${flow.told} note=${(x) => says(flow, x)} focus=${(step ?? failed)?.id} reveal=${Boolean(step)} />`}
@@ -123,18 +128,13 @@ function Workflow({id, query}) {
 
 const first = {name: 'release', tasks: [{name: 'check', task_type: 'system_health'}, {name: 'report', task_type: 'noop', depends_on: ['check']}]};
 
-const Submit = ({close}) => html`<${Dialog} title="New workflow" wide onClose=${close}><${Form} value=${{text: first}}
-  fields=${[{key: 'text', name: 'Definition (JSON)', hint: 'Each step takes the fields of a task. depends_on lists the names of other steps.', type: 'json', rows: 16, required: true}]}
-  acts=${{Submit: async ({text}) => {
-    const made = await post('workflows', text);
-    close();
-    go(link(['workflows', made.id]));
-  }}} /></${Dialog}>`;
+const make = () => askFor({title: 'New workflow', wide: true, yes: 'Submit', act: async ({text}) => go(link(['workflows', (await submit('workflows', text)).id])),
+  fields: [{key: 'text', name: 'Definition (JSON)', hint: 'Each step takes the fields of a task. depends_on lists the names of other steps.', type: 'json', rows: 16,
+    required: true, value: first}]});
 
 function List({query}) {
-  const may = useMay('operator');
-  const [making, make] = useState(false);
-  useCommands(may ? [{name: 'New workflow', key: 'n', act: () => make(true)}] : [], [may]);
+  const may = useMayChange();
+  useCommands(may ? [{name: 'New workflow', key: 'n', act: make}] : [], [may]);
   const top = useRef(); // rows do not jump: newer ones come when asked for
   const before = query.get('before');
   const all = useData((signal) => get('workflows', {limit: page, cursor: before}, signal), [before], {every: 5000, wants: (x) => x.kind === 'workflow_finished'});
@@ -153,8 +153,7 @@ function List({query}) {
   const none = html`<${Empty} title="No workflows yet."><p>A workflow is a graph of tasks that is submitted, tracked and resumed as a unit.</p></${Empty}>`;
   return html`<${PageHeader} title="Workflows">
       <span role="status">${fresh > 0 && html`<button class="chip on" onClick=${bring}>${fresh}${fresh === page ? '+' : ''} new</button>`}</span>
-      ${may && html`<button class="main" onClick=${() => make(true)}>New workflow</button>`}</${PageHeader}>
-    ${making && html`<${Submit} close=${() => make(false)} />`}
+      ${may && html`<button class="main" onClick=${make}>New workflow</button>`}</${PageHeader}>
     <${Loaded} of=${all}><${Table} label="Workflows" rows=${rows} open=${(x) => link(['workflows', x.id])} none=${none} columns=${[
       {name: 'Workflow', of: (x) => x.name}, {name: 'Status', of: (x) => html`<${Status} value=${x.status} />`},
       {name: 'Details', class: 'bare', of: (x) => (x.failed_task ? `Step ${x.failed_task} failed` : x.cancel_reason)},
