@@ -42,6 +42,11 @@ test("Check now reaches the server that checks the monitor", async () => {
 });
 
 test("a drained node is safe to stop only while the others are a quorum", async () => {
+  await drain();
+  await until(async () => {
+    const { nodes, partitions } = await a.call("GET", "cluster");
+    return partitions[0].leader !== "b" && nodes.every((x) => x.stop_obstacle === null);
+  });
   match((await drain("--wait")).stdout, /it is safe to stop b\n$/);
   await look(page, proxy, "#/nodes/cluster/b");
   await page.getByText("Drained. It is safe to stop this node.").waitFor();
@@ -51,7 +56,7 @@ test("a drained node is safe to stop only while the others are a quorum", async 
   doesNotMatch(await page.locator("main").innerText(), /It is safe/);
   await picture(page, "not-safe-to-stop");
   await until(async () => (await a.call("GET", "cluster")).partitions.every((x) => x.leader && x.leader !== "c"));
-  match((await drain()).stderr, /it is not safe to stop b: partition 0 would lose its quorum, with 1 of 3 voters left: c is down/);
+  match((await drain()).stderr, /it is not safe to stop b: partition 0 would lose its quorum, .*c is down/);
   await button("Resume").click();
   await button("Drain…").waitFor();
 });

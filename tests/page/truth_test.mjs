@@ -13,6 +13,7 @@ const files = mkdtempSync(join(tmpdir(), "overwatch-backups-"));
 after(() => rmSync(files, { recursive: true }));
 const [source, destination] = ["source", "backups"].map((x) => join(files, x));
 const site = await Site.start({ config: `backup { roots = ["${files}"], sources = ["${source}"], destination = "${destination}" }` });
+for (const kind of ["system", "disk", "node", "task_queue"]) await site.call("PUT", `monitors/${kind}`, { kind, paused: true }); // a busy machine raises no alert
 const proxy = await proxyFor(site);
 const remote = await proxyFor(site, { "x-forwarded-for": "203.0.113.5" }); // its clients need a key
 const worker = await Worker.attach(site, { mail: 10, job: 2 });

@@ -57,9 +57,9 @@ export function Outages({monitor, alerts = [], path, query}) {
   const [isBehind, setBehind] = useState(false); // the samples follow the status a few seconds later
   const period = outagePeriods.find((x) => x.value === (query.get('outages') ?? '')) ?? outagePeriods[1];
   const found = useData(async (signal) => ({period, ...await loadOutages(monitor, period, signal)}), [monitor.name, monitor.created_at, monitor.status, period, isBehind],
-    {every: isBehind ? 5000 : period.value === '1y' ? 300000 : 30000});
+    {every: isBehind ? 10000 : period.value === '1y' ? 300000 : 30000});
   const history = found.data?.period === period ? found.data : undefined;
-  useEffect(() => setBehind(history?.outages[0]?.ending === 'ongoing' && monitor.status === 'healthy'), [history, monitor.status]);
+  useEffect(() => setBehind(!monitor.paused && monitor.status === (history?.outages[0]?.ending === 'ongoing' ? 'healthy' : 'unhealthy')), [history, monitor.status]);
   return html`<${Panel} title="Outages" flush actions=${html`<${Choices} path=${path} query=${query} name="outages" label="Period of the outages"
       options=${outagePeriods.map((x) => [x.value, x.title])} />`}>
     <${Loaded} of=${{...found, data: history}}>${history && html`<${OutageList} name=${monitor.name} alerts=${alerts} history=${history} />`}</${Loaded}></${Panel}>`;

@@ -31,7 +31,7 @@ async function load(id, signal) {
   flow.left = new Set(flow.tasks.filter((x) => !ended(x)).map((x) => x.name));
   const next = flow.tasks.filter((x) => waits.includes(x.status) && !x.depends_on.some((name) => flow.left.has(name)));
   const whys = await Promise.all(next.slice(0, asked).map((x) => get(`tasks/${x.id}/why`, {}, signal).catch(() => null)));
-  // A waiting step can be older than the newest tasks. Only a task's own page of the API has what it still owes.
+  // A waiting step can be older than the newest tasks. A list lacks what a task still owes.
   const stopped = flow.tasks.filter((x) => flow.unsuccessful.has(x.name) && flow.told.get(x.id)?.attempt > 0).slice(0, asked);
   for (const x of await Promise.all([...next.slice(0, asked).filter((y) => !flow.told.has(y.id)), ...stopped].map((y) => get(`tasks/${y.id}`, {}, signal)))) flow.told.set(x.id, x);
   flow.undone = new Map(await Promise.all(stopped.map(async (x) => [x.id, (await loadSteps(x.id, signal)).filter((y) => y.undone_at && !y.defer && !y.undo_skipped)])));
