@@ -34,7 +34,7 @@ function Result({task, submit}) {
 }
 
 const restoreFields = [
-  {key: 'target', name: 'Target directory', required: true, placeholder: '/srv/restored', hint: "/etc/x is restored to DIRECTORY/etc/x. It must be under the node's backup.roots"},
+  {key: 'target', name: 'Target directory', required: true, placeholder: '/srv/restored', hint: "/etc/x is restored to DIRECTORY/etc/x. Use / to restore in place. Restored paths must be under the node's backup.roots"},
   {key: 'paths', name: 'Only these paths', type: 'lines', hint: 'One per line; * is a wildcard. Empty: everything'},
   {key: 'overwrite', name: 'Overwrite existing files', type: 'checkbox'},
 ];
@@ -82,18 +82,16 @@ export default function Backups({query}) {
   const submit = (payload) => start(taskOf(payload), here, state);
   const task = run.data;
   const operations = useOperations(on, list.data?.result?.destination);
-  // What is listed is old once a backup was made or removed.
-  const change = [task?.context.repository === repository && task, ...operations].find((x) => x?.status === 'completed' &&
-    ['create', 'prune'].includes(x.payload.action ?? 'create') && !x.payload.dry_run && list.data !== undefined && !(list.data.created_at > x.finished_at));
+  // What is listed is old once a backup was made, removed or verified.
+  const isUnlisted = (x) => list.data !== undefined && !(list.data.created_at > x.finished_at);
+  const change = [task?.context.repository === repository && task, ...operations].find((x) => x?.result && isUnlisted(x) &&
+    ['create', 'prune', 'verify'].includes(x.payload.action ?? 'create') && !x.payload.dry_run);
   const unseen = at && !query.get('run') && list.data?.unseen === repository; // others made some
   useEffect(() => {
     if (may && (change || unseen)) perform(() => (unseen ? submit({action: 'list'}) : submitOnce('tasks', taskOf({action: 'list'}))));
   }, [change?.id, unseen]);
-  const damageOf = (id) => {
-    const verified = operations.find((x) => x.result.whole !== undefined && (!store || [undefined, id].includes(x.payload.backup)));
-    return verified?.result.whole === false && verified;
-  };
-  const damage = list.data?.result?.backups.map((x) => damageOf(x.backup)).find(Boolean);
+  const verified = operations.find((x) => x.result.whole !== undefined);
+  const damage = verified?.result.whole === false && verified;
   const found = list.data?.result;
   const columns = [
     {name: 'Backup', class: 'tight', of: (x) => html`<code>${x.id}</code>`}, {name: 'Created', class: 'tight', of: (x) => html`<${Time} value=${x.started} />`},
@@ -101,7 +99,7 @@ export default function Backups({query}) {
     {name: 'Files', class: 'number', of: (x) => x.files}, {name: 'Size', class: 'number', of: (x) => size(x.bytes || 0)},
     {name: 'Added', class: 'number', of: (x) => size(x.stored_bytes || 0)},
     {name: 'State', of: (x) => x.damaged ? html`<${Status} value="unhealthy" word="damaged" />`
-      : damageOf(x.id) ? html`<${Status} value="unhealthy" word="may be damaged" />`
+      : damage && isUnlisted(damage) ? html`<${Status} value="unhealthy" word="may be damaged" />`
       : x.missing ? html`<${Status} value="unhealthy" word="incomplete" /> without ${x.missing.join(', ')}`
       : x.unreadable > 0 ? html`<${Status} value="unhealthy" word="incomplete" /> ${x.unreadable} unreadable`
       : x.vanished + x.changed > 0 ? `${x.vanished} vanished, ${x.changed} changed during the backup`
@@ -132,7 +130,7 @@ export default function Backups({query}) {
         act=${(keep) => submit({action: 'prune', dry_run: true, keep})} /></span>`}</div>
     ${query.get('run') && html`<${Loaded} of=${run}>${task && html`<${Panel} title="Operation"><${RunProgress} task=${task} />
       <${Result} task=${task} submit=${may && submit} /></${Panel}>`}</${Loaded}>`}
-    ${damage && html`<${Notice} tone="bad" label="Damage"><div class="row"><p><a href=${link(['tasks', damage.id])}>The latest verification</a> found damage.
+    ${damage && (isUnlisted(damage) || !store || found?.backups.some((x) => x.damaged)) && html`<${Notice} tone="bad" label="Damage"><div class="row"><p><a href=${link(['tasks', damage.id])}>The latest verification</a> found damage.
       ${!store && (damage.payload.mend ? ' Back up again to store what was lost, and then verify.' : ' A repair salvages the intact data, and the next backup stores what was lost.')}</p>
       ${may && !store && !damage.payload.mend && html`<${Action} class="main end" act=${() => submit({action: 'verify', mend: true})}
         ask=${{text: 'Repair the backups?', detail: 'The intact chunks of damaged packs are copied, and those packs are set aside.', yes: 'Repair'}}>Repair…</${Action}>`}</div></${Notice}>`}
