@@ -43,8 +43,7 @@ void restore_address(std::string& address, std::string_view stored, bool is_rero
     return;
   auto restored = with_stored_secrets(address, stored);
   if (!restored)
-    errors.add(at, "value_error",
-               "*** matches no stored secret of this monitor; enter the secret, or leave the *** as it was shown");
+    errors.add(at, "value_error", "*** matches no stored secret of this monitor; write the secret itself");
   else if (is_rerouted || !has_same_server(address, stored))
     errors.add(at, "value_error", secret_for_other_server);
   else

@@ -202,7 +202,7 @@ test("signing in: a worker's key, a limited key, and a session that ends over a 
 });
 
 test("a key's rate limit is named as the reason why there are no live updates", async () => {
-  const { secret } = await site.call("POST", "access/keys", { name: "slow", role: "viewer", requests_per_minute: 2 });
+  const { secret } = await site.call("POST", "access/keys", { name: "slow", role: "viewer", requests_per_minute: 3 });
   const eve = await person();
   const other = await open(eve, remote, "#/");
   await other.getByLabel(/^Access key/).fill(secret);

@@ -57,8 +57,9 @@ export function start() {
     };
     listen();
     document.addEventListener('visibilitychange', listen);
-    new SharedWorker(new URL('stream.js', import.meta.url), {type: 'module', name});
     say = (x) => channel.postMessage(x);
+    // Its script can be refused, for example by a rate limit. This tab then reads the stream itself.
+    new SharedWorker(new URL('stream.js', import.meta.url), {type: 'module', name}).onerror = () => { say = read(take); };
   } else {
     say = read(take);
   }
