@@ -10,7 +10,6 @@
 #include <cstdint>
 #include <optional>
 #include <ostream>
-#include <thread>
 
 namespace overwatch::cli {
 
@@ -56,6 +55,7 @@ void wait_until_drained(const command_context& context, const std::string& node)
 
 void report_stop_safety(const command_context& context, const std::string& node, bool is_idle) {
   constexpr int most_reads = 5; // during the handover of a leadership, nobody knows which voters have caught up
+  const interrupt stop;
   for (int reads = 1;; ++reads) {
     const auto cluster = content_of(context.client().request("GET", "/cluster"));
     const auto& servers = list_of(cluster, "nodes");
@@ -69,11 +69,10 @@ void report_stop_safety(const command_context& context, const std::string& node,
                             << (is_idle ? "\n" : " once its tasks have ended\n");
       return;
     }
-    if (reads == most_reads || servers.size() < 3) {
+    if (reads == most_reads || servers.size() < 3 || stop.wait_for(drain_poll_interval)) {
       context.console.err << "it is not safe to stop " << printable(node) << ": " << printable(obstacle) << '\n';
       return;
     }
-    std::this_thread::sleep_for(drain_poll_interval);
   }
 }
 
