@@ -15,6 +15,7 @@
 #include "messages/task_history.hpp"
 #include "messages/task_rank.hpp"
 #include "messages/undo_start.hpp"
+#include "messages/workflow_ancestor.hpp"
 
 #include <algorithm>
 #include <iterator>
@@ -279,6 +280,8 @@ std::vector<task_row> make_task_rows() {
     internal("cause_of_undo", cause_of_undo.number),
     internal("has_restored_keys", has_restored_keys.number),
     internal("latest_undo", latest_undo.number),
+    internal("workflow_ancestor", workflow_ancestor.number),
+    internal("works_for_ancestor", works_for_ancestor.number),
     internal("may_owe", may_owe.number, retries),
     internal("signal_successor", signal_successor.number),
     internal("has_kept_locks", has_kept_locks.number),

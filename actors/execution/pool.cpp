@@ -4,6 +4,7 @@
 #include "actors/seams/actor_list.hpp"
 #include "actors/state/values/keys.hpp"
 #include "messages/compensation.hpp"
+#include "messages/workflow_ancestor.hpp"
 
 #include <caf/event_based_actor.hpp>
 #include <caf/typed_response_promise.hpp>
@@ -232,7 +233,7 @@ bool pool_state::captures(const task_spec& spec) const {
 }
 
 bool pool_state::involves_snapshotter(const task_spec& spec) const {
-  return captures(spec) || (options_.snapshotter && spec.further.get(records_paths));
+  return captures(spec) || (options_.snapshotter && (spec.further.get(records_paths) || served_member_of(spec)));
 }
 
 // What a workflow's user does after the task's end must not count as its work, so that outcome waits for the record. An

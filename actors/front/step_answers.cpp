@@ -11,6 +11,7 @@
 #include "messages/retry.hpp"
 #include "messages/snapshot_scope.hpp"
 #include "messages/task_spread.hpp"
+#include "messages/workflow_ancestor.hpp"
 
 #include <algorithm>
 #include <random>
@@ -68,6 +69,7 @@ std::shared_ptr<task_spec> child_spec(const task_spec& x, const task_spec& paren
     spec->fairness_key = parent.fairness_key;
   spec->origin = {origin_kind::task, to_string(parent.id)};
   spec->further.set(parent_task, parent.id);
+  inherit_workflow_ancestor(*spec, parent);
   if (spec->created_at == timestamp{})
     spec->created_at = now;
   count_from(now, *spec);

@@ -2,6 +2,7 @@
 
 #include "actors/seams/invariant.hpp"
 #include "actors/state/log/command_replies.hpp"
+#include "actors/state/workflows/descendant_work.hpp"
 #include "actors/state/workflows/owed_compensation.hpp"
 #include "actors/state/documents/rollout_hold.hpp"
 #include "actors/state/values/tenant_setting.hpp"
@@ -64,7 +65,7 @@ command_result partition_state::run(const Command& x, applied_entry& out) {
   else if (auto* task = tasks_.lookup(x.id); task == nullptr)
     return refused(x.id, no_such_task(x.id));
   else if constexpr (is_one_of<Command, start_command>)
-    return lifecycle_.run(x, undos_.prepare_start(*task), out);
+    return lifecycle_.run(x, undos_.prepare_start(decide_descendant_work(*task, context_, tasks_, dependencies_)), out);
   else if constexpr (is_one_of<Command, finish_command>)
     return lifecycle_.run(x, *task, out);
   else if constexpr (is_one_of<Command, cancel_command>)

@@ -123,7 +123,7 @@ constexpr std::string_view irrelevant_fields =
   " on_each_node on_exhausted held_task accepts_step_reports skipped_undos unreached_steps"
   " accepts_step_keys running_steps cancel_discards retry_obstacle"
   " undo_owed kept_for_workflow later_changes restores_automatically precedes_restores"
-  " records_paths cause_of_undo has_restored_keys latest_undo"
+  " records_paths cause_of_undo has_restored_keys latest_undo workflow_ancestor works_for_ancestor"
   " submit_signal keep_locks has_kept_locks unsettled accepts_settlement may_owe signal_successor"
   " replaced_by first_replaced key_version earlier_failures ";
 

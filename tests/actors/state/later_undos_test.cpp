@@ -1,4 +1,5 @@
 #include "messages/compensation.hpp"
+#include "messages/workflow_ancestor.hpp"
 #include "tests/actors/state/played_partition.hpp"
 
 #include <gtest/gtest.h>
@@ -49,6 +50,21 @@ protected:
   task_spec spec(uint64_t n) const { return state->find(id_of(n)).value().spec; }
   type_health_reply health() const { return state->type_health(time, task_id{}); }
 };
+
+TEST_F(LaterUndosTest, DescendantsWorkForAWorkflowWhileTheirAncestorIsUnfinished) {
+  release(1);
+  start(5001);
+  auto member = spec(5001);
+  member.further.set(records_paths, true); // a `noop` does not get it
+  apply({submit(2, [&member](task_spec& x) { inherit_workflow_ancestor(x, member); })});
+  for (const uint64_t n : {3, 4})
+    apply({submit(n, [this](task_spec& x) { inherit_workflow_ancestor(x, spec(2)); })});
+  start(3);
+  EXPECT_EQ(served_member_of(spec(3)).value_or(ancestor_member{}).workflow, id_of(1001));
+  apply({outcome(5001)});
+  start(4);
+  EXPECT_FALSE(served_member_of(spec(4)));
+}
 
 TEST_F(LaterUndosTest, ASupersededRestoreIsDueAgainAfterARestartWhenItsSuccessorIsRolledBack) {
   release(1);
