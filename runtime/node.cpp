@@ -432,7 +432,9 @@ int run_node(const load_result& loaded, bool daemon, const handler_registry& own
     watch_silent_workers(actors, public_front, silent);
     if (daemon)
       log_line(severity::info, "node", "running in the background");
-    const store_upkeep upkeep{**db, {options.journal.min_free_bytes, uint64_t{config.tasks.output_budget_mb} << 20}};
+    const store_upkeep upkeep{**db,
+                              {options.journal.min_free_bytes, uint64_t{config.tasks.output_budget_mb} << 20,
+                               [files = parts.files] { files->remove_leftovers(); }}};
     init.watch(look_at_node(actors, public_front, address));
     serve(signals, configured, init, [&] { retry_deliveries_after_reload(actors, public_front); });
   }

@@ -187,6 +187,7 @@ std::shared_ptr<file_snapshots> make_snapshots(const settings& config) {
   x.roots = config.snapshots.roots;
   x.limits.max_bytes = static_cast<uint64_t>(config.snapshots.max_mb) << 20;
   x.limits.max_entries = config.snapshots.max_files;
+  x.min_free_bytes = uint64_t{config.storage.min_free_mb} << 20;
   return std::make_shared<snapshot_store>(std::move(x));
 }
 

@@ -54,6 +54,8 @@ void store_upkeep::run() {
     if (began < next_check)
       continue;
     next_check = began + upkeep_interval;
+    if (db_.free_bytes() < 2 * options_.min_free_bytes)
+      options_.free_other_files();
     const auto is_low = db_.free_bytes() < options_.min_free_bytes;
     if (began < next_round && (was_low || !is_low))
       continue;

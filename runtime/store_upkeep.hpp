@@ -14,8 +14,9 @@ namespace overwatch {
 class rocks_store;
 
 struct store_upkeep_options {
-  uint64_t min_free_bytes = 0;      ///< below it, the node refuses new tasks
-  uint64_t output_budget_bytes = 0; ///< of all task output in the store
+  uint64_t min_free_bytes = 0;                    ///< below it, the node refuses new tasks
+  uint64_t output_budget_bytes = 0;               ///< of all task output in the store
+  std::function<void()> free_other_files = [] {}; ///< is called first when the disk gets low; may block
 };
 
 /// Keeps a node's store within its disk: it frees large values, enforces the output budget, and reclaims space when

@@ -19,6 +19,12 @@ constexpr milliseconds full_disk_lasts{10'000};
 constexpr milliseconds drain_slack{20'000};
 constexpr std::chrono::minutes local_restore_timeout{120}; // above the snapshotter's own limit, which says why
 
+// The cluster has no part in the restores of the node's own tasks, so their task logs lack this.
+void log_restore_remark(const task_id& id, const std::string& remark) {
+  if (!remark.empty())
+    log_line(severity::info, "edge", "a restore has ended", {{"task", to_string(id)}, {"remark", remark}});
+}
+
 } // namespace
 
 void edge_agent_state::set_up(caf::event_based_actor* self, edge_agent_options options) {
@@ -204,6 +210,7 @@ void edge_agent_state::conclude(attempt_outcome x) {
   }
   held->stage = attempt_book::phase::restoring;
   auto restored = [this, x](const restore_reply& reply) {
+    log_restore_remark(x.id, reply.error.message);
     finish(x, reply);
     settle();
   };
@@ -262,6 +269,8 @@ void edge_agent_state::roll_back(const task_id& repair) {
     if (why)
       log_line(severity::warning, "edge", "cannot roll back a repair",
                {{"task", to_string(repair)}, {"reason", why.message}});
+    else
+      log_restore_remark(repair, why.message);
     --rollbacks_;
     settle();
   };
@@ -269,8 +278,10 @@ void edge_agent_state::roll_back(const task_id& repair) {
   const auto decided = [this, repair, ended, failed](const undo_reply& x) {
     if (x.verdict && x.verdict->outcome == undo_outcome::refused)
       ended({ec::conflict, {}, x.verdict->reason});
-    else if (x.verdict || x.restored.error)
+    else if (x.restored.error)
       ended(x.restored.error);
+    else if (x.verdict)
+      ended({ec::none, {}, x.verdict->reason});
     else // there is no record of its paths
       self_->request(options_.snapshotter, local_restore_timeout, restore_request{repair})
         .then([ended](const restore_reply& y) { ended(y.error); }, failed);

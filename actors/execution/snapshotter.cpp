@@ -1,6 +1,7 @@
 #include "actors/execution/snapshotter.hpp"
 
 #include "actors/seams/actor_list.hpp"
+#include "actors/seams/restore_remark.hpp"
 #include "messages/codec.hpp"
 
 #include <caf/event_based_actor.hpp>
@@ -43,6 +44,9 @@ caf::behavior copying(caf::event_based_actor* self) {
 // -- names of captures -----------------------------------------------------------
 
 std::string name_of(const task_id& id, uint32_t attempt) { return to_string(id) + "-" + std::to_string(attempt); }
+
+/// To the store, a span of descendants is one attempt without a capture.
+std::string name_of_span(const ancestor_member& x) { return to_string(x.task) + "-descendants"; }
 
 struct named_capture {
   std::string name;
@@ -108,7 +112,7 @@ failure take_hook_state(const capture_request& x, const snapshotter_options& opt
   return error;
 }
 
-failure restore_hook_state(const std::string& bytes, const snapshotter_options& options) {
+failure call_restore_hook(const std::string& bytes, const snapshotter_options& options) {
   hook_record record;
   if (!decode(bytes, record))
     return {ec::internal, "", "the data from the snapshot hook is corrupt"};
@@ -120,6 +124,16 @@ failure restore_hook_state(const std::string& bytes, const snapshotter_options& 
     if (hooks->second.restore)
       hooks->second.restore(record.spec, record.payload, record.state);
   });
+}
+
+/// Calls the hook after a restore that has succeeded. Its error keeps the restore's remark.
+restore_reply complete_restore(const restore_result& x, const snapshotter_options& options) {
+  restore_reply reply{x.error, x.found, x.counts};
+  if (auto error = !x.error && x.hook_state ? call_restore_hook(*x.hook_state, options) : failure{}) {
+    add_remark(error.message, x.error.message);
+    reply.error = std::move(error);
+  }
+  return reply;
 }
 
 capture_reply run_capture(file_snapshots& files, const capture_request& x, const snapshotter_options& options,
@@ -145,15 +159,8 @@ capture_reply run_capture(file_snapshots& files, const capture_request& x, const
 
 restore_reply run_restore(file_snapshots& files, const restore_request& x, const snapshotter_options& options,
                           const stop_check& stop) {
-  restore_reply reply;
   auto all = captures_of(files, x.id);
-  if (all.empty())
-    return reply;
-  auto restored = files.restore(all.back().name, stop);
-  reply = {restored.error, restored.found, restored.counts};
-  if (!reply.error && restored.hook_state)
-    reply.error = restore_hook_state(*restored.hook_state, options);
-  return reply;
+  return all.empty() ? restore_reply{} : complete_restore(files.restore(all.back().name, stop), options);
 }
 
 undo_verdict verdict_of(const undo_decision& x) {
@@ -193,11 +200,14 @@ undo_reply run_undo(file_snapshots& files, const undo_request& x, const snapshot
     return other && std::find(x.compensated.begin(), x.compensated.end(), other->id) != x.compensated.end();
   };
   const auto [decision, restored] = files.undo(all.back().name, x.cause, is_compensated, stop);
-  undo_reply reply{{}, {restored.error, restored.found, restored.counts}};
-  if (decision)
-    reply.verdict = verdict_of(*decision);
-  if (!restored.error && restored.hook_state)
-    reply.restored.error = restore_hook_state(*restored.hook_state, options);
+  undo_reply reply{{}, complete_restore(restored, options)};
+  if (!decision)
+    return reply;
+  reply.verdict = verdict_of(*decision);
+  if (auto& error = reply.restored.error; !error) // an alert shows the reason
+    add_remark(reply.verdict->reason, std::exchange(error.message, {}));
+  else if (error.code == ec::conflict) // the rest has been restored
+    add_remark(error.message, reply.verdict->reason);
   return reply;
 }
 
@@ -290,7 +300,7 @@ void snapshotter_state::set_up(pointer self, std::shared_ptr<file_snapshots> fil
   enqueue(lane::recording, {}, [files = files_] { files->end_all_attempts(); });
   // Nothing expires at the start: a restore may have become owed while the node was away.
   watch_clock_.look(options_->clock(), self_->clock().now());
-  self_->delayed_send(self_, options_->expiry_interval, caf::tick_atom::value);
+  expire_later();
 }
 
 /// Puts `run` into the queue; its reply is the answer to the request that is handled now.
@@ -387,15 +397,18 @@ void snapshotter_state::finish(uint64_t number, const failure& late) {
 
 caf::result<capture_reply> snapshotter_state::capture(const capture_request& x) {
   const auto& spec = x.task.spec;
-  const auto begin = [files = files_, name = name_of(x.id, x.attempt), spec] {
-    files->begin_attempt(name, spec->workflow);
+  const auto member = spec ? served_member_of(*spec) : std::nullopt;
+  if (member)
+    descendants_.begin_attempt(name_of(x.id, x.attempt), *member);
+  const auto begin = [files = files_, name = name_of(x.id, x.attempt), spec, member] {
+    files->begin_attempt(member ? name_of_span(*member) : name, member ? member->workflow : spec->workflow);
   };
   if (x.only_begins)
     return ask<capture_reply>(lane::recording, true, x.id, [begin](const stop_check&, failure&) {
       begin();
       return capture_reply{};
     });
-  if (spec && spec->further.get(records_paths))
+  if (member || (spec && spec->further.get(records_paths)))
     enqueue(lane::recording, x.id, begin);
   return ask<capture_reply>(lane::copying, true, x.id,
                             [x, files = files_, options = options_](const stop_check& stop, failure&) {
@@ -428,14 +441,30 @@ caf::result<undo_reply> snapshotter_state::undo(const undo_request& x) {
                          });
 }
 
+// The workflow restores no snapshot of a descendant. Its changes join the work, like those of a task that is
+// compensated.
 caf::result<bool> snapshotter_state::end_attempt(const attempt_end& x) {
-  return ask<bool>(lane::recording, false, x.id, [x, files = files_](const stop_check&, failure&) {
-    files->end_attempt(name_of(x.id, x.attempt), x.traits);
+  auto name = name_of(x.id, x.attempt);
+  auto traits = x.traits;
+  if (const auto member = descendants_.end_attempt(name, self_->clock().now())) {
+    traits.workflow = member->workflow;
+    traits.has_compensation = true;
+    self_->delayed_send(self_, descendant_spans::gap, caf::tick_atom::value);
+  }
+  return ask<bool>(lane::recording, false, x.id, [name, traits, files = files_](const stop_check&, failure&) {
+    files->end_attempt(name, traits);
     return true;
   });
 }
 
+void snapshotter_state::end_span(const ancestor_member& member) {
+  enqueue(lane::recording, {},
+          [member, files = files_] { files->end_attempt(name_of_span(member), {member.workflow}); });
+}
+
 void snapshotter_state::release(const release_snapshot& x) {
+  if (const auto member = descendants_.take(x.id))
+    end_span(*member);
   enqueue(lane::brief, x.id, [x, files = files_, options = options_] { run_release(*files, x, options->clock()); });
 }
 
@@ -469,11 +498,23 @@ void snapshotter_state::set_connected(bool is_connected) {
   was_connected_ = was_connected_ && is_connected;
 }
 
+void snapshotter_state::tick() {
+  for (const auto& member : descendants_.take_idle(self_->clock().now()))
+    end_span(member);
+  if (self_->clock().now() >= next_expiry_)
+    expire();
+}
+
+void snapshotter_state::expire_later() {
+  next_expiry_ = self_->clock().now() + options_->expiry_interval;
+  self_->delayed_send(self_, options_->expiry_interval, caf::tick_atom::value);
+}
+
 // The cluster knows no capture that is made while the node is cut off, so those expire as usual.
 //
 // When the clock was corrected, schedulers say anew until when a snapshot is kept: they know since when. So nothing is
 // dropped right after that, and the first time nothing whose time was over long ago.
-void snapshotter_state::tick() {
+void snapshotter_state::expire() {
   auto time = options_->clock();
   auto earliest = std::exchange(started_, true) ? timestamp{} : time - longest_outage;
   const auto was_cut_off = !std::exchange(was_connected_, is_connected_);
@@ -490,10 +531,11 @@ void snapshotter_state::tick() {
     } else {
       enqueue(lane::brief, {}, [earliest, time, files = files_, held = held_.value_or(std::set<std::string>{})] {
         drop_expired(*files, {earliest, time}, held);
+        files->remove_leftovers();
       });
     }
   }
-  self_->delayed_send(self_, options_->expiry_interval, caf::tick_atom::value);
+  expire_later();
 }
 
 snapshotter_actor::behavior_type snapshotter(snapshotter_state::pointer self, std::shared_ptr<file_snapshots> files,

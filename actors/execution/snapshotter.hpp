@@ -1,5 +1,6 @@
 #pragma once
 
+#include "actors/execution/descendant_spans.hpp"
 #include "actors/execution/snapshotter_options.hpp"
 #include "actors/interfaces/actors.hpp"
 #include "actors/seams/file_snapshots.hpp"
@@ -74,6 +75,9 @@ private:
   void start_waiting();
   void start(entry&& x);
   void finish(uint64_t number, const failure& late);
+  void end_span(const ancestor_member& member);
+  void expire();
+  void expire_later();
 
   pointer self_ = nullptr;
   std::shared_ptr<file_snapshots> files_;
@@ -81,6 +85,8 @@ private:
   std::deque<entry> waiting_;
   std::map<uint64_t, entry> running_;
   uint64_t next_number_ = 1;
+  descendant_spans descendants_;
+  descendant_spans::time_point next_expiry_;
   clock_watch watch_clock_;
   bool started_ = false; ///< has looked for what expired
   bool is_connected_ = true;

@@ -1,5 +1,6 @@
 #include "actors/scheduling/captured_files.hpp"
 
+#include "actors/seams/restore_remark.hpp"
 #include "actors/state/workflows/kept_snapshots.hpp"
 #include "messages/compensation.hpp"
 
@@ -144,6 +145,9 @@ void captured_files::send_undo(const task_id& id, uint64_t request, const later_
   const auto& x = restoring_.at(id);
   links_.undo(x.node, {id, x.cause, later.compensated},
               [this, id, request, lasting = later.lasting](caf::expected<undo_reply> reply) {
+                if (reply && reply->verdict && restores_files(reply->verdict->outcome))
+                  log_remark(id, request,
+                             reply->restored.error ? reply->restored.error.message : reply->verdict->reason);
                 if (!reply)
                   take_error(id, request, reply.error());
                 else if (reply->restored.error)
@@ -172,17 +176,30 @@ void captured_files::restore_scope(const task_id& id, uint64_t request, const st
 
 void captured_files::send_restore(const task_id& id, uint64_t number, const std::string& node,
                                   const std::vector<task_id>& erased) {
-  const auto remark = erased.empty() ? std::string{} : "; this has erased " + describe_later_changes(erased);
-  links_.restore(node, id, [this, id, number, remark](caf::expected<restore_reply> reply) {
-    if (!reply)
+  const auto loss = erased.empty() ? std::string{} : "this has erased " + describe_later_changes(erased);
+  links_.restore(node, id, [this, id, number, loss](caf::expected<restore_reply> reply) {
+    if (!reply) {
       take_error(id, number, reply.error());
-    else if (reply->error)
+      return;
+    }
+    log_remark(id, number, reply->error.message);
+    auto message = describe_counts(reply->counts);
+    add_remark(message, reply->error.message);
+    add_remark(message, loss);
+    if (reply->error)
       end(id, number, result::failed, reply->error.message);
     else if (reply->found)
-      end(id, number, result::restored, describe_counts(reply->counts) + remark);
+      end(id, number, result::restored, std::move(message));
     else
       explain_absence(id, number);
   });
+}
+
+// The task's own message lasts only until its next attempt or restore.
+void captured_files::log_remark(const task_id& id, uint64_t request, const std::string& remark) {
+  if (const auto* x = find_asked(id, request); x != nullptr && !remark.empty())
+    links_.log(id,
+               {options_.clock(), log_level::info, 0, x->number, "rollback on node " + x->node + ": " + remark, {}});
 }
 
 // A node that has no snapshot either stopped before the capture was complete, or has lost its snapshots since.

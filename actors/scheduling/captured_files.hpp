@@ -52,6 +52,7 @@ public:
     task_id workflow{};
     undo_cause cause = undo_cause::failure; ///< if it is automatic
     bool lacks_paths = false;               ///< the node has not recorded what the later tasks of its workflow changed
+    uint32_t number = 0;                    ///< of the attempt, whose log gets the restore's remark
   };
 
   struct options {
@@ -84,6 +85,8 @@ public:
     /// The node that started an attempt may have been renamed since.
     std::function<std::string(const std::string& node, const std::optional<timestamp>& started_at)> current_name =
       [](const std::string& node, const std::optional<timestamp>&) { return node; };
+    /// Appends a line to the log of an attempt.
+    std::function<void(const task_id&, const log_entry&)> log = [](const task_id&, const log_entry&) {};
   };
 
   /// Something that is being put back.
@@ -145,6 +148,7 @@ private:
   void send_undo(const task_id& id, uint64_t request, const later_tasks& later);
   void restore_scope(const task_id& id, uint64_t request, const std::vector<task_id>& lasting);
   void send_restore(const task_id& id, uint64_t number, const std::string& node, const std::vector<task_id>& erased);
+  void log_remark(const task_id& id, uint64_t request, const std::string& remark);
   restoration* find_asked(const task_id& id, uint64_t request);
   void explain_absence(const task_id& id, uint64_t request);
   void take_error(const task_id& id, uint64_t request, const caf::error& why);

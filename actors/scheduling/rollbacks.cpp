@@ -114,7 +114,7 @@ void rollbacks::undo(const task_spec& spec, const task_state& state) {
                  {state.node, state.started_at, has_completed || state.execution.has_value(), awaits_restore(spec),
                   has_completed, spec.further.get(restores_automatically).value_or(false), spec.workflow,
                   undo_cause_of(spec, state),
-                  has_completed && !spec.workflow.is_nil() && !spec.further.get(records_paths)},
+                  has_completed && !spec.workflow.is_nil() && !spec.further.get(records_paths), state.fence.attempt},
                  [this, id](result how, std::string message, const std::optional<undo_verdict>& verdict) {
                    if (verdict)
                      proposals_.add(undo_verdict_command{id, *verdict});

@@ -15,6 +15,7 @@
 #include "actors/state/values/wait_reason.hpp"
 #include "config/log/log.hpp"
 #include "messages/machine_tasks.hpp"
+#include "messages/workflow_ancestor.hpp"
 
 #include <caf/event_based_actor.hpp>
 #include <caf/typed_response_promise.hpp>
@@ -42,6 +43,17 @@ constexpr size_t max_early = 1'000; // requests that wait for a newer format
 constexpr size_t max_background_backlog = 12'000;
 
 constexpr std::string_view slots_prefix = "slots."; // of settings; a task type follows
+
+// Where descendants of a task that has ended still run. If it has waited for some, they have just run on its own node.
+std::set<std::string> nodes_with_descendants(const task_change& ended, const attempts& running) {
+  std::set<std::string> result;
+  if (ended.state.fence.attempt > 1)
+    result.insert(ended.state.node);
+  for (const auto& id : running.ids())
+    if (const auto* x = running.find(id); served_member_of(*x->spec).value_or(ancestor_member{}).task == ended.spec->id)
+      result.insert(x->state.node);
+  return result;
+}
 
 std::string slots_setting(const std::string& task_type) { return std::string{slots_prefix} + task_type; }
 
@@ -184,6 +196,12 @@ leadership::links scheduler_state::make_links() {
     ask<undo_reply>(
       snapshotter_of(node), restore_timeout, x, [then](undo_reply& y) { then(std::move(y)); },
       [then](const caf::error& y) { then(y); });
+  };
+  to.files.log = [this](const task_id& id, const log_entry& line) {
+    constexpr uint64_t drops_nothing = uint64_t{1} << 56U; // only the pool knows the attempt's limit
+    output_command output{id, line.attempt, drops_nothing, true, {}};
+    output.chunk.add(line);
+    lead_->entries.add(std::move(output));
   };
   to.files.presence_of = [this](const std::string& node) { return presence_of(node); };
   to.files.hold = [this](const std::string& node, const task_id& task, bool is_held) {
@@ -540,6 +558,9 @@ void scheduler_state::react(const task_change& change, uint64_t index) {
   end_attempts(lead_->running.follow(change));
   if (change.kind == change_kind::ended && change.before == task_status::running && fleet_.captures(*change.spec))
     lead_->files.release(*change.spec, change.state);
+  if (change.kind == change_kind::ended && change.spec->further.get(records_paths) && !fleet_.captures(*change.spec))
+    for (const auto& node : nodes_with_descendants(change, lead_->running))
+      lead_->files.drop(node, change.spec->id); // from now on, they do not work for its workflow
   auto may_have_files = change.state.snapshot_until || change.state.rollback == rollback_status::failed;
   if (change.kind == change_kind::removed && may_have_files && fleet_.captures(*change.spec))
     lead_->files.drop(change.state.node, change.spec->id);
@@ -1112,6 +1133,7 @@ void scheduler_state::end_attempt(attempt_outcome x) {
   const auto* node = fleet_.find_node(running.state.node);
   of.is_automatic = offline_allowance_of(running.state.worker) || (is_lost && (node == nullptr || node->pools == 0));
   of.cause = undo_cause_of(*running.spec, running.state);
+  of.number = x.fence.attempt;
   lead_->files.restore(x.id, of, [this, x](captured_files::result how, std::string message, const auto& verdict) {
     using result = captured_files::result;
     if (!lead_->running.find(x.id, x.fence)) // somebody ended it meanwhile

@@ -4,22 +4,31 @@ overwatch_library(snapshots LOOPS
     change_records.cpp
     changed_paths.cpp
     content.cpp
+    file_digest.cpp
+    file_keeper.cpp
+    file_source.cpp
+    git_files.cpp
+    kept_files.cpp
     manifest.cpp
     mapped_writes.cpp
     metadata.cpp
+    owed_paths.cpp
     path_stamps.cpp
     places.cpp
     restore.cpp
     restore_entries.cpp
+    restore_keeping.cpp
     restore_selection.cpp
     scan.cpp
     snapshot_records.cpp
     snapshot_store.cpp
+    snapshot_store_restores.cpp
     snapshot_store_undos.cpp
     sqlite_files.cpp
+    sqlite_log.cpp
     tree_removal.cpp
     undo_rule.cpp
     work_record.cpp
     work_records.cpp
     work_tracker.cpp
-  LINK overwatch::actors_seams overwatch::fs overwatch::storage)
+  LINK overwatch::actors_seams overwatch::fs overwatch::storage dep::sodium)

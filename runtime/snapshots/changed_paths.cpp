@@ -1,45 +1,15 @@
 #include "runtime/snapshots/changed_paths.hpp"
 
-#include "config/fs/directories.hpp"
-#include "runtime/snapshots/content.hpp"
-#include "runtime/snapshots/metadata.hpp"
-#include "runtime/snapshots/places.hpp"
-#include "runtime/snapshots/trouble.hpp"
+#include "runtime/snapshots/git_files.hpp"
+#include "runtime/snapshots/sqlite_files.hpp"
 
-#include <fcntl.h>
-
-#include <map>
 #include <utility>
 
 namespace overwatch::snapshots {
 
 namespace {
 
-bool has_captured_content(const manifest& before, const snapshot_records& content, uint32_t number,
-                          const std::string& path) {
-  const auto link_of = before.entries[number].link_of;
-  const auto first = link_of == no_entry ? number : link_of;
-  const auto& x = before.entries[first];
-  const auto directory = open_directory(directory_of(path), O_PATH);
-  const auto file = directory ? open_file(directory.get(), name_of(path)) : owned_fd{};
-  if (!file || read_attributes(file.get(), path) != x.metadata.attributes)
-    return false;
-  try {
-    if (x.place != content_place::alone)
-      return x.place == content_place::none ||
-             content.read_content(first, x) == read_piece(file.get(), 0, x.size, path);
-    const auto kept = open_file(content.files(), content_name(first));
-    return kept && same_content(kept.get(), file.get(), x.size, path, [] { return false; });
-  } catch (const trouble&) {
-    return false; // it has been truncated since the scan
-  }
-}
-
-bool has_same_status(const saved_entry& x, const saved_entry& y) {
-  return x.kind == y.kind && x.metadata.mode == y.metadata.mode && x.metadata.owner == y.metadata.owner &&
-         x.metadata.group == y.metadata.group && x.target == y.target &&
-         (x.kind != captured_kind::file || x.size == y.size);
-}
+bool has_frames(const path_stamp& log) { return log.status != 0 && log.status != path_stamp::empty_log; }
 
 } // namespace
 
@@ -50,33 +20,66 @@ std::vector<std::string> scope_paths_of(const manifest& x) {
   return result;
 }
 
-// A directory's times change with its entries. A file that was changed shortly before the capture may have been changed
-// again without getting another time. A capture on tmpfs or a network file system has no ctimes.
-std::vector<std::string> changed_paths(const manifest& before, const snapshot_records& content, const manifest& after,
-                                       milliseconds recent) {
-  const auto is_unchanged = [&](uint32_t number, const saved_entry& y, const std::string& path) {
-    const auto& x = before.entries[number];
-    const auto has_ctime = x.kind != captured_kind::file || x.changed != file_time{};
-    const auto has_same_time = has_ctime ? x.changed == y.changed : x.metadata.modified == y.metadata.modified;
-    const auto is_old = has_ctime && timestamp{std::chrono::seconds{x.changed.seconds + 1}} < before.started - recent;
-    const auto has_own_times = x.kind != captured_kind::directory && x.kind != captured_kind::absent;
-    return has_same_status(x, y) && (!has_own_times || (x.inode == y.inode && has_same_time)) &&
-           (x.kind != captured_kind::file || is_old || has_captured_content(before, content, number, path));
-  };
-  std::map<std::string, uint32_t> unmatched;
-  for (uint32_t i = 0; i < before.entries.size(); ++i)
-    unmatched.emplace(before.path_of(i), i);
-  std::vector<std::string> result;
-  for (uint32_t i = 0; i < after.entries.size(); ++i) {
-    auto path = after.path_of(i);
-    const auto old = unmatched.extract(path);
-    if (old ? !is_unchanged(old.mapped(), after.entries[i], path) : after.entries[i].kind != captured_kind::absent)
-      result.push_back(std::move(path));
+// The digest of a database covers its log, so the two stamps are renewed together.
+void change_finder::compare(const std::string& path) {
+  const auto& before = before_(path);
+  const auto& after = stamp_at(after_, path);
+  if (before.status == after.status && (!after.source || (before.ctime_ns != 0 && before.ctime_ns == after.ctime_ns)))
+    return;
+  (is_change(path) ? found_.changed : found_.touched).insert(path);
+  if (std::string database; path.ends_with("-wal") && is_sqlite_companion(path, database) && after_.contains(database))
+    found_.touched.insert(std::move(database));
+}
+
+bool change_finder::is_change(const std::string& path) const {
+  const auto before = before_(path).status;
+  const auto after = stamp_at(after_, path).status;
+  if (const auto repository = git_directory_of(path); !repository.empty()) {
+    const auto fetch_head = std::string{repository} + "/FETCH_HEAD";
+    if (is_git_side_effect(path, before_(fetch_head).status != stamp_at(after_, fetch_head).status))
+      return false;
+    if (is_git_index(path) && before != 0 && after != 0)
+      return has_other_digest(path);
   }
-  for (const auto& [path, number] : unmatched)
-    if (before.entries[number].kind != captured_kind::absent)
-      result.push_back(path);
-  return result;
+  return !is_read_database(path) && (before != after || has_other_digest(path));
+}
+
+// Without an earlier digest, nothing shows a write. The file is hashed all the same, for the next comparison.
+bool change_finder::has_other_digest(const std::string& path) const {
+  const auto before = before_(path).digest(path);
+  const auto after = stamp_at(after_, path).digest(path);
+  return before != unknown_digest && before != after;
+}
+
+// A reader writes the shared memory and creates an empty log. The last one to close moves the log into the database.
+bool change_finder::is_read_database(const std::string& path) const {
+  auto database = path;
+  const auto is_companion = is_sqlite_companion(path, database);
+  const auto log = database + "-wal";
+  const auto has_log = has_frames(before_(log)) || has_frames(stamp_at(after_, log));
+  const auto& after = stamp_at(after_, database);
+  if (path.ends_with("-journal") || (!is_companion && !has_log) || !after.source ||
+      !is_database_in(*after.source, database))
+    return false;
+  if (path.ends_with("-shm") || !has_log)
+    return true;
+  const auto digest = before_(database).digest(database);
+  return digest != unknown_digest && digest == after.digest(database);
+}
+
+path_differences changed_paths(const path_stamps& before, const path_stamps& after) {
+  change_finder finder{[&before](const std::string& path) -> const path_stamp& { return stamp_at(before, path); },
+                       after};
+  for (const auto& [path, stamp] : after)
+    finder.compare(path);
+  for (const auto& [path, stamp] : before)
+    if (!after.contains(path))
+      finder.compare(path);
+  return finder.take();
+}
+
+bool is_rewritten_by_readers(const path_stamps& all, const std::string& path) {
+  return is_git_index(path) || has_frames(stamp_at(all, path + "-wal"));
 }
 
 } // namespace overwatch::snapshots

@@ -55,6 +55,21 @@ bool put_attributes_back(int fd, const file_metadata& x, const std::string& path
   return differed;
 }
 
+bool is_tolerated(const bool* is_inexact) { return is_inexact != nullptr && errno == EPERM && ::geteuid() != 0; }
+
+/// Sets owner and group of `name`, or of `at` itself if that is empty. Returns the mode that fits the result.
+mode_t put_owner_back(int at, const char* name, const struct stat& st, const file_metadata& x, const std::string& path,
+                      bool* is_inexact) {
+  constexpr int flags = AT_EMPTY_PATH | AT_SYMLINK_NOFOLLOW;
+  if (::fchownat(at, name, x.owner, x.group, flags) == 0)
+    return x.mode;
+  if (!is_tolerated(is_inexact))
+    fail("restore the owner of", path);
+  *is_inexact = true;
+  const auto has_group = st.st_gid == x.group || ::fchownat(at, name, static_cast<uid_t>(-1), x.group, flags) == 0;
+  return x.mode & ~mode_t{(st.st_uid == x.owner ? 0U : S_ISUID) | (has_group ? 0U : S_ISGID)};
+}
+
 /// Changes permissions without following a link: through the descriptor's name in /proc.
 bool add_owner_permissions(int directory, const std::string& name, mode_t wanted) {
   owned_fd place{::openat(directory, name.c_str(), O_PATH | O_NOFOLLOW | O_CLOEXEC)};
@@ -153,55 +168,53 @@ std::string read_target(int directory, const std::string& name, const std::strin
   return target;
 }
 
-bool put_back(int fd, const file_metadata& x, const std::string& path) {
+bool put_back(int fd, const file_metadata& x, const std::string& path, bool* is_inexact) {
   struct stat st {};
   if (::fstat(fd, &st) != 0)
     fail("stat", path);
-  bool differed = false;
-  if (st.st_uid != x.owner || st.st_gid != x.group) {
-    differed = true;
-    if (::fchown(fd, x.owner, x.group) != 0)
-      fail("restore the owner of", path);
-  }
+  bool differed = st.st_uid != x.owner || st.st_gid != x.group;
+  const auto mode = differed ? put_owner_back(fd, "", st, x, path, is_inexact) : x.mode;
   if (put_attributes_back(fd, x, path)) // changing the owner may have taken some away
     differed = true;
   if (::fstat(fd, &st) != 0) // owner and ACL change the mode
     fail("stat", path);
-  if ((st.st_mode & permission_bits) != x.mode) {
+  if ((st.st_mode & permission_bits) != mode) {
     differed = true;
-    if (::fchmod(fd, x.mode) != 0)
+    const auto is_set = ::fchmod(fd, mode) == 0;
+    if (!is_set && !is_tolerated(is_inexact))
       fail("set the mode of", path);
+    // The kernel silently clears the setgid bit for a user outside the group.
+    if (is_inexact != nullptr &&
+        (!is_set || ((mode & S_ISGID) != 0 && ::fstat(fd, &st) == 0 && (st.st_mode & S_ISGID) == 0)))
+      *is_inexact = true;
   }
   if (modified_of(st) != x.modified) {
     differed = true;
     struct timespec times[2]{{0, UTIME_OMIT}, {x.modified.seconds, x.modified.nanoseconds}};
-    if (::futimens(fd, times) != 0)
+    if (::futimens(fd, times) != 0 && !is_tolerated(is_inexact))
       fail("set the modification time of", path);
   }
   return differed;
 }
 
-bool put_back_unopened(int directory, const std::string& name, const file_metadata& x, const std::string& path) {
+bool put_back_unopened(int directory, const std::string& name, const file_metadata& x, const std::string& path,
+                       bool* is_inexact) {
   auto st = look_at(directory, name, path);
   if (!st)
     fail("stat", path, ENOENT);
-  bool differed = false;
-  if (st->st_uid != x.owner || st->st_gid != x.group) {
-    differed = true;
-    if (::fchownat(directory, name.c_str(), x.owner, x.group, AT_SYMLINK_NOFOLLOW) != 0)
-      fail("restore the owner of", path);
-  }
-  if (!S_ISLNK(st->st_mode) && (differed || (st->st_mode & permission_bits) != x.mode)) {
+  bool differed = st->st_uid != x.owner || st->st_gid != x.group;
+  const auto mode = differed ? put_owner_back(directory, name.c_str(), *st, x, path, is_inexact) : x.mode;
+  if (!S_ISLNK(st->st_mode) && (differed || (st->st_mode & permission_bits) != mode)) {
     differed = true;
     owned_fd place{::openat(directory, name.c_str(), O_PATH | O_NOFOLLOW | O_CLOEXEC)};
     auto link = "/proc/self/fd/" + std::to_string(place.get());
-    if (!place || ::chmod(link.c_str(), x.mode) != 0)
+    if (!place || ::chmod(link.c_str(), mode) != 0)
       fail("set the mode of", path);
   }
   if (modified_of(*st) != x.modified) {
     differed = true;
     struct timespec times[2]{{0, UTIME_OMIT}, {x.modified.seconds, x.modified.nanoseconds}};
-    if (::utimensat(directory, name.c_str(), times, AT_SYMLINK_NOFOLLOW) != 0)
+    if (::utimensat(directory, name.c_str(), times, AT_SYMLINK_NOFOLLOW) != 0 && !is_tolerated(is_inexact))
       fail("set the modification time of", path);
   }
   return differed;

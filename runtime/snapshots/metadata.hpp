@@ -31,10 +31,14 @@ std::string read_target(int directory, const std::string& name, const std::strin
 
 /// Makes owner, mode, attributes and time of an open file or directory what they were; true when something differed.
 /// An owner or attribute that this process may not set is an error only when it differs.
-bool put_back(int fd, const file_metadata& x, const std::string& path);
+///
+/// With `is_inexact`, an ordinary user sets as much of owner, mode and time as is permitted. The flag is set if the
+/// owner or the mode still differs. A set-id bit is never given to another owner or group.
+bool put_back(int fd, const file_metadata& x, const std::string& path, bool* is_inexact = nullptr);
 
 /// The same for what is not opened: links, FIFOs, devices. They have no attributes.
-bool put_back_unopened(int directory, const std::string& name, const file_metadata& x, const std::string& path);
+bool put_back_unopened(int directory, const std::string& name, const file_metadata& x, const std::string& path,
+                       bool* is_inexact = nullptr);
 
 /// Opens a file for reading without following a link or waiting for a FIFO.
 owned_fd open_file(int directory, const std::string& name);

@@ -32,13 +32,13 @@ int sync_file_system(int directory) {
 
 } // namespace
 
-restorer::restorer(const manifest& x, const snapshot_records& content, std::string name, const root_set& roots,
+restorer::restorer(const snapshot& from, const restore_selection& selection, file_keeper& keeper, const root_set& roots,
                    const snapshot_limits& limits, const std::function<bool()>& stop)
-  : x_{x}, content_{content}, name_{std::move(name)}, roots_{roots}, limits_{limits}, stop_{stop},
-    children_(x.entries.size()) {
-  for (uint32_t i = 0; i < x.entries.size(); ++i)
-    if (x.entries[i].parent != no_entry)
-      children_[x.entries[i].parent].push_back(i);
+  : x_{from.entries}, content_{from.content}, captured_{from.files}, name_{from.name},
+    selection_{selection}, keeper_{keeper}, roots_{roots}, limits_{limits}, stop_{stop}, children_(x_.entries.size()) {
+  for (uint32_t i = 0; i < x_.entries.size(); ++i)
+    if (x_.entries[i].parent != no_entry)
+      children_[x_.entries[i].parent].push_back(i);
 }
 
 restorer::~restorer() {
@@ -48,18 +48,22 @@ restorer::~restorer() {
 }
 
 std::string restorer::temporary_name(uint32_t number) const {
-  return ".overwatch-restore-" + name_ + "-" + std::to_string(number);
+  return temporary_prefix() + "-" + std::to_string(number);
 }
 
-void restorer::run(const std::set<std::string>* only) {
-  only_ = only;
+void restorer::prepare(const path_set& present) {
   check_contents();
   for (const auto& scope : x_.scopes)
     roots_.check(scope.path);
+  keep_displaced(present);
+}
+
+void restorer::run() {
   for (const auto& scope : x_.scopes)
     restore_scope(scope);
   flush();
   finish_ancestors();
+  check_databases_in_use();
   sync_touched();
 }
 
@@ -110,10 +114,9 @@ void restorer::remove_companions(int directory, const saved_scope& scope) {
   for (auto ending : sqlite_companions) {
     auto path = scope.path + std::string{ending};
     auto is_scope = std::any_of(x_.scopes.begin(), x_.scopes.end(), [&](const auto& x) { return x.path == path; });
-    if (is_scope || ::unlinkat(directory, (name + std::string{ending}).c_str(), 0) != 0)
-      continue;
-    touched(directory);
-    ++counts_.removed;
+    auto st = is_scope ? std::nullopt : look_at(directory, snapshots::name_of(path), path);
+    if (st && !S_ISDIR(st->st_mode) && remove(directory, snapshots::name_of(path), path))
+      ++counts_.removed;
   }
 }
 
@@ -138,14 +141,15 @@ void restorer::make_ancestor(const saved_ancestor& x) {
   auto above = errno == ENOENT ? open_directory(directory_of(x.path), O_PATH) : owned_fd{};
   if (!above)
     fail_to_open_directory(x.path, errno);
-  auto temporary = ".overwatch-restore-" + name_;
+  auto temporary = temporary_prefix();
   remove_tree(above.get(), temporary, x.path, stop_);
   if (::mkdirat(above.get(), temporary.c_str(), 0700) != 0)
     fail("create", x.path);
   owned_fd made{::openat(above.get(), temporary.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)};
   if (!made)
     fail("create", x.path);
-  put_back(made.get(), x.metadata, x.path);
+  bool is_inexact = false; // `finish_ancestors` reports that
+  put_back(made.get(), x.metadata, x.path, &is_inexact);
   if (::renameat(above.get(), temporary.c_str(), above.get(), snapshots::name_of(x.path).c_str()) != 0)
     fail("create", x.path);
   touched(above.get());
@@ -158,7 +162,7 @@ void restorer::finish_ancestors() {
     auto directory = open_directory(x->path, O_RDONLY);
     if (!directory)
       fail_to_open_directory(x->path, errno);
-    put_back(directory.get(), x->metadata, x->path);
+    set_metadata(directory.get(), x->metadata, x->path);
   }
 }
 
@@ -181,8 +185,8 @@ void restorer::restore_directory(const shared_directory& directory, uint32_t num
   auto path = x_.path_of(number);
   auto present = st && S_ISDIR(st->st_mode);
   if (!present) {
-    if (st && ::unlinkat(directory->get(), x.name.c_str(), 0) != 0)
-      fail("remove", path);
+    if (st)
+      remove(directory->get(), x.name, path);
     if (::mkdirat(directory->get(), x.name.c_str(), 0700) != 0)
       fail("create", path);
     count_change(st.has_value());
@@ -210,13 +214,10 @@ void restorer::remove_appeared(int directory, uint32_t number, const std::string
   for (const auto& name : names_in(directory, path)) {
     if (known.count(name) != 0)
       continue;
-    if (only_ != nullptr) {
+    if (selection_.only)
       remove_selected(directory, name, path + "/" + name);
-      continue;
-    }
-    remove_tree(directory, name, path + "/" + name, stop_);
-    touched(directory);
-    ++counts_.removed;
+    else if (remove(directory, name, path + "/" + name))
+      ++counts_.removed;
   }
 }
 
@@ -241,7 +242,7 @@ void restorer::finish_directory(const waiting& x) {
       fail("set the mode of", x_.path_of(x.entry));
     return;
   }
-  auto differed = put_back(x.directory->get(), x_.entries[x.entry].metadata, x_.path_of(x.entry));
+  auto differed = set_metadata(x.directory->get(), x_.entries[x.entry].metadata, x_.path_of(x.entry));
   if (differed)
     touched(x.directory->get());
   if (!x.counted)
@@ -284,7 +285,9 @@ void restorer::put_in_place(int directory, const std::string& temporary, uint32_
   auto path = x_.path_of(number);
   auto st = look_at(directory, name, path);
   if (st && S_ISDIR(st->st_mode))
-    remove_tree(directory, name, path, stop_);
+    remove(directory, name, path);
+  else if (st)
+    keeper_.keep(directory, {path, *st});
   if (::renameat(directory, temporary.c_str(), directory, name.c_str()) != 0)
     fail("move into place", path);
   touched(directory);

@@ -1,7 +1,6 @@
 #include "runtime/snapshots/content.hpp"
 #include "runtime/snapshots/metadata.hpp"
 #include "runtime/snapshots/restore.hpp"
-#include "runtime/snapshots/tree_removal.hpp"
 #include "runtime/snapshots/trouble.hpp"
 
 #include <fcntl.h>
@@ -34,8 +33,11 @@ bool restorer::claim(uint32_t number, const struct stat& st) {
 void restorer::restore_entry(const shared_directory& directory, uint32_t number) {
   check_stopped(stop_);
   const auto& x = x_.entries[number];
-  auto st = look_at(directory->get(), x.name, x_.path_of(number));
-  if (only_ != nullptr && !prepare_selected(directory->get(), number, st))
+  const auto path = x_.path_of(number);
+  auto st = look_at(directory->get(), x.name, path);
+  if (selection_.only && !prepare_selected(directory->get(), number, st))
+    return;
+  if (!(st && is_untouched(x, *st)) && is_in_use(directory->get(), path, st))
     return;
   switch (x.kind) {
   case captured_kind::absent:
@@ -56,11 +58,10 @@ void restorer::restore_entry(const shared_directory& directory, uint32_t number)
 }
 
 void restorer::restore_absence(int directory, uint32_t number, bool present) {
-  ++(present ? counts_.removed : counts_.unchanged);
   if (!present)
-    return;
-  remove_tree(directory, x_.entries[number].name, x_.path_of(number), stop_);
-  touched(directory);
+    ++counts_.unchanged;
+  else if (remove(directory, x_.entries[number].name, x_.path_of(number)))
+    ++counts_.removed;
 }
 
 /// The kernel sets the time of a change (ctime) and no program can set it back: same thing, same time, same content.
@@ -78,13 +79,37 @@ owned_fd restorer::content_of(uint32_t number) const {
   return file;
 }
 
-bool restorer::has_content(uint32_t number, int file) {
+/// `prepare` has compared most files already. To keep one that differs may have changed its ctime.
+bool restorer::has_content(uint32_t number, int file, const struct stat& st) {
   const auto& x = x_.entries[number];
-  if (x.place == content_place::none)
-    return true;
+  const identity it{st.st_dev, st.st_ino};
+  if (const auto known = compared_.find(number); known != compared_.end() && known->second.file == it &&
+                                                 (!known->second.is_equal || known->second.changed == changed_of(st)))
+    return known->second.is_equal;
+  auto is_equal = true;
   if (x.place == content_place::alone)
-    return same_content(content_of(number).get(), file, x.size, x_.path_of(number), stop_);
-  return content_.read_content(number, x) == read_piece(file, 0, x.size, x_.path_of(number));
+    is_equal = same_content(content_of(number).get(), file, x.size, x_.path_of(number), stop_);
+  else if (x.place != content_place::none)
+    is_equal = content_.read_content(number, x) == read_piece(file, 0, x.size, x_.path_of(number));
+  compared_[number] = {it, changed_of(st), is_equal};
+  return is_equal;
+}
+
+bool restorer::set_metadata(int file, const file_metadata& x, const std::string& path) {
+  auto is_inexact = false;
+  const auto differed = put_back(file, x, path, &is_inexact);
+  if (is_inexact)
+    inexact_.add(path);
+  return differed;
+}
+
+bool restorer::set_metadata(int directory, const std::string& name, uint32_t number) {
+  const auto path = x_.path_of(number);
+  auto is_inexact = false;
+  const auto differed = put_back_unopened(directory, name, x_.entries[number].metadata, path, &is_inexact);
+  if (is_inexact)
+    inexact_.add(path);
+  return differed;
 }
 
 void restorer::restore_file(const shared_directory& directory, uint32_t number, const std::optional<struct stat>& st) {
@@ -100,9 +125,9 @@ void restorer::restore_file(const shared_directory& directory, uint32_t number, 
     auto file = open_file_by_force(directory->get(), x.name);
     if (!file)
       fail("read", path);
-    if (has_content(number, file.get())) {
+    if (has_content(number, file.get(), *st)) {
       claim(number, *st);
-      auto differed = put_back(file.get(), x.metadata, path);
+      auto differed = set_metadata(file.get(), x.metadata, path);
       ++(differed ? counts_.rewritten : counts_.unchanged);
       if (differed)
         touched(directory->get());
@@ -110,10 +135,21 @@ void restorer::restore_file(const shared_directory& directory, uint32_t number, 
     }
   }
   count_change(st.has_value());
-  write_file(directory, number);
+  write_file(directory, number, is_other ? std::nullopt : st);
 }
 
-void restorer::write_file(const shared_directory& directory, uint32_t number) {
+void restorer::fill(int file, uint32_t number) {
+  const auto& x = x_.entries[number];
+  const auto path = x_.path_of(number);
+  if (x.place == content_place::alone)
+    copy_content(content_of(number).get(), file, x.size, path, stop_);
+  else if (x.place != content_place::none)
+    write_content(file, content_.read_content(number, x), x.place == content_place::sparse, path);
+  set_metadata(file, x.metadata, path);
+}
+
+/// `old` is the regular file that stands there, if it is no other entry.
+void restorer::write_file(const shared_directory& directory, uint32_t number, const std::optional<struct stat>& old) {
   const auto& x = x_.entries[number];
   auto path = x_.path_of(number);
   waiting next;
@@ -124,20 +160,49 @@ void restorer::write_file(const shared_directory& directory, uint32_t number) {
   next.file = owned_fd{
     ::openat(directory->get(), next.temporary.c_str(), O_RDWR | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600)};
   struct stat st {};
-  if (!next.file || ::fstat(next.file.get(), &st) != 0)
-    fail("create", path);
+  if (!next.file || ::fstat(next.file.get(), &st) != 0) {
+    const auto error = errno;
+    if (error != EACCES || !write_in_place(directory->get(), number, old))
+      fail("create", path, error);
+    return;
+  }
   auto file = next.file.get();
   auto& kept = queue_.emplace_back(std::move(next)); // an error removes it
-  if (x.place == content_place::alone)
-    copy_content(content_of(number).get(), file, x.size, path, stop_);
-  else if (x.place != content_place::none)
-    write_content(file, content_.read_content(number, x), x.place == content_place::sparse, path);
-  put_back(file, x.metadata, path);
+  const auto has_owner = (st.st_uid == x.metadata.owner && st.st_gid == x.metadata.group) ||
+                         ::fchown(file, x.metadata.owner, x.metadata.group) == 0;
+  if (!has_owner && write_in_place(directory->get(), number, old)) {
+    ::unlinkat(directory->get(), kept.temporary.c_str(), 0);
+    queue_.pop_back();
+    return;
+  }
+  // No task of this user can have written that file, and its owner may need it.
+  if (!has_owner && old && old->st_ino == x.inode && old->st_uid == x.metadata.owner && old->st_uid != ::geteuid())
+    fail("restore the owner of", path, EPERM);
+  fill(file, number);
   claim(number, st);
   unsynced_bytes_ += x.size;
   auto whole = std::move(kept);
   queue_.pop_back();
   wait(std::move(whole));
+}
+
+/// For a file that this process may write, but cannot replace with one of the same owner. It is not atomic. Returns
+/// false if it cannot be done, or would change another file through a new hard link.
+bool restorer::write_in_place(int directory, uint32_t number, const std::optional<struct stat>& st) {
+  const auto& x = x_.entries[number];
+  if (!st || st->st_uid != x.metadata.owner || (st->st_ino != x.inode && st->st_nlink > 1))
+    return false;
+  const auto path = x_.path_of(number);
+  const owned_fd file{::openat(directory, x.name.c_str(), O_WRONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC)};
+  if (struct stat opened{}; !file || ::fstat(file.get(), &opened) != 0 || opened.st_ino != st->st_ino)
+    return false;
+  keeper_.keep(directory, {path, *st}, file_keeper::fate::overwritten);
+  if (::ftruncate(file.get(), 0) != 0)
+    fail("write", path);
+  fill(file.get(), number);
+  claim(number, *st);
+  touched(directory);
+  return true;
 }
 
 bool restorer::is_same_node(int directory, const saved_entry& x, const struct stat& st, const std::string& path) const {
@@ -156,7 +221,7 @@ void restorer::restore_node(int directory, uint32_t number, const std::optional<
   auto path = x_.path_of(number);
   if (st && is_same_node(directory, x, *st, path)) {
     claim(number, *st);
-    auto differed = put_back_unopened(directory, x.name, x.metadata, path);
+    auto differed = set_metadata(directory, x.name, number);
     ++(differed ? counts_.rewritten : counts_.unchanged);
     if (differed)
       touched(directory);
@@ -165,7 +230,7 @@ void restorer::restore_node(int directory, uint32_t number, const std::optional<
   auto temporary = temporary_name(number);
   ::unlinkat(directory, temporary.c_str(), 0);
   make_node(directory, temporary, number);
-  put_back_unopened(directory, temporary, x.metadata, path);
+  set_metadata(directory, temporary, number);
   put_in_place(directory, temporary, number);
   if (auto made = look_at(directory, x.name, path))
     claim(number, *made);

@@ -10,8 +10,8 @@ namespace overwatch::snapshots {
 
 bool restorer::has_selected_below(const std::string& path) const {
   const auto prefix = path + '/';
-  const auto next = only_->lower_bound(prefix);
-  return next != only_->end() && next->starts_with(prefix);
+  const auto next = selection_.only->lower_bound(prefix);
+  return next != selection_.only->end() && next->starts_with(prefix);
 }
 
 // Returns whether nothing is left at the path.
@@ -31,6 +31,8 @@ bool restorer::remove_selected(int directory, const std::string& name, const std
     return false;
   if (!st)
     return true;
+  if (!is_directory && !may_remove(directory, path, *st))
+    return false;
   if (::unlinkat(directory, name.c_str(), is_directory ? AT_REMOVEDIR : 0) != 0) {
     if (errno != ENOTEMPTY && errno != EEXIST && errno != ENOENT)
       fail("remove", path);

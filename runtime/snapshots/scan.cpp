@@ -41,8 +41,10 @@ public:
 
   manifest run_again(const std::vector<std::string>& scopes) {
     is_rescan_ = true;
-    for (const auto& path : scopes)
+    for (const auto& path : scopes) {
+      roots_.check(path);
       add_scope(path);
+    }
     return std::move(result_);
   }
 

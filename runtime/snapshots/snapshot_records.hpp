@@ -18,6 +18,8 @@
 ///     NAME.files/content-ENTRY     a larger file
 ///     changes.d/NAME               what its attempt has changed; see `change_records.hpp`
 ///     paths.d/NAME                 the paths of its work, and their later changes; see `work_record.hpp`
+///     owed.d/NAME                  the databases that its restore had to leave; see `owed_paths.hpp`
+///     kept.d/NAME/PATH             a file that its restore displaced; see `kept_files.hpp`
 ///     NAME/                        a whole snapshot of release 0.1.0: `manifest`, `pack`, `content-ENTRY` and `keep`
 namespace overwatch::snapshots {
 

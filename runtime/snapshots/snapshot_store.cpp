@@ -7,6 +7,7 @@
 #include "runtime/snapshots/changed_paths.hpp"
 #include "runtime/snapshots/guarded.hpp"
 #include "runtime/snapshots/metadata.hpp"
+#include "runtime/snapshots/owed_paths.hpp"
 #include "runtime/snapshots/tree_removal.hpp"
 #include "runtime/snapshots/trouble.hpp"
 
@@ -108,7 +109,8 @@ private:
 
 snapshot_store::snapshot_store(snapshot_store_options options)
   : options_{std::move(options)}, roots_{options_.roots}, database_{options_.directory + '/' +
-                                                                    std::string{database_name}} {}
+                                                                    std::string{database_name}},
+    kept_{options_.directory, {options_.limits.max_bytes, 2 * options_.min_free_bytes}} {}
 
 owned_fd snapshot_store::open_store(std::string& path) const {
   if (::mkdir(options_.directory.c_str(), 0700) != 0 && errno != EEXIST)
@@ -180,7 +182,8 @@ void snapshot_store::capture_once(const std::string& name, const capture_scope& 
   answer(x);
 }
 
-void snapshot_store::require_space(int store, uint64_t bytes) const {
+void snapshot_store::require_space(int store, uint64_t bytes) {
+  guarded([&] { kept_.trim(bytes); });
   struct statvfs disk {};
   if (::fstatvfs(store, &disk) != 0)
     fail("read the free space of", options_.directory);
@@ -206,6 +209,7 @@ failure snapshot_store::drop(const std::string& name) {
       work.drop(name);
     });
     erase_from_database(database_, name);
+    erase_owed_paths(path, name);
     guarded([&] { with_changes([&](change_records& x) { x.remove_snapshot(name); }); });
     auto files = name + std::string{files_suffix};
     remove_tree(store.get(), files, files, {});
@@ -295,17 +299,21 @@ timestamp snapshot_store::exists_since(timestamp now) {
 }
 
 failure snapshot_store::remove_leftovers() {
+  guarded([&] { kept_.trim(); });
   return guarded([&] {
     std::string path;
     auto store = open_store(path);
+    std::set<std::string> complete; // read again only for a name that it lacks, because this runs every minute
     for (const auto& name : names_in(store.get(), path)) {
       auto plain = name.substr(0, name.find('.'));
       auto end = name.substr(plain.size());
       if ((end != partial && end != dropped && end != files_suffix) || !is_name(plain) ||
-          !is_capture(store.get(), name))
+          (end == files_suffix && complete.contains(plain)) || !is_capture(store.get(), name))
         continue;
       std::lock_guard<std::mutex> guard{mutex_}; // nobody begins to use the name meanwhile
-      if (busy_.count(plain) == 0 && (end != files_suffix || names_in_database(database_).count(plain) == 0))
+      if (end == files_suffix)
+        complete = names_in_database(database_);
+      if (busy_.count(plain) == 0 && (end != files_suffix || !complete.contains(plain)))
         remove_tree(store.get(), name, name, {});
     }
   });

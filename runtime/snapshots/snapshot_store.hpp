@@ -2,6 +2,7 @@
 
 #include "config/fs/owned_fd.hpp"
 #include "runtime/snapshots/change_records.hpp"
+#include "runtime/snapshots/kept_files.hpp"
 #include "runtime/snapshots/places.hpp"
 #include "runtime/snapshots/scan.hpp"
 #include "runtime/snapshots/snapshot_records.hpp"
@@ -16,6 +17,7 @@ struct snapshot_store_options {
   std::string directory;          ///< where captures are kept; made when it is missing
   std::vector<std::string> roots; ///< where scopes may lie; none: nothing may be captured
   snapshots::snapshot_limits limits;
+  uint64_t min_free_bytes = 64ULL << 20; ///< `storage.min-free-mb`; the files that restores keep leave twice that free
 };
 
 /// Keeps captures in a RocksDB database of its own, and large files beside it: see `snapshot_records.hpp`. Only one
@@ -42,12 +44,13 @@ public:
 
 private:
   class busy_name;
+  class restore_run;
 
   owned_fd open_store(std::string& path) const;
   snapshots::snapshot_records records_of(const std::string& name);
   void capture_once(const std::string& name, const capture_scope& scope, const stop_check& stop,
                     capture_result& result);
-  void require_space(int store, uint64_t bytes) const;
+  void require_space(int store, uint64_t bytes);
 
   /// Calls `use` with the change records, while no other thread has them.
   template <class Use>
@@ -61,17 +64,16 @@ private:
 
   /// The same for the work records. It ignores errors. `use` may call `with_changes`, but not the other way round.
   void with_work(const std::function<void(snapshots::work_tracker&)>& use);
-  snapshots::manifest require_manifest(const std::string& name);
+  snapshots::work_tracker::stamped_scopes read_stamps(const std::string& name);
   snapshots::manifest rescan(const std::vector<std::string>& scopes);
   snapshots::work_record::change read_change(const std::string& name);
   void record_changes(snapshots::work_tracker& work, const std::string& name,
                       const std::optional<attempt_traits>& traits);
-  restore_result restore_paths(const std::string& name, const snapshots::work_record::plan* plan,
-                               const stop_check& stop);
 
   snapshot_store_options options_;
   snapshots::root_set roots_;
   bundle_store database_;
+  snapshots::kept_files kept_;
   std::mutex mutex_;
   std::set<std::string> busy_; // names that an operation makes or removes now
   std::mutex changes_mutex_;

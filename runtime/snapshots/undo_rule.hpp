@@ -1,15 +1,13 @@
 #pragma once
 
 #include "actors/seams/file_snapshots.hpp"
+#include "runtime/snapshots/path_stamps.hpp"
 
-#include <set>
 #include <string>
 #include <vector>
 
 /// The one decision about a later undo. `docs/snapshots.md` has it as a table.
 namespace overwatch::snapshots {
-
-using path_set = std::set<std::string>;
 
 /// What a later task with a snapshot has changed, or the restore of an earlier task's snapshot.
 struct task_change_record {

@@ -2,23 +2,30 @@
 
 #include "config/fs/paths.hpp"
 #include "messages/codec.hpp"
+#include "runtime/snapshots/places.hpp"
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 namespace overwatch::snapshots {
 
 namespace {
 
-constexpr uint32_t work_record_version = 1;
+// Version 1 has only the status of a stamp, and no remark.
+constexpr uint32_t work_record_version = 2;
 
 void erase_paths(path_set& from, const path_set& paths) {
   for (auto i = from.begin(); i != from.end();)
     i = paths.contains(*i) ? from.erase(i) : std::next(i);
 }
 
-// A `SELECT` or a `git status` changes these parts of a database or a repository.
-bool is_written_by_readers(const std::string& path) { return path.ends_with("-shm") || path.ends_with("/.git/index"); }
+// The part of a set or a map of paths that lies in a directory.
+template <class Paths>
+auto below(const Paths& all, const std::string& directory) {
+  return std::ranges::subrange{all.lower_bound(directory + '/'),
+                               all.lower_bound(directory + static_cast<char>('/' + 1))};
+}
 
 // The codec has no sets.
 template <class Inspector>
@@ -34,7 +41,7 @@ bool inspect_paths(Inspector& f, path_set& x) {
 
 work_record::work_record(const change& own, const attempt_traits& traits)
   : traits_{traits}, scopes_{own.scopes}, own_{own_part(own.paths)} {
-  remember(own_, own.after);
+  remember(own);
 }
 
 bool work_record::includes(const std::string& path) const { return is_within_any(path, scopes_); }
@@ -50,40 +57,53 @@ path_set work_record::own_part(const path_set& paths) const {
 
 // -- changes -------------------------------------------------------------------
 
-void work_record::remember(const path_set& paths, const path_stamps& current) {
-  for (const auto& path : paths)
-    seen_[path] = stamp_at(current, path);
+void work_record::remember(const path_set& paths, const path_stamps& current, bool is_by_task) {
+  for (const auto& path : paths) {
+    const auto& x = stamp_at(current, path);
+    const auto needs_digest = is_by_task || is_rewritten_by_readers(current, path);
+    seen_[path] = {x.status, x.ctime_ns, needs_digest ? x.digest(path) : x.known_digest};
+  }
 }
 
-// No task with a snapshot has made the differences that this finds.
-void work_record::notice(const path_set& paths, const path_stamps& current, const captured_stamps& captured) {
-  entry found{workflow_runs_ ? author::workflow : author::other};
-  for (const auto& path : paths) {
-    const auto seen = seen_.find(path);
-    if (!restoring_.contains(path) &&
-        stamp_at(current, path) != (seen != seen_.end() ? seen->second : stamp_at(captured(), path)))
-      found.paths.insert(path);
-  }
-  remember(found.paths, current);
-  later_.push_back(std::move(found));
+void work_record::remember(const change& x) {
+  remember(own_part(x.touched), x.after, false);
+  remember(own_part(x.paths), x.after, true);
+}
+
+change_finder work_record::finder_for(const path_stamps& current, const captured_stamps& captured) const {
+  return {[this, &captured](const std::string& path) -> const path_stamp& {
+            const auto seen = seen_.find(path);
+            return seen != seen_.end() ? seen->second : stamp_at(captured(), path);
+          },
+          current};
+}
+
+// No task with a snapshot has made these differences.
+void work_record::notice(path_differences found, const path_stamps& current) {
+  erase_paths(found.changed, restoring_);
+  erase_paths(found.touched, restoring_);
+  remember(found.touched, current, false);
+  remember(found.changed, current, workflow_runs_);
+  later_.push_back({workflow_runs_ ? author::workflow : author::other, std::move(found.changed)});
   merge_entries();
 }
 
-void work_record::observe(const path_stamps& current, const std::vector<std::string>& skipped,
-                          const captured_stamps& captured) {
-  path_set paths;
+void work_record::observe(const path_stamps& current, const path_filter& is_compared, const captured_stamps& captured) {
+  auto finder = finder_for(current, captured);
   for (const auto* all : {&current, &captured(), &std::as_const(seen_)})
     for (const auto& [path, stamp] : *all)
-      if (includes(path) && !is_within_any(path, skipped))
-        paths.insert(path);
-  notice(paths, current, captured);
+      if ((all == &current || !current.contains(path)) && includes(path) && is_compared(path))
+        finder.compare(path);
+  notice(finder.take(), current);
 }
 
 // A task of the same workflow that a compensating task reverts is one of the workflow's later tasks like any other.
 void work_record::add_attempt(const change& x, const attempt_traits& traits, const captured_stamps& captured) {
   auto paths = own_part(x.paths);
-  notice(paths, x.before, captured);
-  remember(paths, x.after);
+  if (!x.paths.empty() || !x.touched.empty())
+    observe(
+      x.before, [&x](const std::string& path) { return is_within_any(path, x.scopes); }, captured);
+  remember(x);
   const auto is_own = traits.has_compensation && !traits.workflow.is_nil() && traits.workflow == traits_.workflow;
   later_.push_back({is_own ? author::workflow : author::task, std::move(paths), x.capture,
                     x.paths.empty() ? std::vector<std::string>{} : x.scopes, traits.has_compensation});
@@ -107,10 +127,16 @@ void work_record::add_restore(const change& x, bool is_repetition, const capture
       erase_paths(unnoticed, i->paths);
       erase_paths(i->paths, paths);
     }
-    later_.erase(attempt);
-    notice(unnoticed, x.before, captured);
+    if (x.is_partial)
+      attempt->scopes.clear();
+    else
+      later_.erase(attempt);
+    auto finder = finder_for(x.before, captured);
+    for (const auto& path : unnoticed)
+      finder.compare(path);
+    notice(finder.take(), x.before);
   }
-  remember(paths, x.after);
+  remember(x);
   merge_entries();
 }
 
@@ -147,10 +173,9 @@ void work_record::merge_entries() {
 
 // -- the undo ------------------------------------------------------------------
 
-// A directory that the work created is no reason for a conflict, because it is removed only if it is empty.
+// A directory that the work created is no reason for a conflict, because the files in it decide whether it goes.
 work_record::plan work_record::plan_undo(undo_cause cause, const capture_filter& is_compensated,
-                                         const path_stamps& captured,
-                                         const std::function<std::string(const std::string&)>& main_file) const {
+                                         const path_stamps& captured, const main_file_finder& main_file) const {
   const auto add_to = [&main_file](path_set& to, const path_set& paths) {
     std::ranges::transform(paths, std::inserter(to, to.end()), main_file);
   };
@@ -162,9 +187,7 @@ work_record::plan work_record::plan_undo(undo_cause cause, const capture_filter&
     if (x.by == author::workflow) {
       add_to(since.work, x.paths);
     } else if (x.by == author::other) {
-      for (const auto& path : x.paths)
-        if (auto main = main_file(path); main == path || !is_written_by_readers(path))
-          since.by_others.insert(std::move(main));
+      add_to(since.by_others, x.paths);
     } else if (x.by == author::task && is_compensated(x.capture)) {
       add_to(reverted, x.paths);
     } else {
@@ -173,13 +196,14 @@ work_record::plan work_record::plan_undo(undo_cause cause, const capture_filter&
     }
   }
   erase_paths(since.by_others, reverted);
-  auto selected = since.work;
-  for (const auto& path : selected)
-    if (!captured.contains(path) && is_directory_stamp(stamp_at(seen_, path)))
-      since.work.erase(path);
-  plan result{decide_undo(since, cause), {}};
+  const auto work = since.work;
+  std::erase_if(since.work, [&](const std::string& path) {
+    return !captured.contains(path) && stamp_at(seen_, path).is_directory();
+  });
+  plan result{decide_undo(since, cause)};
   if (!restores_files(result.decision.outcome))
     return result;
+  auto selected = work;
   if (result.decision.conflict == undo_conflict::other_changed_path)
     for (const auto& [path, stamp] : seen_)
       selected.insert(main_file(path));
@@ -188,12 +212,55 @@ work_record::plan work_record::plan_undo(undo_cause cause, const capture_filter&
     for (const auto& [path, stamp] : *all)
       if (selected.contains(main_file(path)))
         result.paths.insert(path);
+  add_created_directories(result, work, by_tasks, captured, main_file);
+  since.by_others.merge(by_tasks);
+  for (const auto& path : since.by_others)
+    if (const auto& seen = stamp_at(seen_, path);
+        !selected.contains(path) && !result.paths.contains(path) && !seen.is_directory() &&
+        (seen.status != 0 || captured.contains(path) || !seen_.contains(path)))
+      result.left.add(path);
   return result;
 }
 
-void work_record::end_restore(undo_decision decision) {
+// All that is in such a directory is in `seen_`, because the snapshot has none of it.
+void work_record::add_created_directories(plan& to, const path_set& work, const path_set& by_tasks,
+                                          const path_stamps& captured, const main_file_finder& main_file) const {
+  path_set created;
+  for (const auto& path : work) {
+    if (!stamp_at(seen_, path).is_directory() || stamp_at(captured, path).is_directory() || by_tasks.contains(path))
+      continue;
+    const auto is_outermost = !created.contains(directory_of(path));
+    const auto is_covered = !is_outermost && below(by_tasks, directory_of(path)).empty();
+    created.insert(path);
+    if (is_outermost)
+      to.created.insert(path);
+    if (is_covered || !below(by_tasks, path).empty())
+      continue;
+    for (const auto& [inside, stamp] : below(seen_, path)) {
+      to.paths.insert(inside);
+      if (stamp.status != 0 && !stamp.is_directory() && !work.contains(inside) && !work.contains(main_file(inside)))
+        to.added.insert(inside);
+    }
+  }
+}
+
+path_stamps work_record::stamps_of_work() const {
+  auto paths = own_;
+  for (const auto& x : later_)
+    if (x.by == author::workflow)
+      paths.insert(x.paths.begin(), x.paths.end());
+    else
+      erase_paths(paths, x.paths);
+  path_stamps result;
+  for (const auto& path : paths)
+    result.emplace(path, stamp_at(seen_, path));
+  return result;
+}
+
+void work_record::end_restore(undo_decision decision, std::string remark) {
   *this = {};
   result_ = std::move(decision);
+  remark_ = std::move(remark);
 }
 
 // -- storage -------------------------------------------------------------------
@@ -204,18 +271,23 @@ bool inspect(Inspector& f, work_record::entry& x) {
 }
 
 template <class Inspector>
-bool work_record::inspect_fields(Inspector& f) {
-  auto version = work_record_version;
-  return f(version) && version == work_record_version &&
-         f(traits_.workflow, traits_.is_repair, scopes_, later_, seen_, workflow_runs_, result_) &&
+bool inspect(Inspector& f, path_stamp& x) {
+  return f(x.status, x.ctime_ns, x.known_digest);
+}
+
+template <class Inspector, class Stamps>
+bool work_record::inspect_fields(Inspector& f, Stamps& seen) {
+  return f(traits_.workflow, traits_.is_repair, scopes_, later_, seen, workflow_runs_, result_) &&
          inspect_paths(f, own_) && inspect_paths(f, restoring_);
 }
 
 std::string work_record::to_bytes() const {
   std::string bytes;
   encoder f{bytes};
-  work_record{*this}.inspect_fields(f);
   f(work_record_version);
+  auto x = *this;
+  x.inspect_fields(f, x.seen_);
+  f(remark_, work_record_version);
   return bytes;
 }
 
@@ -223,9 +295,16 @@ std::string work_record::to_bytes() const {
 std::optional<work_record> work_record::from_bytes(std::string_view bytes) {
   work_record x;
   decoder f{bytes};
+  uint32_t version = 0;
   uint32_t end = 0;
-  if (!x.inspect_fields(f) || !f(end) || end != work_record_version)
+  std::map<std::string, uint64_t> statuses;
+  const auto is_read =
+    f(version) && (version == 1 ? x.inspect_fields(f, statuses)
+                                : version == work_record_version && x.inspect_fields(f, x.seen_) && f(x.remark_));
+  if (!is_read || !f(end) || end != version)
     return std::nullopt;
+  for (const auto& [path, status] : statuses)
+    x.seen_[path].status = status;
   return x;
 }
 

@@ -1,6 +1,7 @@
 #pragma once
 
-#include "runtime/snapshots/path_stamps.hpp"
+#include "runtime/snapshots/changed_paths.hpp"
+#include "runtime/snapshots/path_tally.hpp"
 #include "runtime/snapshots/undo_rule.hpp"
 
 #include <functional>
@@ -14,13 +15,19 @@ namespace overwatch::snapshots {
 /// The paths that one attempt has changed, and who has changed which paths in its snapshot's scopes since.
 ///
 /// Invariants: `later_` is in the order of time. Every difference between the snapshot and the files, as they were last
-/// observed, is in `seen_` and is explained by `own_` or by an entry of `later_`. All paths are within the scopes.
+/// observed, is in `seen_`, and every change is explained by `own_` or by an entry of `later_`. All paths are within
+/// the scopes. A file is hashed when a task has changed it, so that a write that keeps its size and mtime shows later.
 ///
-/// It does no I/O, and is not thread-safe.
+/// It reads files only through their stamps, and is not thread-safe.
 class work_record {
 public:
   /// Returns the stamps of the record's own snapshot. It is called only if they are needed, because that is expensive.
   using captured_stamps = std::function<const path_stamps&()>;
+
+  using path_filter = std::function<bool(const std::string&)>;
+
+  /// Returns the SQLite database or Git directory to which a path belongs, or else its argument.
+  using main_file_finder = std::function<std::string(const std::string&)>;
 
   /// An attempt or a restore with a snapshot of its own.
   struct change {
@@ -29,6 +36,8 @@ public:
     path_set paths;
     path_stamps before; ///< its snapshot
     path_stamps after;
+    path_set touched{};      ///< see `path_differences`
+    bool is_partial = false; ///< of a restore: the rest of the attempt's changes still stand
   };
 
   work_record() = default;
@@ -42,8 +51,8 @@ public:
   bool workflow_runs() const { return workflow_runs_; }
   void set_workflow_runs(bool runs) { workflow_runs_ = runs; }
 
-  /// Takes a scan of the scopes. Paths within `skipped` are not compared.
-  void observe(const path_stamps& current, const std::vector<std::string>& skipped, const captured_stamps& captured);
+  /// Takes a scan of the scopes.
+  void observe(const path_stamps& current, const path_filter& is_compared, const captured_stamps& captured);
 
   /// A later attempt has ended.
   void add_attempt(const change& x, const attempt_traits& traits, const captured_stamps& captured);
@@ -58,20 +67,27 @@ public:
   /// The decision, and the paths to restore.
   struct plan {
     undo_decision decision;
-    path_set paths;
+    path_set paths{};
+    path_set created{};   ///< the outermost directories that the work has created
+    path_set added{};     ///< those of `paths` that are files of others in these directories
+    path_tally left{};    ///< the changed files that stay
     bool is_done = false; ///< the restore has already run
+    std::string remark{}; ///< of that restore
   };
 
-  /// `main_file` returns the SQLite database or Git directory to which a path belongs, or else its argument.
   plan plan_undo(undo_cause cause, const capture_filter& is_compensated, const path_stamps& captured,
-                 const std::function<std::string(const std::string&)>& main_file) const;
+                 const main_file_finder& main_file) const;
+
+  /// The paths whose last known change is the work's.
+  path_stamps stamps_of_work() const;
 
   /// From now on, changes of these paths are those of the restore. It may be repeated after a crash.
   void begin_restore(const path_set& paths) { restoring_.insert(paths.begin(), paths.end()); }
 
   /// Afterwards the record has only its `result`, and overlaps with nothing.
-  void end_restore(undo_decision decision);
+  void end_restore(undo_decision decision, std::string remark);
   const std::optional<undo_decision>& result() const { return result_; }
+  const std::string& remark() const { return remark_; }
 
   std::string to_bytes() const;
   static std::optional<work_record> from_bytes(std::string_view bytes); ///< nothing if they are damaged or newer
@@ -90,13 +106,17 @@ private:
 
   template <class Inspector>
   friend bool inspect(Inspector& f, entry& x);
-  template <class Inspector>
-  bool inspect_fields(Inspector& f);
+  template <class Inspector, class Stamps>
+  bool inspect_fields(Inspector& f, Stamps& seen);
 
   bool includes(const std::string& path) const;
   path_set own_part(const path_set& paths) const;
-  void notice(const path_set& paths, const path_stamps& current, const captured_stamps& captured);
-  void remember(const path_set& paths, const path_stamps& current);
+  change_finder finder_for(const path_stamps& current, const captured_stamps& captured) const;
+  void notice(path_differences found, const path_stamps& current);
+  void remember(const path_set& paths, const path_stamps& current, bool is_by_task);
+  void remember(const change& x);
+  void add_created_directories(plan& to, const path_set& work, const path_set& by_tasks, const path_stamps& captured,
+                               const main_file_finder& main_file) const;
   std::vector<entry>::iterator find_attempt(const std::string& capture);
   void merge_entries();
 
@@ -108,6 +128,7 @@ private:
   bool workflow_runs_ = false;
   path_set restoring_;
   std::optional<undo_decision> result_;
+  std::string remark_;
 };
 
 } // namespace overwatch::snapshots

@@ -2,11 +2,8 @@
 
 #include "config/fs/paths.hpp"
 #include "runtime/snapshots/changed_paths.hpp"
-#include "runtime/snapshots/metadata.hpp"
-#include "runtime/snapshots/places.hpp"
+#include "runtime/snapshots/git_files.hpp"
 #include "runtime/snapshots/sqlite_files.hpp"
-
-#include <fcntl.h>
 
 #include <algorithm>
 #include <exception>
@@ -19,17 +16,14 @@ namespace {
 // The files of a database or a Git repository refer to each other, so restoring only some would corrupt it. A database
 // that has been deleted cannot be examined, so its name decides.
 std::string main_file_of(const std::string& path, const path_stamps& captured, const path_stamps& current) {
-  constexpr std::string_view git_directory = "/.git/";
-  if (const auto found = path.find(git_directory); found != std::string::npos)
-    return path.substr(0, found + git_directory.size() - 1);
+  if (const auto repository = git_directory_of(path); !repository.empty())
+    return std::string{repository};
   std::string database;
   if (!is_sqlite_companion(path, database))
     return path;
   if (!current.contains(database))
     return captured.contains(database) ? database : path;
-  const auto directory = open_directory(directory_of(database), O_PATH);
-  const auto file = directory ? open_file(directory.get(), name_of(database)) : owned_fd{};
-  return file && is_sqlite_database(file.get()) ? database : path;
+  return is_database_in(open_live_file, database) ? database : path;
 }
 
 } // namespace
@@ -39,7 +33,7 @@ void work_tracker::edit(const std::string& name,
   std::optional<path_stamps> stamps;
   const auto captured = [&]() -> const path_stamps& {
     if (!stamps)
-      stamps = stamps_of(links_.read_manifest(name));
+      stamps = links_.read_snapshot(name).stamps;
     return *stamps;
   };
   try {
@@ -53,18 +47,19 @@ void work_tracker::edit(const std::string& name,
 // What a running attempt with a snapshot changes is its own, so its snapshot stands for the files in its scopes.
 path_stamps work_tracker::observe(const std::string& name, work_record& x,
                                   const work_record::captured_stamps& captured) const {
-  auto current = stamps_of(links_.scan(x.scopes()));
+  auto current = links_.scan(x.scopes());
   for (const auto& other : links_.running_after(name)) {
-    const auto before = links_.read_manifest(other);
-    for (const auto& scope : scope_paths_of(before))
+    auto before = links_.read_snapshot(other);
+    for (const auto& scope : before.scopes)
       for (auto i = current.lower_bound(scope); i != current.end() && i->first.starts_with(scope);)
         i = is_within(i->first, scope) ? current.erase(i) : std::next(i);
-    current.merge(stamps_of(before));
+    current.merge(before.stamps);
   }
   std::vector<std::string> skipped;
   for (const auto& [other, scopes] : restoring_)
     skipped.insert(skipped.end(), scopes.begin(), scopes.end());
-  x.observe(current, skipped, captured);
+  x.observe(
+    current, [&skipped](const std::string& path) { return !is_within_any(path, skipped); }, captured);
   return current;
 }
 
@@ -132,17 +127,17 @@ void work_tracker::begin_restore(const std::string& name, std::vector<std::strin
   restoring_[name] = std::move(scopes);
 }
 
-void work_tracker::end_restore(const std::string& name, const std::optional<work_record::change>& done,
-                               undo_decision decision) {
+void work_tracker::end_restore(const std::string& name, const work_record::change* done, undo_decision decision,
+                               std::string remark) {
   restoring_.erase(name);
-  if (!done)
+  if (done == nullptr)
     return;
   const auto* known = records_.find(name);
   const auto is_repetition = known != nullptr && known->result();
   for (const auto& other : overlapping(name, done->scopes))
     edit(other, [&](work_record& x, const auto& captured) { x.add_restore(*done, is_repetition, captured); });
   work_record own;
-  own.end_restore(std::move(decision));
+  own.end_restore(std::move(decision), std::move(remark));
   records_.put(name, std::move(own));
 }
 
@@ -153,7 +148,7 @@ std::optional<work_record::plan> work_tracker::plan_undo(const std::string& name
   if (known == nullptr)
     return std::nullopt;
   if (known->result())
-    return work_record::plan{*known->result(), {}, true};
+    return work_record::plan{.decision = *known->result(), .is_done = true, .remark = known->remark()};
   std::optional<work_record::plan> result;
   edit(name, [&](work_record& x, const auto& captured) {
     const auto current = observe(name, x, captured);
@@ -165,6 +160,11 @@ std::optional<work_record::plan> work_tracker::plan_undo(const std::string& name
     x.begin_restore(result->paths);
   });
   return result;
+}
+
+path_stamps work_tracker::stamps_of_work(const std::string& name) {
+  const auto* x = records_.find(name);
+  return x != nullptr ? x->stamps_of_work() : path_stamps{};
 }
 
 void work_tracker::release(const std::string& name) {

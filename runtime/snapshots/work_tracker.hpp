@@ -20,10 +20,15 @@ namespace overwatch::snapshots {
 /// Not thread-safe. It blocks, and only the constructor throws `trouble`.
 class work_tracker {
 public:
+  struct stamped_scopes {
+    std::vector<std::string> scopes;
+    path_stamps stamps;
+  };
+
   /// These may throw.
   struct links {
-    std::function<manifest(const std::string& name)> read_manifest;
-    std::function<manifest(const std::vector<std::string>& scopes)> scan;
+    std::function<stamped_scopes(const std::string& name)> read_snapshot;
+    std::function<path_stamps(const std::vector<std::string>& scopes)> scan;
     /// The later snapshots that overlap with this one, and whose attempts have not ended.
     std::function<std::vector<std::string>(const std::string& name)> running_after;
     std::function<work_record::change(const std::string& name)> read_change; ///< since its capture
@@ -44,14 +49,18 @@ public:
   /// It is not known what has changed in these scopes.
   void forget_overlapping(const std::vector<std::string>& scopes);
 
-  /// Scans in between leave these scopes out. `done`: what the restore has changed, if it has succeeded.
+  /// Scans in between leave these scopes out. `done`: what the restore has changed; null if it has failed.
   void begin_restore(const std::string& name, std::vector<std::string> scopes);
-  void end_restore(const std::string& name, const std::optional<work_record::change>& done, undo_decision decision);
+  void end_restore(const std::string& name, const work_record::change* done, undo_decision decision,
+                   std::string remark);
 
   /// Decides an undo, and notes durably that its restore begins. Nothing without a record. After the restore, it
   /// returns the same decision again.
   std::optional<work_record::plan> plan_undo(const std::string& name, undo_cause cause,
                                              const capture_filter& is_compensated);
+
+  /// See `work_record::stamps_of_work`. Empty without a record.
+  path_stamps stamps_of_work(const std::string& name);
 
   /// From now on only an operator can restore the snapshot, unless it is that of a repair.
   void release(const std::string& name);

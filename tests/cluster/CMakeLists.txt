@@ -152,6 +152,11 @@ add_test(NAME cluster.settlement
   COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/settlement_test.py $<TARGET_FILE:overwatch>)
 set_tests_properties(cluster.settlement PROPERTIES LABELS process TIMEOUT 600)
 
+# The files that the descendants of a workflow's tasks write.
+add_test(NAME cluster.descendant_files
+  COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/descendant_files_test.py $<TARGET_FILE:overwatch>)
+set_tests_properties(cluster.descendant_files PROPERTIES LABELS process TIMEOUT 600)
+
 # Task filters, the reach of a worker's key, and changes of schedules.
 add_test(NAME cluster.selection
   COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/selection_test.py $<TARGET_FILE:overwatch>)

@@ -3,6 +3,7 @@
 import http.client
 import itertools
 import json
+import re
 import shutil
 import tempfile
 import urllib.error
@@ -120,6 +121,13 @@ class Machines:
         file = self.files(node) / path
         file.parent.mkdir(parents=True, exist_ok=True)
         file.write_text(f"{text}\n")
+
+    def kept(self, task: str, path: str) -> set[str]:
+        """The versions of a file that the task's restores have kept, in the directories that its log names."""
+        log = " ".join(entry["message"] for entry in self.get(f"tasks/{task}/logs")["entries"])
+        places = [Path(f"{directory}{self.root}/{path}") for directory in re.findall(r"kept in '([^']*)'", log)]
+        files = [file for x in places for file in (x, *x.parent.glob(f"{x.name}.~*~")) if file.is_file()]
+        return {file.read_text().strip() for file in files}
 
     def remount(self, node: str, mode: str) -> None:
         """`mode` is ro or rw."""

@@ -195,6 +195,9 @@ class ReleasesTest(unittest.TestCase):
         is_live = workflow["status"] == "completed"
         if changes["deploy"]["status"] == "completed":  # an outage may fail it
             self.assertEqual(is_live, release.fate == "approved", context)
+            if not is_in_effect(changes["deploy"]):
+                kept = self.cluster.kept(release.tasks["deploy"], f"app/{release.name}")
+                self.assertEqual(kept, {release.name}, f"the restore has lost a file of {context}")
         for step, kind in (("deploy", "restore"), ("register", "compensation")):
             task = changes[step]
             self.assertEqual(owed(task), [(kind, release.node)] if is_in_effect(task) and not is_live else [], context)

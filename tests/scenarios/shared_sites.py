@@ -23,6 +23,7 @@ class Site:
         self.by_tasks: dict[str, str] = {}  # contents by path
         self.by_others: dict[str, str] = {}
         self.whole_restores: set[str] = set()
+        self.at_risk: dict[str, str] = {}  # all contents before the latest restores
         for path in ("version", "index", "prices"):
             cluster.write(node, f"site/{path}", "0")
 
@@ -34,6 +35,16 @@ class Site:
 
     def tasks(self) -> dict[str, Json]:
         return {version: self.cluster.task(task) for version, task in self.deploys.items()}
+
+    def expect_restores(self) -> None:
+        top = self.cluster.files(self.node) / "site"
+        self.at_risk = {str(x.relative_to(top)): x.read_text().strip() for x in top.rglob("*") if x.is_file()}
+
+    def check_displaced_files(self, context: str) -> None:
+        for path, text in self.at_risk.items():
+            kept = (self.cluster.kept(task, f"site/{path}") for task in self.deploys.values())
+            assert self.read(path) == text or any(text in x for x in kept), f"{text} in {path} is lost {context}"
+        self.at_risk = {}
 
     def wait_for_undos(self) -> dict[str, Json]:
         """A rollback can make the next one due, so the records must stay the same for a moment."""
@@ -49,6 +60,7 @@ class Site:
     def check(self, rejected: set[str]) -> None:
         tasks = self.wait_for_undos()
         context = f"on {self.node}: { {v: (x['rollback'], x['rollback_message']) for v, x in tasks.items()} }"
+        self.check_displaced_files(context)
         whole = {version for version, x in tasks.items() if WHOLE_SCOPE in message_of(x)}
         if whole - self.whole_restores:
             eventually(self.cluster.has_alert)
@@ -83,6 +95,7 @@ class SharedSites:
                 self.happen("cancel")
                 self.happen("release")
             self.happen(event)
+        self.van.expect_restores()
         self.cluster.revive()
         self.van.check(self.rejected)
 
@@ -118,6 +131,8 @@ class SharedSites:
         workflow, approval = self.waiting.pop(version)
         if how != "approve":
             self.rejected.add(version)
+        for site in self.sites:
+            site.expect_restores()
         if how == "cancel":
             self.cluster.call("POST", f"workflows/{workflow}/cancel", {})
         else:

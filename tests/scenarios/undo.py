@@ -2,9 +2,11 @@
 
 import os
 import shutil
+import sqlite3
 import sys
 import time
 import unittest
+from contextlib import closing
 from typing import Any
 from urllib.error import HTTPError
 
@@ -101,6 +103,39 @@ class UndoTest(unittest.TestCase):
         for task in tasks:
             self.assert_completes(task)
         self.assertEqual([cluster.read(node, f"{self.app}.{name}") for name in readers], [version, version])
+
+    # -- what a restore displaces
+
+    def test_each_attempt_names_the_files_that_its_restore_has_kept(self) -> None:
+        cluster, upload = self.cluster, f"{self.app}/upload"
+        for node in ("s2", "edge"):
+            counter = cluster.shared / f"attempts-{node}"
+            task = cluster.submit(self.deploy(node, "new", f"echo >> {counter}; wc -l < {counter} > {upload}; false"))
+            self.assertEqual(self.settled(task)["rollback"], "done")
+            self.assertEqual((cluster.read(node, upload), cluster.kept(task, upload)), (None, {"1", "2"}), node)
+
+    def test_a_database_in_use_stays_owed_until_its_service_has_stopped(self) -> None:
+        cluster = self.cluster
+        for node in ("s2", "edge"):
+            path = cluster.files(node) / self.app / "shop.db"
+            service = sqlite3.connect(path, isolation_level=None)
+            service.executescript("PRAGMA journal_mode=WAL; CREATE TABLE orders (item)")
+            barrier = cluster.barrier()
+            task = cluster.submit(self.deploy(node, "half", f"{barrier.script}; false"))
+            eventually(barrier.arrivals)
+            service.execute("CREATE TABLE half_done (x)")
+            barrier.open()
+            self.assertIn("stop the service first", cluster.outcome(task)["rollback_message"])
+            self.assert_owes(task, "restore", node)
+            self.assertEqual(cluster.read(node, self.version), "old")
+            eventually(cluster.has_alert)
+
+            cluster.write(node, self.version, "newer")
+            service.close()
+            self.assertIn("rolled back", cluster.cli("rollback", task))
+            with closing(sqlite3.connect(path)) as reader:
+                self.assertEqual(reader.execute("SELECT name FROM sqlite_master").fetchall(), [("orders",)])
+            self.assertEqual((cluster.read(node, self.version), owed(cluster.task(task))), ("newer", []))
 
     # -- where
 

@@ -93,6 +93,7 @@ TEST_F(CrashTest, RestoreCanBeKilledAnywhere) {
   ASSERT_EQ(difference(before, image_of(tree())), "");
   unsigned unfinished = 0;
   for (unsigned i = 0; i < rounds; ++i) {
+    remove_all(at.store() + "/kept.d"); // each child would measure it first
     content_.damage(changes);
     for (unsigned again = 0; again <= i % 3; ++again) // the node dies a few times in a row
       ASSERT_TRUE(kill_somewhere(body, *calls));
@@ -110,12 +111,15 @@ TEST_F(CrashTest, ReplacedFileIsOldOrRightAtEveryMoment) {
   capture();
   auto body = [&] { require(store->restore("one", {}).error); };
   for (uint64_t call = 1;; ++call) {
+    remove_all(at.store() + "/kept.d");
     write_file(tree("/file"), std::string(100'000, 'b'));
     auto made = run_in_child(body, call);
     if (!made)
       GTEST_SKIP() << "no process may be traced here";
     auto found = file_content(tree("/file"));
     ASSERT_TRUE(found == std::string(100'000, 'a') || found == std::string(100'000, 'b')) << "call " << call;
+    auto displaced = found.front() == 'b' ? found : file_content(at.store() + "/kept.d/one" + tree("/file"));
+    ASSERT_TRUE(displaced == std::string(100'000, 'b')) << "call " << call;
     if (*made < call)
       break;
   }
@@ -140,6 +144,7 @@ TEST_F(CrashTest, DropIsDoneOrCanBeRepeated) {
     if (*made < call)
       break;
   }
+  remove_all(at.store() + "/kept.d"); // it outlives the snapshot
   EXPECT_TRUE(store->list("").empty());
   ASSERT_EQ(store->remove_leftovers().message, "");
   for (const auto& [path, unused] : image_of(at.store()))

@@ -43,7 +43,7 @@ TEST(RandomTest, RestoredTreeIsWhatItWas) {
     RC_ASSERT(difference(before, image_of(x.path)) == "");
     x.content.damage(changes % max_changes);
     auto restored = x.store.restore("one", {});
-    RC_ASSERT(restored.error.message == "");
+    RC_ASSERT((restored.error ? restored.error.message : "") == "");
     RC_ASSERT(difference(before, image_of(x.path)) == "");
     auto again = x.store.restore("one", {}).counts;
     RC_ASSERT(again.rewritten + again.removed + again.recreated == 0u);
@@ -59,7 +59,8 @@ TEST(RandomTest, InterruptedRestoreCanBeRunAgain) {
     auto left = steps % 50;
     x.store.restore("one", [&] { return --left < 0; });
     x.content.damage(steps % 3); // and it was damaged again meanwhile
-    RC_ASSERT(x.store.restore("one", {}).error.message == "");
+    const auto error = x.store.restore("one", {}).error;
+    RC_ASSERT((error ? error.message : "") == "");
     RC_ASSERT(difference(before, image_of(x.path)) == "");
   }));
 }

@@ -323,23 +323,6 @@ TEST_F(RestoreTest, WorksWithoutRights) {
             "");
 }
 
-TEST_F(RestoreTest, OwnerThatCannotBeGivenBackIsAnError) {
-  if (::geteuid() != 0)
-    GTEST_SKIP() << "needs root to make another's file";
-  for (const auto& path : {at.path(), at.data(), tree()})
-    ASSERT_EQ(::chmod(path.c_str(), 0777), 0);
-  ASSERT_EQ(::chmod(tree("/large").c_str(), 0755), 0);
-  auto said = run_as_nobody([&]() -> std::string {
-    if (auto x = store->capture("one", {{tree("/large")}, {}}, {}); x.error)
-      return "capture: " + x.error.message;
-    if (auto x = store->restore("one", {}); x.error)
-      return "nothing differs: " + x.error.message;
-    remove_all(tree("/large"));
-    return store->restore("one", {}).error.message;
-  });
-  EXPECT_NE(said.find("restore the owner of '" + tree("/large") + "'"), std::string::npos) << said;
-}
-
 // The kernel tells of the first store through a mapping only, until the page was written to the disk.
 TEST_F(RestoreTest, AChangeThroughAMappingIsUndone) {
   auto options = at.options();
@@ -383,10 +366,11 @@ TEST_F(RestoreTest, AFileInADirectoryThatBecameReadOnlyComesBack) {
     capture("one", {tree("/inside/deeper/file")});
     ::unlink(tree("/inside/deeper/file").c_str());
     ::chmod(tree("/inside/deeper").c_str(), 0555);
-    auto error = store->restore("one", {}).error.message;
+    auto error = store->restore("one", {}).error;
     struct stat st {};
     ::stat(tree("/inside/deeper").c_str(), &st);
-    return error + file_content(tree("/inside/deeper/file")) + " " + std::to_string(st.st_mode & 07777);
+    return (error ? error.message : "") + file_content(tree("/inside/deeper/file")) + " " +
+           std::to_string(st.st_mode & 07777);
   });
   EXPECT_EQ(said, "deep " + std::to_string(0555));
 }

@@ -59,7 +59,7 @@ capture_result SnapshotFixture::capture(const std::string& name, std::vector<std
 
 restore_result SnapshotFixture::restore(const std::string& name) {
   auto result = store->restore(name, {});
-  EXPECT_EQ(result.error.message, "");
+  EXPECT_FALSE(result.error) << result.error.message;
   EXPECT_TRUE(result.found);
   return result;
 }

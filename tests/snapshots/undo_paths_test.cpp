@@ -1,6 +1,4 @@
-#include "tests/snapshots/scratch.hpp"
-
-#include <sys/stat.h>
+#include "tests/snapshots/undo_fixture.hpp"
 
 #include <atomic>
 #include <filesystem>
@@ -9,67 +7,6 @@
 using namespace std::chrono_literals;
 
 namespace overwatch::test {
-
-/// The release `deploy` has a snapshot of the whole tree, and has changed `version` from 0 to 1.
-class UndoPathsTest : public SnapshotFixture {
-protected:
-  using files = std::map<std::string, std::string>;
-
-  UndoPathsTest() : SnapshotFixture{scratch::place::memory} {
-    make_directory(tree());
-    write({{"/version", "0"}, {"/prices", "0"}, {"/conf", "0"}});
-    run("deploy", "", {{"/version", "1"}}, {workflow});
-  }
-
-  void write(const files& all) {
-    for (const auto& [path, text] : all) {
-      std::filesystem::create_directories(std::filesystem::path{tree(path)}.parent_path());
-      write_file(tree(path) + ".new", text); // the new inode shows the change, however coarse the clock is
-      std::filesystem::rename(tree(path) + ".new", tree(path));
-    }
-  }
-
-  /// An attempt with a snapshot, which is kept.
-  void run(const std::string& name, const std::string& scope, const files& changes, const attempt_traits& traits = {}) {
-    if (!traits.workflow.is_nil())
-      store->begin_attempt(name, traits.workflow);
-    capture(name, {tree(scope)});
-    write(changes);
-    store->end_attempt(name, traits);
-    EXPECT_FALSE(store->keep(name, until_released));
-  }
-
-  /// A later task of the workflow, without a snapshot.
-  void run_in_workflow(const files& changes) {
-    store->begin_attempt("later", workflow);
-    write(changes);
-    store->end_attempt("later", {workflow});
-  }
-
-  undo_decision undo(undo_cause cause, const std::string& name = "deploy") {
-    const auto result = store->undo(
-      name, cause, [this](const std::string& x) { return x == compensated; }, [] { return false; });
-    EXPECT_FALSE(result.restored.error) << result.restored.error.message;
-    EXPECT_TRUE(result.decision) << "there is no record";
-    return result.decision.value_or(undo_decision{});
-  }
-
-  files found() const {
-    files result;
-    for (const auto& x : std::filesystem::recursive_directory_iterator{tree()})
-      if (x.is_regular_file())
-        result[x.path().string().substr(tree().size())] = file_content(x.path());
-    return result;
-  }
-
-  static files with(files changes) {
-    changes.merge(files{{"/version", "0"}, {"/prices", "0"}, {"/conf", "0"}});
-    return changes;
-  }
-
-  const task_id workflow{7, 1};
-  std::string compensated;
-};
 
 TEST_F(UndoPathsTest, OtherWritersKeepTheirFilesAlsoAfterARestart) {
   write({{"/upload", "a"}});
@@ -83,11 +20,54 @@ TEST_F(UndoPathsTest, OtherWritersKeepTheirFilesAlsoAfterARestart) {
   EXPECT_FALSE(exists(tree("/cache")));
 }
 
-TEST_F(UndoPathsTest, ACreatedDirectoryStaysWithTheFilesOfOthers) {
-  run_in_workflow({{"/new/own", "1"}});
-  write({{"/new/upload", "a"}});
+TEST_F(UndoPathsTest, TheRemarkNamesWhatOthersHaveChanged) {
+  write({{"/prices", "5"}, {"/up/a", "a"}, {"/up/b", "b"}, {"/up/c", "c"}, {"/gone", "soon"}});
+  run_in_workflow({});
+  remove_all(tree("/gone"));
   EXPECT_EQ(undo(undo_cause::cancel).outcome, undo_outcome::restored);
-  EXPECT_EQ(found(), with({{"/new/upload", "a"}}));
+  const auto first = remark;
+  EXPECT_TRUE(first.contains("left 4 paths that others changed ('" + tree("/prices") + "', '" + tree("/up/a")))
+    << first;
+  reopen(at.options());
+  undo(undo_cause::cancel);
+  EXPECT_EQ(remark, first) << "a repetition";
+}
+
+TEST_F(UndoPathsTest, ACreatedDirectoryGoesWithTheFilesOfOthersOnceTheyAreKept) {
+  run_in_workflow({{"/new/own", "1"}});
+  write({{"/new/__pycache__/own.pyc", "a"}});
+  EXPECT_EQ(undo(undo_cause::cancel).outcome, undo_outcome::restored_with_alert);
+  EXPECT_FALSE(exists(tree("/new")));
+  EXPECT_EQ(file_content(kept("/new/__pycache__/own.pyc")), "a");
+  EXPECT_TRUE(remark.contains(tree("/new/__pycache__/own.pyc"))) << remark;
+}
+
+TEST_F(UndoPathsTest, AFileOfOthersThatCannotBeKeptStaysWithItsDirectory) {
+  auto options = at.options();
+  options.limits.max_bytes = 100'000;
+  reopen(options);
+  run_in_workflow({{"/new/own", "1"}});
+  write({{"/new/film", std::string(200'000, 'f')}, {"/new/photo", "a"}});
+  EXPECT_EQ(undo(undo_cause::cancel).outcome, undo_outcome::restored_with_alert);
+  EXPECT_EQ(found(), with({{"/new/film", std::string(200'000, 'f')}}));
+  EXPECT_EQ(file_content(kept("/new/photo")), "a");
+  EXPECT_TRUE(remark.contains("remain in 1 directory that the work created ('" + tree("/new") + "')")) << remark;
+}
+
+TEST_F(UndoPathsTest, ACreatedDirectoryStaysIfATaskWithASnapshotHasWrittenThere) {
+  run_in_workflow({{"/new/own", "1"}, {"/new/lib/own", "1"}});
+  run("job", "/new/report", {{"/new/report", "r"}});
+  write({{"/new/upload", "a"}, {"/new/lib/cache", "c"}});
+  EXPECT_EQ(undo(undo_cause::cancel).outcome, undo_outcome::restored_with_alert);
+  EXPECT_EQ(found(), with({{"/new/report", "r"}, {"/new/upload", "a"}}));
+}
+
+TEST_F(UndoPathsTest, ADirectoryThatReplacedAFileGoesToo) {
+  run_later([this] { shell("rm conf; mkdir conf; echo 1 > conf/own"); });
+  run_later([] {});
+  write({{"/conf/cache", "c"}});
+  EXPECT_EQ(undo(undo_cause::repair).outcome, undo_outcome::restored) << "a repair raises no alert";
+  EXPECT_EQ(found(), with({}));
 }
 
 TEST_F(UndoPathsTest, ALaterTaskWithOneOfThePathsRefusesTheRestoreUntilItIsRolledBack) {
@@ -204,31 +184,6 @@ TEST_F(UndoPathsTest, ADatabaseAndItsCompanionsAreOnePath) {
   EXPECT_EQ(refused.path, tree("/db"));
   undo(undo_cause::failure, "migrate");
   EXPECT_EQ(found(), with({{"/version", "1"}, {"/db", header + "old"}}));
-}
-
-TEST_F(UndoPathsTest, AGitRepositoryIsOnePath) {
-  write({{"/.git/HEAD", "old"}});
-  run("pull", "", {{"/.git/objects/commit", "new"}});
-  write({{"/.git/refs/tags/candidate", "commit"}});
-  EXPECT_EQ(undo(undo_cause::cancel, "pull").outcome, undo_outcome::refused);
-}
-
-TEST_F(UndoPathsTest, ReadersAndBackupsChangeNothing) {
-  const std::string header{"SQLite format 3\0", 16};
-  write({{"/db", header + "old"}, {"/.git/index", "old"}});
-  run("migrate", "", {{"/db", header + "new"}, {"/.git/index", "new"}, {"/conf", "new"}});
-  write({{"/db-wal", ""}, {"/db-shm", "reader"}, {"/.git/index", "refreshed"}});
-  const auto ctime = [this] {
-    struct stat st {};
-    EXPECT_EQ(::stat(tree("/conf").c_str(), &st), 0);
-    return std::pair{st.st_ctim.tv_sec, st.st_ctim.tv_nsec};
-  };
-  for (const auto before = ctime(); ctime() == before;) { // the clock of file times is coarse
-    std::filesystem::remove(at.data("/backup"));
-    std::filesystem::create_hard_link(tree("/conf"), at.data("/backup"));
-  }
-  EXPECT_EQ(undo(undo_cause::cancel, "migrate").outcome, undo_outcome::restored);
-  EXPECT_EQ(found(), with({{"/version", "1"}, {"/db", header + "old"}, {"/db-wal", ""}, {"/.git/index", "old"}}));
 }
 
 TEST_F(UndoPathsTest, ARepeatedUndoChangesNothing) {

@@ -33,6 +33,13 @@ public:
     return {refuse_restore, true, {1, 2, 3, 4}, kept[name].scope.hook_state};
   }
 
+  void begin_attempt(const std::string& /*name*/, const task_id& workflow) override { recorded.insert(workflow); }
+
+  void end_attempt(const std::string& name, const attempt_traits& traits) override {
+    if (name.ends_with("descendants"))
+      recorded.erase(traits.workflow);
+  }
+
   failure drop(const std::string& name) override {
     calls.push_back("drop " + name);
     kept.erase(name);
@@ -76,6 +83,7 @@ public:
   };
   std::map<std::string, stored> kept;
   std::vector<std::string> calls;
+  std::set<task_id> recorded; // the workflows whose descendants are at work
   std::optional<failure> refuse_capture;
   failure refuse_restore;
 };
@@ -160,6 +168,29 @@ TEST_F(SnapshotterTest, OlderCapturesGoOnceTheNewOneIsComplete) {
   EXPECT_EQ(files->kept.count(name_of(one, 9)), 0u);
   EXPECT_EQ(files->kept.count(name_of(one, 10)), 1u);
   EXPECT_EQ(files->kept.count(name_of(two, 1)), 1u) << "of another task";
+}
+
+TEST_F(SnapshotterTest, DescendantsWorkForTheirWorkflowUntilTheyPauseOrTheirAncestorEnds) {
+  const task_id workflow{9, 9};
+  const auto begin = [&](uint32_t attempt) {
+    auto spec = std::make_shared<task_spec>();
+    spec->further.set(workflow_ancestor, {one, workflow});
+    spec->further.set(works_for_ancestor, true);
+    ask<capture_reply>(capture_request{two, attempt, {}, {spec, {}}, true});
+  };
+  for (uint32_t attempt = 1; attempt <= 3; ++attempt) {
+    begin(attempt);
+    advance(2s);
+    ask<bool>(attempt_end{two, attempt, {}});
+    advance(900ms);
+    EXPECT_EQ(files->recorded, std::set{workflow}) << "the attempts share their scans";
+  }
+  advance(100ms);
+  EXPECT_TRUE(files->recorded.empty());
+  begin(4);
+  EXPECT_EQ(files->recorded, std::set{workflow});
+  release(one);
+  EXPECT_TRUE(files->recorded.empty());
 }
 
 TEST_F(SnapshotterTest, RestoreTakesTheNewest) {
