@@ -1,6 +1,7 @@
 #include "messages/durable_steps.hpp"
 
 #include "messages/front_bytes.hpp"
+#include "messages/message_ids.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -18,6 +19,9 @@ constexpr milliseconds first_step_retry{50};
 constexpr milliseconds longest_step_retry{2'000};
 constexpr milliseconds longest_backoff_in_place{1'000};
 constexpr uint32_t most_skipped_steps = 1'000;
+
+// A task that has records but not this mark began while repeated names were numbered, and finishes that way.
+constexpr const char* distinct_names_mark = "distinct names";
 
 thread_local std::optional<std::chrono::steady_clock::time_point> step_deadline;
 thread_local bool is_in_step = false; // or in an undo or a cleanup; no replay repeats that code
@@ -63,8 +67,9 @@ milliseconds step_backoff(const retry_policy& policy, uint32_t tries) {
 
 class step_scope {
 public:
-  explicit step_scope(std::optional<milliseconds> timeout)
-    : outer_{std::exchange(step_deadline, std::nullopt)}, was_in_step_{std::exchange(is_in_step, true)} {
+  step_scope(std::string key, std::optional<milliseconds> timeout)
+    : outer_{std::exchange(step_deadline, std::nullopt)},
+      was_in_step_{std::exchange(is_in_step, true)}, sends_{std::move(key)} {
     if (timeout)
       step_deadline = std::chrono::steady_clock::now() + *timeout;
   }
@@ -78,6 +83,7 @@ public:
 private:
   std::optional<std::chrono::steady_clock::time_point> outer_;
   bool was_in_step_;
+  step_sends sends_;
 };
 
 // Reports a step whose function takes long as running. If that goes on after the attempt was told to stop, it holds a
@@ -162,11 +168,21 @@ step_page durable_steps::send(const std::function<caf::expected<step_page>(const
 }
 
 std::vector<step_record> durable_steps::store(std::vector<step_write> steps) {
-  return send(host_.transport.write, write_steps_request{host_.task.id, host_.fence, std::move(steps)}).steps;
+  const auto adds_mark = owes_mark_.load();
+  if (adds_mark)
+    steps.insert(steps.begin(), {step_kind::mark, distinct_names_mark});
+  auto stored = send(host_.transport.write, write_steps_request{host_.task.id, host_.fence, std::move(steps)}).steps;
+  if (adds_mark) {
+    stored.erase(stored.begin());
+    owes_mark_ = false;
+  }
+  return stored;
 }
 
 void durable_steps::load() {
   const std::lock_guard lock{load_mutex_};
+  if (loaded_)
+    return;
   for (uint32_t after = 0; !loaded_;) {
     auto page = send(host_.transport.read, steps_request{host_.task.id, after, {}, host_.fence});
     if (replaying_ && after == 0)
@@ -179,6 +195,9 @@ void durable_steps::load() {
     }
     loaded_ = page.steps.empty() || after >= page.total;
   }
+  const auto is_signal = [](const auto& x) { return x.second.kind == step_kind::signal; };
+  owes_mark_ = !replaying_ && std::ranges::all_of(stored_, is_signal);
+  refuses_repeats_ = owes_mark_ || (!replaying_ && stored_.contains({step_kind::mark, distinct_names_mark}));
 }
 
 // See `step_page`.
@@ -194,7 +213,7 @@ task_id durable_steps::scope_of(const std::string& name, bool registers_undo) co
 // -- steps -----------------------------------------------------------------------
 
 // Every step begins here, so none begins after an interruption or a stop. A replay ends when it has all undos.
-std::string durable_steps::next_name(step_kind kind, const std::string& name) {
+std::string durable_steps::next_name(step_kind kind, const std::string& name, bool continues_call) {
   if (host_.wait_for(milliseconds{0}))
     interrupt(attempt_failed{"stopped before " + step_called(name)});
   load();
@@ -207,8 +226,24 @@ std::string durable_steps::next_name(step_kind kind, const std::string& name) {
     unique += '#' + std::to_string(uses);
   check_step_name("step", unique);
   lock.unlock();
+  if (unique != name && !continues_call && (kind == step_kind::run || kind == step_kind::child)) {
+    if (stored_.contains({kind, unique})) // a node that is not upgraded has numbered it; a new name would repeat it
+      refuses_repeats_ = false;
+    if (refuses_repeats_)
+      refuse_repeat(kind, name);
+  }
   move_past_outcomes();
   return unique;
+}
+
+// A numbered call would get another item's result if the order of the items changed between two attempts.
+void durable_steps::refuse_repeat(step_kind kind, const std::string& name) {
+  store({{step_kind::hold, std::string{name_of(step_kind::hold)}}});
+  interrupt(attempt_failed{(kind == step_kind::child ? "child \"" + name + '"' : step_called(name)) +
+                             " is called twice; put the item's id into the name, such as \"" + name +
+                             "-42\". This task has made the first call: keep that name for the item that it ran for, "
+                             "give the other calls names with their ids, then retry the task",
+                           false});
 }
 
 // Null if the attempt has to run or write the step. A replay passes over a limited number of such steps, because a
@@ -429,9 +464,10 @@ step_write durable_steps::try_step(const std::string& name, const step_options& 
   }
   const step_watcher watcher{host_, name, registers_undo};
   const auto begin = std::chrono::steady_clock::now();
-  const step_scope scope{options.timeout};
+  const auto key = to_string(key_scope) + ':' + name;
+  const step_scope scope{key, options.timeout};
   try {
-    auto result = function(to_string(key_scope) + ':' + name);
+    auto result = function(key);
     if (result.size() > task_limits::result_bytes)
       throw attempt_failed{"the result of " + step_called(name) + " has " + std::to_string(result.size()) +
                              " bytes; at most " + std::to_string(task_limits::result_bytes) +
@@ -498,8 +534,9 @@ void durable_steps::roll_back(const handler& function) {
              " is not defined here, and the replay did not reach it (" + replay_end + ")";
     } else {
       try {
-        const step_scope scope{std::nullopt};
-        undo(step->result, to_string(scope_of(step->name, true)) + ':' + step->name + ":undo");
+        const auto key = to_string(scope_of(step->name, true)) + ':' + step->name + ":undo";
+        const step_scope scope{key, std::nullopt};
+        undo(step->result, key);
       } catch (const std::exception& error) {
         if (!step->in_doubt)
           throw;

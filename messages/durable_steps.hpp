@@ -6,6 +6,7 @@
 
 #include <caf/expected.hpp>
 
+#include <atomic>
 #include <exception>
 #include <functional>
 #include <map>
@@ -57,11 +58,13 @@ struct first_event {
 /// The durable steps of one attempt; `attempt_context::with_steps` and `remote_attempt::with_steps` provide it.
 ///
 /// Every attempt runs the handler from the top, and a stored step returns its result without running. So all side
-/// effects belong in steps. Names have 1 to 256 bytes; a repeated name is numbered (`name`, `name#2`, ...). Signal data
-/// is JSON as text of at most 1 MiB, or empty. A step's result may be any bytes of that size, which a replay returns
-/// unchanged; REST shows them as a string unless they are JSON. `step_limits` has the other limits.
+/// effects belong in steps. Names have 1 to 256 bytes. A second step or child of one name ends the attempt and holds
+/// the task, so put the item's id into the name. Sleeps, waits and the children of one `run_children` are numbered
+/// (`name`, `name#2`, ...). Signal data is JSON as text of at most 1 MiB, or empty. A step's result may be any bytes of
+/// that size, which a replay returns unchanged; REST shows them as a string unless they are JSON. `step_limits` has the
+/// other limits.
 ///
-/// All members are thread-safe, but concurrent steps need distinct names. Calls block until their step is durable, and
+/// All members are thread-safe, but concurrent waits need distinct names. Calls block until their step is durable, and
 /// retry while the cluster is unavailable. Any of them may throw `interrupted`, or an `attempt_failed` that is not
 /// retryable if the step is invalid or exceeds a limit.
 class durable_steps {
@@ -178,7 +181,8 @@ private:
   void load();
   task_id scope_of(const std::string& name, bool registers_undo) const;
   void set_child_options(step_write& step, const child_options& options) const;
-  std::string next_name(step_kind kind, const std::string& name);
+  std::string next_name(step_kind kind, const std::string& name, bool continues_call = false);
+  [[noreturn]] void refuse_repeat(step_kind kind, const std::string& name);
   const step_record* find_finished(step_kind kind, const std::string& name);
   void observe(const step_record& step);
   void set_final(const std::vector<step_key>& steps, bool is_final);
@@ -206,6 +210,9 @@ private:
   bool loaded_ = false;
   task_id scope_;
   std::map<step_key, step_record> stored_; // before this attempt's first step
+
+  std::atomic<bool> refuses_repeats_{false}; // of the names of steps and children
+  std::atomic<bool> owes_mark_{false};       // by which later attempts know that
 
   std::mutex mutex_;
   std::map<step_key, uint32_t> uses_;

@@ -8,7 +8,8 @@ namespace overwatch {
 
 namespace {
 
-constexpr size_t child_batch_bytes = size_t{1} << 20; // of payloads; more would delay heartbeats on a slow link
+constexpr size_t child_batch_bytes = size_t{1} << 20;         // of payloads; more would delay heartbeats on a slow link
+constexpr size_t child_batch_steps = step_limits::writes - 1; // `store` may add a mark
 
 // What the replay of a rollback gets for a step that had not ended.
 step_record skipped_step(const step_write& x) {
@@ -201,7 +202,7 @@ std::vector<step_record> durable_steps::run_children(const std::string& name, st
     return ++groups_;
   }();
   for (size_t i = 0; i < tasks.size(); ++i) {
-    step_write step{step_kind::child, next_name(step_kind::child, name)};
+    step_write step{step_kind::child, next_name(step_kind::child, name, i > 0)};
     if (const auto* known = find_finished(step.kind, step.name)) {
       children[i] = *known;
     } else if (replaying_) {
@@ -216,7 +217,7 @@ std::vector<step_record> durable_steps::run_children(const std::string& name, st
       batch.push_back(std::move(step));
       positions.push_back(i);
     }
-    if (batch.empty() || (i + 1 < tasks.size() && batch.size() < step_limits::writes && bytes < child_batch_bytes))
+    if (batch.empty() || (i + 1 < tasks.size() && batch.size() < child_batch_steps && bytes < child_batch_bytes))
       continue;
     auto stored = store(std::exchange(batch, {}));
     for (size_t k = 0; k < positions.size(); ++k)

@@ -2,6 +2,7 @@
 
 #include "messages/fnv1a.hpp"
 #include "messages/front_bytes.hpp"
+#include "messages/hold_choices.hpp"
 #include "messages/retry.hpp"
 
 #include <algorithm>
@@ -144,7 +145,7 @@ bool may_be_in_group(std::string_view task_type, std::string_view group) {
 
 bool is_open_failure(const task_spec& spec) {
   auto link = spec.further.get(retried_by);
-  return !link || (link->status != task_status::completed && !link->superseded);
+  return !spec.further.get(dropped_by) && (!link || (link->status != task_status::completed && !link->superseded));
 }
 
 bool has_unfinished_retry(const task_spec& spec) {

@@ -6,6 +6,7 @@
 #include "messages/fields/tables.hpp"
 #include "messages/flow_control.hpp"
 #include "messages/held_tasks.hpp"
+#include "messages/hold_choices.hpp"
 #include "messages/lock_order.hpp"
 #include "messages/owed_undo.hpp"
 #include "messages/replacement.hpp"
@@ -291,6 +292,11 @@ std::vector<task_row> make_task_rows() {
     internal("cancel_discards", cancel_discards.number),
     internal("retry_obstacle", retry_obstacle.number),
     internal("precedes_restores", precedes_restores.number),
+    internal("unfit_signal", unfit_signal.number),
+    internal("restarts_children", restarts_children.number, submits),
+    internal("outdated_attempt", outdated_attempt.number),
+    internal("last_held_attempt", last_held_attempt.number),
+    internal("dropped_by", dropped_by.number),
 
     // The state machine removes these itself, from storage format 13 on.
     internal("replaced_by", replaced_by.number, carried),

@@ -5,6 +5,7 @@
 #include "actors/front/merged_replies.hpp"
 #include "actors/front/request_handlers.hpp"
 #include "actors/front/router_requests.hpp"
+#include "messages/message_ids.hpp"
 #include "messages/worker.hpp"
 
 /// Which request goes where.
@@ -52,6 +53,9 @@ router_state::interface::behavior_type router(router_state::pointer self, router
     on_change = [self, observer = options.on_change] { observer(self->current_sender()); };
   state.set_up(self, std::move(options));
   auto to_task = [&state](auto& x, auto reply) {
+    if constexpr (std::is_same_v<std::decay_t<decltype(x)>, signal_request>)
+      if (x.message_id.empty()) // it may be forwarded twice
+        x.message_id = random_message_id();
     return state.to_task<typename decltype(reply)::type>(x, effect_of(x), patience_of(x));
   };
   auto to_control = [&state](auto& x, auto reply) {

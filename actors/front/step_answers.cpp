@@ -8,7 +8,9 @@
 #include "actors/state/values/worker_children.hpp"
 #include "actors/state/values/wrong_clock.hpp"
 #include "messages/front_bytes.hpp"
+#include "messages/hold_choices.hpp"
 #include "messages/retry.hpp"
+#include "messages/retry_obstacle.hpp"
 #include "messages/snapshot_scope.hpp"
 #include "messages/task_spread.hpp"
 #include "messages/workflow_ancestor.hpp"
@@ -54,6 +56,8 @@ void derive_child_ids(task_spec& child, const task_spec& parent, const std::stri
     child.further.set(earlier_children, *runs);
     if (const auto keeps = parent.further.get(strict_retry); keeps && !child_marks::is_of_map(name))
       child.further.set(strict_parent, *keeps);
+    if (parent.further.get(restarts_children) == true)
+      child.further.set(restarts_children, true);
   }
 }
 
@@ -62,6 +66,7 @@ std::shared_ptr<task_spec> child_spec(const task_spec& x, const task_spec& paren
   remove_task_links(*spec);
   spec->further.take(earlier_children);
   spec->further.take(strict_parent);
+  spec->further.take(restarts_children);
   for (const auto& entry : parent.context)
     if (spec->context.size() < task_limits::list_entries)
       spec->context.insert(entry);
@@ -217,7 +222,14 @@ void step_answers::prepare_children(const request_ptr& x, const task_record& par
   auto record = [this, x, positions, promise](const submit_reply& reply) mutable {
     for (size_t i = 0; i < positions.size(); ++i) {
       if (const auto& fault = reply.receipts[i].error) {
-        promise.deliver(make_error(step_failure(*x, positions[i], fault, "/task")));
+        auto refuse = [promise, why = step_failure(*x, positions[i], fault, "/task")](const command_result&) mutable {
+          promise.deliver(make_error(why));
+        };
+        const step_write hold{step_kind::hold, std::string{child_marks::remote_hold}};
+        if (fault.field == retry_needs_choice_field)
+          propose(write_steps_request{x->id, x->fence, {hold}, x->limits}, 1, promise, refuse);
+        else
+          refuse({});
         return;
       }
       x->steps[positions[i]].submitted = reply.receipts[i].id;

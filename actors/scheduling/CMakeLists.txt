@@ -32,5 +32,6 @@ overwatch_library(actors_scheduling LOOPS
     scheduler_edges.cpp
     scheduler_removals.cpp
     scheduler_renames.cpp
+    child_survey.cpp
   LINK overwatch::actors_seams overwatch::actors_state overwatch::actors_interfaces overwatch::actors_events
        overwatch::messages overwatch::config)

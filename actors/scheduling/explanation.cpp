@@ -6,6 +6,7 @@
 #include "actors/state/values/scope_set.hpp"
 #include "actors/state/values/wait_reason.hpp"
 #include "messages/compensation.hpp"
+#include "messages/hold_choices.hpp"
 #include "messages/settlement.hpp"
 #include "messages/steps.hpp"
 #include "messages/vehicle.hpp"
@@ -632,6 +633,8 @@ why_reply explain(const task_record& record, const scheduler_view& by) {
       explain_owed_undo(record, *owed, reply);
     else if (const auto note = record.spec.further.get(latest_undo); note && !note->verdict.reason.empty())
       reply.sentence += " Its undo: " + note->verdict.reason + '.';
+    if (const auto parent = record.spec.further.get(dropped_by))
+      reply.sentence += " The map of task " + to_string(*parent) + " has dropped it, so bulk retries skip it.";
     return reply;
   }
   if (state.status == task_status::running)

@@ -1,5 +1,6 @@
 #include "actors/scheduling/scheduler.hpp"
 
+#include "actors/scheduling/child_survey.hpp"
 #include "actors/state/documents/rename_setting.hpp"
 #include "actors/state/documents/restore_setting.hpp"
 #include "messages/compensation.hpp"
@@ -1213,6 +1214,10 @@ void scheduler_state::explain_to(const task_record& task, std::vector<limit_reco
                                  caf::typed_response_promise<why_reply> promise) {
   auto reply = explain(task, {fleet_, lead_->waiting, lead_->running, lead_->files, lead_->parents, still(),
                               options_.clock(), self_->clock().now(), std::move(limits), lead_->are_locks_closed});
+  if (task.state.status == task_status::pending && wait_of(task.state).cause == wait_cause::children) {
+    explain_children(std::make_shared<child_survey>(), 0, std::move(reply), std::move(promise));
+    return;
+  }
   const auto* running = lead_->running.find(task.spec.id);
   if (task.state.status != task_status::running || !running || !running->pool) {
     promise.deliver(std::move(reply));
@@ -1234,6 +1239,30 @@ void scheduler_state::explain_to(const task_record& task, std::vector<limit_reco
             .then([say](const pool_status& x) mutable { say(x.waiting); }, no_answer);
       },
       no_answer);
+}
+
+// Reads a page of steps at a time, so that a large map delays nothing else.
+void scheduler_state::explain_children(const std::shared_ptr<child_survey>& survey, uint32_t after, why_reply reply,
+                                       caf::typed_response_promise<why_reply> promise) {
+  if (!lead_) {
+    promise.deliver(make_error(ec::not_leader, "this node no longer leads the partition; try again"));
+    return;
+  }
+  const auto fail = [promise](caf::error& error) mutable { promise.deliver(std::move(error)); };
+  const auto read_statuses = [=, this, replica = lead_->replica](const step_page& page) {
+    const auto next = page.steps.empty() || page.steps.back().number >= page.total ? 0 : page.steps.back().number;
+    self_->request(replica, task_timeout, task_statuses_request{survey->add(page)})
+      .then(
+        [this, survey, next, reply, promise](const task_statuses_reply& children) mutable {
+          survey->add_held(children.held);
+          if (next != 0)
+            return explain_children(survey, next, std::move(reply), std::move(promise));
+          survey->explain(reply);
+          promise.deliver(std::move(reply));
+        },
+        fail);
+  };
+  self_->request(lead_->replica, task_timeout, steps_request{reply.id, after}).then(read_statuses, fail);
 }
 
 // -- the actor -----------------------------------------------------------------

@@ -14,6 +14,8 @@
 
 namespace overwatch {
 
+class child_survey;
+
 /// Decides which task runs next and where, and proposes all that clients and pools want to change.
 ///
 /// Owns: who is there (`fleet`), and while its partition leads here all that follows from that (`leadership`). Their
@@ -120,6 +122,8 @@ private:
   void arm_watch();
   void explain_with_limits(const task_record& task, std::vector<limit_record> known,
                            caf::typed_response_promise<why_reply> promise);
+  void explain_children(const std::shared_ptr<child_survey>& survey, uint32_t after, why_reply reply,
+                        caf::typed_response_promise<why_reply> promise);
   void explain_to(const task_record& task, std::vector<limit_record> limits,
                   caf::typed_response_promise<why_reply> promise);
 

@@ -61,6 +61,7 @@ overwatch_library(actors_state LOOPS
     steps/step_commands_undo.cpp
     steps/task_resumption.cpp
     steps/task_resumption_children.cpp
+    steps/task_resumption_holds.cpp
     workflows/descendant_work.cpp
     workflows/kept_snapshots.cpp
     workflows/open_undos.cpp

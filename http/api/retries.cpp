@@ -1,5 +1,6 @@
 #include "http/api/retries.hpp"
 
+#include "messages/hold_choices.hpp"
 #include "messages/retry_obstacle.hpp"
 
 #include <algorithm>
@@ -60,9 +61,10 @@ problem retry_problem(const failure& x) {
 }
 
 bulk_task::bulk_task(const task_spec& spec)
-  : id{spec.id}, position{position_of(spec)},
-    parents{spec.workflow.is_nil() ? spec.depends_on : std::vector<task_id>{}}, in_workflow{!spec.workflow.is_nil()},
-    unique_key{in_workflow || is_held(spec) ? std::string{} : spec.unique_key}, retry{spec.further.get(retried_by)} {}
+  : id{spec.id}, position{position_of(spec)}, parents{spec.workflow.is_nil() ? spec.depends_on
+                                                                             : std::vector<task_id>{}},
+    in_workflow{!spec.workflow.is_nil()}, unique_key{in_workflow || is_held(spec) ? std::string{} : spec.unique_key},
+    retry{spec.further.get(retried_by)}, is_dropped{spec.further.get(dropped_by).has_value()} {}
 
 size_t remove_retried(std::vector<bulk_task>& tasks) {
   std::unordered_set<task_id> chains; // by their newest task
@@ -70,7 +72,7 @@ size_t remove_retried(std::vector<bulk_task>& tasks) {
   for (auto& task : tasks) {
     const auto& retry = task.retry;
     auto is_covered = retry && (!is_terminal(retry->status) || retry->status == task_status::completed);
-    if (!is_covered && chains.insert(retry ? retry->id : task.id).second)
+    if (!is_covered && chains.insert(retry ? retry->id : task.id).second && !task.is_dropped)
       kept.push_back(std::move(task));
   }
   auto removed = tasks.size() - kept.size();

@@ -38,10 +38,11 @@ struct bulk_task {
   std::string unique_key;             ///< empty for a held task, which still has its key, and for a task of a workflow
   std::chrono::microseconds delay{0}; ///< of its retry
   std::optional<retry_link> retry;
+  bool is_dropped = false; ///< by the map of its parent's retry
 };
 
-/// Removes the tasks whose retry is unfinished or has completed, and all but one task of a chain of retries. Returns
-/// how many it removed.
+/// Removes the tasks whose retry is unfinished or has completed, dropped children, and all but one task of a chain of
+/// retries. Returns how many it removed.
 size_t remove_retried(std::vector<bulk_task>& tasks);
 
 /// Splits tasks into rounds, so that each comes in a later round than its parents. A round keeps their order.

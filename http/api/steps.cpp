@@ -284,9 +284,8 @@ std::vector<route> step_routes() {
       .takes(task_id_parameter())
       .takes(in_path("name", "string", "The signal's name.").at_most(256).example(R"("shipped")"))
       .takes(
-        in_query(
-          "message_id", "string",
-          "Only a signal with the same name and id is a repeat. Without an id, one with the same name and data is.")
+        in_query("message_id", "string",
+                 "Only a signal with the same name and id is a repeat. Without an id, every request is a new signal.")
           .at_most(256))
       .allows_body(R"({"description": "The signal's data: any JSON up to 1 MiB."})")
       .example("parcel", R"({"tracking": "X1"})")

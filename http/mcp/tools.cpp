@@ -75,7 +75,7 @@ constexpr std::string_view signal_input =
   R"({"type": "object", "required": ["id", "name"], "additionalProperties": false, "properties": {
   "id": {"type": "string", "description": "The task's id, a UUID."},
   "name": {"type": "string", "maxLength": 256, "description": "The signal's name. why_task names the one that a task waits for."},
-  "message_id": {"type": "string", "maxLength": 256, "description": "Identifies the signal, so that the same data can be sent again."},
+  "message_id": {"type": "string", "maxLength": 256, "description": "Identifies the signal, so that a repeated call has no effect."},
   "data": {"type": ["object", "array", "string", "number", "boolean", "null"], "items": {}, "description": "What the task receives: any JSON of at most 1 MiB."}}})";
 
 constexpr std::string_view approve_input =
@@ -187,7 +187,7 @@ const std::vector<mcp_tool>& mcp_tools() {
      "GET", "/api/overwatch/tasks/{id}/steps", steps_input},
     {"signal_task", "Send a signal to a task",
      "Delivers a named signal with data, and resumes the task if it waits for it. Signals with one name form a queue. "
-     "A repeat with the same data is ignored unless it has a new message_id.",
+     "Only a repeat with the same message_id is ignored.",
      "POST", "/api/overwatch/tasks/{id}/signals/{name}", signal_input, false, "", "data"},
     {"list_edge_nodes", "List edge nodes",
      "Lists the machines and vehicles that run tasks for the cluster, with their labels and status: online, offline, "

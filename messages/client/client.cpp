@@ -2,6 +2,7 @@
 
 #include "messages/client/remote_service.hpp"
 #include "messages/client/submit_in_pieces.hpp"
+#include "messages/message_ids.hpp"
 #include "messages/network.hpp"
 #include "messages/replacement.hpp"
 #include "messages/task_spread.hpp"
@@ -283,17 +284,23 @@ submit_receipt client::retry(const task_id& id) { return request(retry_request{i
 // -- durable steps ---------------------------------------------------------------
 
 signal_receipt client::signal(const task_id& id, std::string name, std::string data) {
-  return request(signal_request{id, std::move(name), std::move(data)});
+  return signal(id, std::move(name), std::move(data), {});
 }
 
 signal_receipt client::signal(const task_id& id, std::string name, std::string data, std::string message_id) {
-  return request(signal_request{id, std::move(name), std::move(data), {}, std::move(message_id)});
+  signal_request x{id, std::move(name), std::move(data), {}, std::move(message_id)};
+  if (x.message_id.empty())
+    x.message_id = step_sends::new_message_id(x);
+  return request(std::move(x));
 }
 
 step_page client::steps(const task_id& id, uint32_t after) { return request(steps_request{id, after}); }
 
 submit_receipt client::submit_or_signal(task_spec spec, std::string payload, const submitted_signal& signal) {
-  spec.further.set(submit_signal, signal);
+  auto sent = signal;
+  if (sent.message_id.empty() && spec.id.is_nil())
+    sent.message_id = step_sends::new_message_id({{}, spec.unique_key + '/' + sent.name, sent.data});
+  spec.further.set(submit_signal, sent);
   return submit(std::move(spec), std::move(payload));
 }
 

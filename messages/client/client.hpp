@@ -128,11 +128,11 @@ public:
   // -- durable steps; nodes before protocol 7 count as not answering --
 
   /// Stores a signal and wakes the task if it waits for it. `name`: 1 to 256 bytes. `data`: JSON as text of at most
-  /// 1 MiB, or empty. A signal with the data of an earlier one of that name is not stored again. `ec::conflict`: the
-  /// task ended without it.
+  /// 1 MiB, or empty. Each call is a new signal, except that a durable step which runs again sends nothing twice.
+  /// `ec::conflict`: the task ended without it.
   signal_receipt signal(const task_id& id, std::string name, std::string data = {});
 
-  /// The same, but only a signal with the same `message_id` (1 to 256 bytes) counts as a repeat.
+  /// The same, but a signal with the name and `message_id` (1 to 256 bytes) of an earlier one is not stored again.
   signal_receipt signal(const task_id& id, std::string name, std::string data, std::string message_id);
 
   /// A page of the task's steps with numbers above `after`. More follow until a step's number is `total`.

@@ -6,7 +6,7 @@ namespace {
 
 std::optional<uint32_t> position_of_step(const step_record& x) {
   const auto has_one = x.kind == step_kind::signal || x.kind == step_kind::wait || x.kind == step_kind::value;
-  return has_one ? std::optional{x.position} : std::nullopt;
+  return has_one && x.position != 0 ? std::optional{x.position} : std::nullopt;
 }
 
 const table<published_value>& published_value_fields() {

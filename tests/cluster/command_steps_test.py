@@ -31,7 +31,7 @@ SCRIPTS = {
         step bytes -- sh -c 'echo "$OVERWATCH_IDEMPOTENCY_KEY" >> "$EFFECTS"; printf "\377\000a\n\n"' > bytes
         effect "$(od -An -tx1 bytes)"
         effect "$(step arguments -- printf '%s|' '[1, 2]' '' -- --help 'ä"')"
-        for i in 1 2; do effect "$(step loop -- echo "$i.$OVERWATCH_ATTEMPT")"; done
+        for i in 1 2; do effect "$(step "loop-$i" -- echo "$i.$OVERWATCH_ATTEMPT")"; done
         step flaky -- sh -c 'test "$OVERWATCH_ATTEMPT" = 2 || exit 7'
     """,
     "order": """
@@ -82,6 +82,18 @@ SCRIPTS = {
         for i in 1 2; do step vote --wait-for-signal >> "$EFFECTS"; done
         step last --first-of signal:vote --first-of sleep:10ms >> "$EFFECTS"
     """,
+    "loop": """
+        for customer in ann bob cy; do
+            name=charge
+            if test -e "$EFFECTS.fixed" && test "$customer" != ann; then name="charge-$customer"; fi
+            step "$name" --undo refund -- sh -c 'echo "$0" >> "$EFFECTS"' "$customer" || effect "went on"
+        done
+    """,
+    "races": 'for i in 1 2; do step race --first-of child:child --first-of child:child > /dev/null; done',
+    "sends": """
+        send='for item in tea milk tea; do "$OVERWATCH_BIN" signal "$(cat "$SHARED/cart")" add "\\"$item\\""; done'
+        step send --max-attempts 2 --backoff fixed:1ms -- sh -c "$send"'; ! mkdir "$EFFECTS.sent"'
+    """,
     "counted": "step nap --sleep 1s",
     "confined": """
         step escalate --undo refund -- true 2>&1 || true
@@ -109,7 +121,8 @@ END
     }
 """ + MANUAL_SCRIPT.replace("/srv/shop", ".").replace("--sleep 1h", "--sleep 1ms")
 SCRIPTS["print-label"] = 'echo "$(cat)" >> "$SHARED/labels"'
-OPTIONS = {"counted": 'interrupted = "count"', "confined": 'user = "nobody"'}
+SCRIPTS["counted-loop"] = SCRIPTS["loop"]
+OPTIONS = dict.fromkeys(("counted", "counted-loop"), 'interrupted = "count"') | {"confined": 'user = "nobody"'}
 
 
 def wait_for(condition):
@@ -205,7 +218,7 @@ class CommandStepsTest(unittest.TestCase):
         self.assertRegex(first_error, 'exit status 7: overwatch: step "flaky": "sh" ended with exit status 7')
         each_attempt = [" ff 00 61 0a 0a", '[1, 2]||--|--help|ä"|', "1.1", "2.1"]
         self.assertEqual(self.effects(task), [f"{task}:bytes", *each_attempt, *each_attempt])
-        self.assertEqual(self.steps(task)["loop#2"]["result"], "2.1\n")
+        self.assertEqual(self.steps(task)["loop-2"]["result"], "2.1\n")
 
     def test_a_script_sleeps_and_waits_for_a_signal_without_failing(self):
         task = self.submit("order")
@@ -214,8 +227,9 @@ class CommandStepsTest(unittest.TestCase):
         self.assertRegex(shown, r"status +pending \(suspended\)")
         self.assertRegex(shown, r"charge +run +completed +1 +20.* [mu]?s +undo: refund; \"receipt 17")
         self.assertRegex(shown, r"never +wait +timed_out")
-        self.assertIn("signal ship/ped sent", self.cli("signal", task, "ship/ped", '{"parcel": [1.10]}').stdout)
-        self.assertIn("already sent", self.cli("signal", task, "ship/ped", "-", text='{"parcel": [1.10]}').stdout)
+        send = "signal", "--message-id", "event-17", task, "ship/ped"
+        self.assertIn("signal ship/ped sent", self.cli(*send, "-", text='{"parcel": [1.10]}').stdout)
+        self.assertIn("already sent", self.cli(*send, "2").stdout)
         self.assertEqual(self.ended(task)["result"], {"parcel": [1.1]})
         self.assertEqual(self.effects(task), ["charged"])
         self.assertRegex(self.cli("show", task).stdout, r"\d+ +\(suspended\)\n")
@@ -281,6 +295,39 @@ class CommandStepsTest(unittest.TestCase):
         self.assertFalse(json.loads(self.tool("signal_task", id=task, name="vote", data=1, message_id="b"))["existing"])
         self.ended(task)
         self.assertEqual(self.effects(task), ["child:child", '{"command":"child"}', "1", "1", "sleep:10ms", "null"])
+
+    def signals(self, task):
+        steps = json.loads(self.tool("read_task_steps", "viewer", id=task))["steps"]
+        return [x["result"] for x in steps if x["kind"] == "signal"]
+
+    def test_equal_signals_all_arrive(self):
+        task = self.submit("order")
+        for _ in range(2):
+            self.cli("signal", task, "add", '"tea"')
+            self.tool("signal_task", id=task, name="add", data="tea")
+        self.assertEqual(self.signals(task), ["tea"] * 4)
+
+    def test_a_step_that_runs_twice_sends_each_signal_once(self):
+        cart = self.submit("order")
+        (self.home / "cart").write_text(cart)
+        self.ended(self.submit("sends"))
+        self.assertEqual(self.signals(cart), ["tea", "milk", "tea"])
+
+    def test_a_repeated_name_holds_the_task_until_its_advice_is_followed(self):
+        for command in "loop", "counted-loop":
+            task = self.submit(command)
+            error = self.reaches(task, "held", True)["error"]["message"]
+            self.assertRegex(error, "item's id into the name.*keep that name for the item that it ran for")
+            self.assertEqual(self.effects(task), ["ann"])
+            (self.home / f"{task}.fixed").touch()
+            self.cli("retry", task)
+            self.ended(task)
+            self.assertEqual(self.effects(task), ["ann", "bob", "cy"])
+
+    def test_the_children_of_races_are_numbered(self):
+        task = self.submit("races")
+        self.ended(task)
+        self.assertEqual([x for x in self.steps(task) if "[" not in x], ["race", "race#2", "race#3", "race#4"])
 
     def test_children_run_a_named_command_for_each_line(self):
         task = self.submit("fan")

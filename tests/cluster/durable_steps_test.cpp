@@ -8,6 +8,7 @@
 #include <gmock/gmock.h>
 
 #include <algorithm>
+#include <atomic>
 #include <cctype>
 #include <fstream>
 #include <iterator>
@@ -93,6 +94,41 @@ TEST_F(AttachedStepsTest, StepsRunOnceAcrossAFailureSuspensionsAndAKilledNode) {
   const auto key = to_string(id) + ":count";
   EXPECT_THAT(effects(), ElementsAre(key, key + "#2", key + "#2"));
   EXPECT_EQ(cluster_->steps(id, 3).steps.at(0).status, step_status::timed_out);
+}
+
+TEST_F(AttachedStepsTest, ARepeatedChildHoldsTheTaskUntilItsAdviceIsFollowed) {
+  cluster_->serve("pay", 1, [this](remote_attempt& attempt) { return std::to_string(record(attempt.payload())); });
+  auto is_fixed = std::make_shared<std::atomic<bool>>(false);
+  const auto id = submit([=](durable_steps& steps) {
+    for (const std::string payee : {"1", "2", "3"})
+      steps.run_children(*is_fixed && payee != "1" ? "pay-" + payee : "pay",
+                         {step_test_task("pay", R"({"to":)" + payee + '}')});
+    return "true";
+  });
+  ASSERT_TRUE(test::eventually([&] { return is_held(cluster_->get(id).spec); }));
+  EXPECT_THAT(cluster_->get(id).state.error.message, HasSubstr("child \"pay\" is called twice; put the item's id"));
+  *is_fixed = true;
+  cluster_->retry(id);
+  EXPECT_EQ(ended(id).state.status, task_status::completed);
+  EXPECT_THAT(effects(), ElementsAre(R"({"to":1})", R"({"to":2})", R"({"to":3})"));
+}
+
+TEST_F(AttachedStepsTest, EqualSignalsAllArriveButAStepThatRunsTwiceSendsThemOnce) {
+  cluster_->serve("cart", 1, [](remote_attempt& attempt) {
+    return attempt.with_steps([](durable_steps& steps) { return steps.wait_for_signal("end").value(); });
+  });
+  const auto cart = cluster_->submit(*step_test_task("cart").spec, "{}").id;
+  const auto add_twice = [this, cart](const std::string& key) {
+    cluster_->signal(cart, "add", "1");
+    cluster_->signal(cart, "add", "1");
+    if (record(key) == 2)
+      throw std::runtime_error{"the step runs again"};
+    return "true";
+  };
+  add_twice("outside");
+  ended(submit([=](durable_steps& steps) { return steps.run("add", add_twice); }, 2));
+  EXPECT_EQ(effects().size(), 3U);
+  EXPECT_EQ(std::ranges::count(cluster_->steps(cart).steps, step_kind::signal, &step_record::kind), 4);
 }
 
 TEST_F(AttachedStepsTest, AReplayReturnsAResultThatIsNotJsonUnchanged) {
@@ -348,14 +384,14 @@ protected:
     step_transport transport;
     transport.read = [this](const steps_request&) { return step_page{stored_}; };
     transport.write = [this](const write_steps_request& request) -> caf::expected<step_page> {
-      const auto& step = writes_.emplace_back(request.steps.at(0));
+      const auto& step = writes_.emplace_back(request.steps.back()); // a mark may precede it
       if (writes_.size() <= errors_.size())
         return make_error(errors_[writes_.size() - 1], "refused");
       step_record stored;
       stored.result = step.result;
       if (step.kind == step_kind::run)
         stored.status = step.error.empty() ? step_status::completed : step_status::failed;
-      return step_page{{stored}};
+      return step_page{std::vector(request.steps.size(), stored)};
     };
     return durable_steps::execute(
       {task_, payload_, {1, 1}, transport, [this](milliseconds) { return stopping_; }, [](log_level, const auto&) {}},
@@ -393,6 +429,32 @@ TEST_F(DurableStepsTest, AFailureThatAnOlderWorkerMovedPastIsFinal) {
   });
   EXPECT_EQ(runs_, 0);
   EXPECT_EQ(writes_.at(0).is_final, true);
+}
+
+TEST_F(DurableStepsTest, AHandlerCannotSwallowTheRefusalOfARepeatedName) {
+  const auto handler = [this](durable_steps& steps) {
+    count(steps);
+    EXPECT_THROW(count(steps), durable_steps::interrupted);
+    EXPECT_THROW(count(steps, "next"), durable_steps::interrupted);
+    return "true";
+  };
+  EXPECT_THAT([&] { execute(handler); }, ThrowsMessage<attempt_failed>(HasSubstr("step \"count\" is called twice")));
+  EXPECT_EQ(writes_.back().kind, step_kind::hold);
+  EXPECT_EQ(runs_, 1);
+}
+
+TEST_F(DurableStepsTest, ATaskThatBeganWithNumberedNamesFinishesWithThem) {
+  const auto thrice = [this](durable_steps& steps) {
+    count(steps);
+    count(steps);
+    return count(steps);
+  };
+  stored_ = {{1, step_kind::run, "count", step_status::completed}};
+  EXPECT_EQ(execute(thrice), "2");
+  EXPECT_EQ(writes_.back().name, "count#3");
+  stored_.push_back({2, step_kind::mark, "distinct names", step_status::completed});
+  stored_.push_back({3, step_kind::run, "count#2", step_status::completed}); // by a node that was not yet upgraded
+  EXPECT_EQ(execute(thrice), "3");
 }
 
 TEST_F(DurableStepsTest, AHandlerCannotSwallowASuspensionOrAStaleAttempt) {

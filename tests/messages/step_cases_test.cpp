@@ -104,7 +104,8 @@ private:
       record.is_final = x.is_final ? x.is_final : record.is_final;
       return record;
     }
-    remember(x);
+    if (x.kind != step_kind::mark)
+      remember(x);
     if (x.kind == step_kind::value)
       record.note = x.note;
     if (x.kind == step_kind::undo) {

@@ -9,6 +9,7 @@
 #include "actors/state/values/wait_reason.hpp"
 #include "messages/alert.hpp"
 #include "messages/codec.hpp"
+#include "messages/hold_choices.hpp"
 #include "messages/key_value.hpp"
 #include "messages/task_history.hpp"
 
@@ -279,6 +280,8 @@ command_result task_lifecycle::run(const finish_command& x, task_entry& task, ap
     forget_failures(task, deliveries);
   }
   const auto holds = should_hold(task, x);
+  if ((holds || suspends) && task.spec->further.get(outdated_attempt) == x.fence.attempt)
+    wait = suspension{};
   if (wait)
     remember_attempt(task, task_status::pending, {}, x.log_lines);
   else if (holds)
@@ -365,6 +368,8 @@ bool task_lifecycle::start_over(task_entry& x) {
   auto& fields = tasks_.edit_spec(x).further;
   fields.set(task_generation, fields.get(task_generation).value_or(0) + 1);
   fields.take(resumed_from);
+  fields.take(unfit_signal);
+  fields.take(restarts_children);
   x.state.failures = 0;
   x.state.lost_in_a_row = 0;
   x.state.error = {};

@@ -1,6 +1,7 @@
 #include "actors/state/log/command_replies.hpp"
 #include "actors/state/lifecycle/task_lifecycle.hpp"
 #include "actors/state/values/wait_reason.hpp"
+#include "messages/hold_choices.hpp"
 
 /// Held tasks; see `messages/held_tasks.hpp`.
 namespace overwatch {
@@ -72,6 +73,8 @@ command_result task_lifecycle::resume(task_entry& x, const retry_command& how, a
                             "task " + to_string(how.id) +
                               " is held and keeps its steps: retry it without `fresh`, or cancel it first"});
   end_hold(x);
+  if (context_.format >= way_on_format)
+    tasks_.edit_spec(x).further.set(last_held_attempt, state.fence.attempt);
   state.failures = 0;
   state.lost_in_a_row = 0;
   if (how.delay.count() > 0) {

@@ -3,6 +3,7 @@
 #include "actors/state/log/command_replies.hpp"
 #include "actors/state/values/shared_limit.hpp"
 #include "actors/state/values/submission_rules.hpp"
+#include "messages/hold_choices.hpp"
 #include "messages/masked_step_output.hpp"
 #include "messages/retry_obstacle.hpp"
 
@@ -57,7 +58,7 @@ command_result step_commands::run(const write_steps_request& x, task_entry& task
     else if (!fault && step.kind == step_kind::rollback && !has_record)
       record_callback(task, x.fence.attempt, step.error, out);
     else if (!fault && step.kind == step_kind::hold)
-      steps_.request_task_hold(x.id, x.fence.attempt);
+      resumption_.request_hold(task, x.fence.attempt, step);
     else if (!fault)
       fault = no_access ? write_late(task, x.fence.attempt, step, out) : write_step(task, step, out);
     if (!fault && has_record) {
@@ -69,11 +70,13 @@ command_result step_commands::run(const write_steps_request& x, task_entry& task
     if (!fault)
       continue;
     const auto awaits_force = fault.field.contains(retry_needs_choice_field);
-    if (awaits_force) // also for a library that does not ask for it
-      steps_.request_task_hold(x.id, x.fence.attempt);
+    if (awaits_force)
+      fault.message = resumption_.hold_for_choice(task, std::span{x.steps}.subspan(i),
+                                                  x.steps.size() == step_limits::writes, std::move(fault.message));
     const auto subject = awaits_force && step.kind == step_kind::mark ? "" : "step \"" + step.name + "\": ";
     return refused(x.id, {fault.code, "/steps/" + std::to_string(i) + fault.field, subject + fault.message});
   }
+  resumption_.drop_children(task, x.steps);
   return result;
 }
 
@@ -248,7 +251,9 @@ command_result step_commands::run(const submit_command& x, applied_entry& out) {
   auto spec = std::make_shared<task_spec>(*x.task.spec);
   spec->further.take(earlier_children);
   const auto keeps = context_.format >= child_keys_format ? spec->further.take(strict_parent) : std::nullopt;
-  return resumption_.add_child({std::move(spec), x.task.payload}, {*earlier, keeps.has_value(), keeps == true}, out);
+  const auto restarts = context_.format >= way_on_format && spec->further.take(restarts_children);
+  return resumption_.add_child({std::move(spec), x.task.payload},
+                               {*earlier, keeps.has_value(), keeps == true, restarts}, out);
 }
 
 // The child of an earlier run may be resumed, or repaired by a retry of its own.
@@ -370,8 +375,10 @@ void step_commands::settle_steps(task_entry& x, applied_entry& out) {
   }
   if (context_.format < settlement_format)
     begin_settlement(x, out);
-  if (!x.spec->further.empty()) // a child, or a retry of one
+  if (!x.spec->further.empty()) { // a child, or a retry
     resumption_.release_retry_of(id, out);
+    resumption_.drop_children(x, {});
+  }
 }
 
 } // namespace overwatch

@@ -179,9 +179,9 @@ command_result task_resumption::add_retry(task_entry& newest, task_spec spec, bo
   prepend_ancestor(ancestors, newest_id);
   spec.further.set(retry_of, {source_id, keep_steps});
   spec.further.set(retry_ancestors, ancestors);
-  if (auto generation = source.spec->further.get(task_generation))
+  if (auto generation = source.spec->further.get(task_generation); generation && (keep_steps || !payload))
     spec.further.set(task_generation, *generation);
-  const auto waits = keep_steps && context_.format >= replay_format && !is_settled(source);
+  const auto waits = (keep_steps || payload) && context_.format >= replay_format && !is_settled(source);
   const auto starts_over = payload && starts_over_with(tasks_, source, spec, *payload);
   if (!payload)
     payload = tasks_.payload_of(source);
@@ -189,7 +189,7 @@ command_result task_resumption::add_retry(task_entry& newest, task_spec spec, bo
     lifecycle_.add_task({std::make_shared<const task_spec>(std::move(spec)), std::move(payload)}, false, out, waits);
   if (result.error || result.existing)
     return result;
-  if ((waits || source_id != newest_id) && !starts_over)
+  if (keep_steps && (waits || source_id != newest_id) && !starts_over)
     steps_.copy_signals(newest_id, result.id); // now, so that they stay in front of new ones
   if (waits)
     steps_.link_resumption(source_id, result.id, true);
@@ -260,13 +260,14 @@ void task_resumption::release_retry_of(const task_id& id, applied_entry& out) {
     if (!obstacle.empty() && wake_parent_of(*retry, out)) // its next wait holds the parent
       return;
     steps_.link_resumption(ended_id, retry->spec->id, false);
-    const auto is_done =
-      obstacle.empty() && (context_.format >= child_keys_format ? has_standing_result(source)
-                                                                : source.state.status == task_status::completed);
-    if (obstacle.empty())
+    const auto keeps_steps = retry->spec->further.get(retry_of).value_or(retry_source{}).keep_steps;
+    const auto is_done = keeps_steps && obstacle.empty() &&
+                         (context_.format >= child_keys_format ? has_standing_result(source)
+                                                               : source.state.status == task_status::completed);
+    if (keeps_steps && obstacle.empty())
       obstacle = why_not_resumable(source_id, is_done || retry->spec->further.get(forced_retry).has_value());
     const auto can_resume = obstacle.empty();
-    if (can_resume)
+    if (keeps_steps && can_resume)
       take_over(source, *retry, false);
     if (is_terminal(retry->state.status)) { // it was cancelled meanwhile, and its own retry may wait for it
       ended = retry;
@@ -280,29 +281,6 @@ void task_resumption::release_retry_of(const task_id& id, applied_entry& out) {
       lifecycle_.fail(*retry, violation::dependency, std::move(obstacle), out);
     return;
   }
-}
-
-// `force` lets changed children keep what stands only if the task was held for a refused call, so that an operator who
-// forces a whole group after an outage does not decide that unasked.
-command_result task_resumption::resume_held(task_entry& x, const retry_command& how, applied_entry& out) {
-  const auto id = x.spec->id;
-  if (context_.format < child_keys_format || how.options.fresh || !steps_.has_steps(id))
-    return lifecycle_.resume(x, how, out);
-  const auto attempt = x.state.fence.attempt;
-  const auto force = how.options.mode == retry_mode::force;
-  steps_.renew_refused_keys(id, how.retry, newest_interruption(x));
-  const auto reopens_child = steps_.reopen_failed_calls(id, attempt);
-  auto& fields = tasks_.edit_spec(x).further;
-  const auto has_chosen = force && steps_.summary(id)->hold_attempt == attempt;
-  if (fields.take(may_drop_children) && has_chosen)
-    fields.set(may_drop_children, true);
-  if (fields.get(strict_retry) || (reopens_child && steps_.is_strict(id)))
-    fields.set(strict_retry, has_chosen);
-  if (force)
-    fields.set(forced_retry, true);
-  else if (reopens_child)
-    fields.take(forced_retry);
-  return lifecycle_.resume(x, how, out);
 }
 
 // -- retention -------------------------------------------------------------------

@@ -3,6 +3,8 @@
 #include "actors/state/lifecycle/task_lifecycle.hpp"
 #include "actors/state/steps/retry_fields.hpp"
 
+#include <span>
+
 namespace overwatch {
 
 /// What is known about a child from the earlier runs of its parent.
@@ -10,21 +12,22 @@ struct child_history {
   earlier_runs runs;
   bool by_name = false;                ///< it is the same child even if its arguments have changed
   bool keeps = false;                  ///< what stands from other arguments is kept, and no reason to hold the parent
+  bool restarts = false;               ///< instead, it starts afresh if anything stands; see `restarts_children`
   std::optional<bool> has_same_note{}; ///< its library's digest of the arguments, which may have several encodings
 };
 
 /// Lets work go on after a failure: creates a retry with the steps of its original and the children of such a retry,
 /// and resumes held tasks.
 ///
-/// A failure with the field `retry_needs_choice_field` from a write means that the task must be held until it is
-/// forced.
+/// A failure with the field `retry_needs_choice_field` from a write means that the task must be held until an
+/// operator decides.
 class task_resumption {
 public:
   task_resumption(partition_context& context, task_table& tasks, step_table& steps, task_lifecycle& lifecycle)
     : context_{context}, tasks_{tasks}, steps_{steps}, lifecycle_{lifecycle} {}
 
   /// Adds a retry of the `newest` task of a chain, and links the chain to it. If the source of its steps is not
-  /// settled, the retry waits for that. Without a `payload`, it has that of the source.
+  /// settled, the retry waits for that; so does one with a `payload`. Without one, it has that of the source.
   command_result add_retry(task_entry& newest, task_spec spec, bool keep_steps, applied_entry& out,
                            std::shared_ptr<const std::string> payload = nullptr);
 
@@ -33,6 +36,16 @@ public:
 
   /// Resumes a held task, which then repeats the call that failed.
   command_result resume_held(task_entry& x, const retry_command& how, applied_entry& out);
+
+  /// The running task asks to be held. If the write names a signal that `force` has given up, that is set aside.
+  void request_hold(task_entry& task, uint32_t attempt, const step_write& x);
+
+  /// A write was refused with `retry_needs_choice_field`. `rest` has it and the writes after it, and `is_full` is
+  /// whether more requests may follow. Returns the complete message.
+  std::string hold_for_choice(task_entry& task, std::span<const step_write> rest, bool is_full, std::string problem);
+
+  /// The task has stored these writes, or has completed. Marks the children that its maps have dropped.
+  void drop_children(const task_entry& task, std::span<const step_write> stored);
 
   /// The running task is about to store a `run` step.
   void note_step(const task_entry& x);
@@ -75,12 +88,18 @@ private:
   command_result repeat_child(const task_id& earlier, const submission& child, applied_entry& out);
   command_result resume_child(task_entry& newest, task_spec spec, applied_entry& out,
                               std::shared_ptr<const std::string> payload);
+  command_result restart_child(task_entry& newest, task_spec spec, applied_entry& out,
+                               std::shared_ptr<const std::string> payload);
+  std::string describe_obstacle(const task_id& parent, uint32_t number, bool is_dropped);
   task_entry& holder_of_steps(task_entry& first);
   std::string describe_lasting_work(const task_id& id, bool with_doubt);
   std::string describe_lasting_step(const task_entry& x, bool is_being_undone, bool with_doubt);
   failure check_new_arguments(const task_entry& retry, const task_entry& source);
   failure check_awaited_child(const task_spec& parent, const task_id& child, applied_entry& out);
   bool wake_parent_of(const task_entry& child, applied_entry& out);
+
+  // task_resumption_holds.cpp
+  void drop_child(const task_id& parent, const task_id& child);
 
   partition_context& context_;
   task_table& tasks_;

@@ -2,10 +2,10 @@
 #include "actors/state/steps/task_resumption.hpp"
 #include "actors/state/tasks/child_marks.hpp"
 #include "actors/state/values/format.hpp"
+#include "messages/hold_choices.hpp"
 #include "messages/retry_obstacle.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <set>
 #include <utility>
 
@@ -15,32 +15,15 @@ namespace overwatch {
 
 namespace {
 
-// Why a retry is held, and what `force` does besides keeping what stands.
-struct hold_cause {
-  std::string_view problem;
-  std::string_view forced;
-};
-constexpr hold_cause changed_child{"the child has other arguments than before the retry",
-                                   "to run the rest with the new arguments"};
-constexpr hold_cause dropped_child{"its map drops this child and adds another one that may repeat its effects",
-                                   "to run added children with new idempotency keys, in all its maps"};
-
-// Nothing if no work is in the way.
-failure needs_force(const hold_cause& cause, const std::string& work, const task_id& parent) {
+// Nothing if no work is in the way of a changed child.
+failure needs_choice(const std::string& work, const task_id& parent) {
   if (work.empty())
     return {};
   return {ec::invalid, std::string{retry_needs_choice_field},
-          std::string{cause.problem} + ", and " + work + ": retry task " + to_string(parent) +
-            " with `force` to keep what stands and " + std::string{cause.forced} +
-            "; or cancel it, and retry it with `fresh` if all its work must run again"};
-}
-
-// The number after the prefix, or 0.
-uint32_t number_in_mark(std::string_view name, std::string_view prefix) {
-  uint32_t number = 0;
-  if (child_marks::has_prefix(name, prefix))
-    std::from_chars(name.data() + prefix.size(), name.data() + name.size(), number);
-  return number;
+          "the child has other arguments than before the retry, and " + work + ": retry task " + to_string(parent) +
+            " with `force` to keep what stands and run only the rest with the new arguments, or with `fresh` to "
+            "repeat all steps of the child under new idempotency keys. Both apply to every such child, and repeat no "
+            "other step"};
 }
 
 } // namespace
@@ -67,6 +50,7 @@ child_history task_resumption::history_of_child(const task_spec& parent, const s
                                    std::string{child_marks::changed} + std::to_string(mark->record.number)) != nullptr;
   result.by_name = is_changed || !child_marks::is_of_map(x.name);
   result.keeps = parent.further.get(strict_retry).value_or(false);
+  result.restarts = parent.further.get(restarts_children).value_or(false);
   if (mark != nullptr && !mark->record.note.empty() && !x.note.empty())
     result.has_same_note = mark->record.note == x.note;
   return result;
@@ -98,13 +82,15 @@ command_result task_resumption::add_child(const submission& child, const child_h
   const auto goes_on =
     !is_terminal(status) && !source.state.cancel_requested && !(parent && context_.is_remote(*parent));
   auto spec = *child.spec;
-  if (is_changed && earlier.keeps) {
+  if (is_changed && earlier.keeps && !earlier.restarts) {
     spec.further.set(strict_retry, true);
     spec.further.set(forced_retry, true);
   } else if (is_changed) {
     const auto work = goes_on || has_started_over ? "task " + to_string(id) + " has gone on with the old ones"
                                                   : describe_lasting_work(id, false);
-    if (auto fault = needs_force(changed_child, work, spec.further.get(parent_task).value_or(task_id{})))
+    if (!work.empty() && earlier.restarts)
+      return restart_child(newest, std::move(spec), out, child.payload);
+    if (auto fault = needs_choice(work, spec.further.get(parent_task).value_or(task_id{})))
       return refused(spec.id, std::move(fault));
   }
   const auto payload = is_changed && !has_started_over ? child.payload : nullptr;
@@ -147,6 +133,17 @@ command_result task_resumption::resume_child(task_entry& newest, task_spec spec,
     spec.further.set(forced_retry, true);
   lifecycle_.release_unique_key(*newest.spec);
   return add_retry(newest, std::move(spec), true, out, std::move(payload));
+}
+
+// The new child waits until the old one has ended and is rolled back, so that no undo reverts its work.
+command_result task_resumption::restart_child(task_entry& newest, task_spec spec, applied_entry& out,
+                                              std::shared_ptr<const std::string> payload) {
+  const auto parent = spec.further.get(parent_task).value_or(task_id{});
+  lifecycle_.release_unique_key(*newest.spec);
+  auto added = add_retry(newest, std::move(spec), false, out, std::move(payload));
+  if (!added.error && !is_terminal(newest.state.status))
+    lifecycle_.cancel(newest, "its parent task " + to_string(parent) + " has started it afresh", out);
+  return added;
 }
 
 // -- work that stands --------------------------------------------------------------
@@ -216,10 +213,10 @@ std::string task_resumption::describe_lasting_step(const task_entry& x, bool is_
 failure task_resumption::check_new_arguments(const task_entry& retry, const task_entry& source) {
   const auto& fields = retry.spec->further;
   if (context_.format < child_keys_format || fields.get(strict_retry) == true ||
-      source.spec->further.get(task_generation) || *tasks_.payload_of(retry) == *tasks_.payload_of(source))
+      !fields.get(retry_of).value_or(retry_source{}).keep_steps || source.spec->further.get(task_generation) ||
+      *tasks_.payload_of(retry) == *tasks_.payload_of(source))
     return {};
-  return needs_force(changed_child, describe_lasting_work(source.spec->id, false),
-                     fields.get(parent_task).value_or(task_id{}));
+  return needs_choice(describe_lasting_work(source.spec->id, false), fields.get(parent_task).value_or(task_id{}));
 }
 
 bool task_resumption::wake_parent_of(const task_entry& child, applied_entry& out) {
@@ -231,14 +228,16 @@ bool task_resumption::wake_parent_of(const task_entry& child, applied_entry& out
   return true;
 }
 
-// The retry of a child that waits although its source is settled waits for its parent to be forced.
+// The retry of a child that waits although its source is settled waits for the choice of an operator.
 failure task_resumption::check_awaited_child(const task_spec& parent, const task_id& child, applied_entry& out) {
   const auto* all = steps_.summary(child);
   auto* source = all != nullptr && !all->waits_to_resume.is_nil() ? tasks_.lookup(all->waits_to_resume) : nullptr;
   if (source == nullptr || !is_settled(*source))
     return {};
   auto& retry = *tasks_.lookup(child);
-  if (parent.further.get(strict_retry) == true) {
+  if (parent.further.get(restarts_children) == true && check_new_arguments(retry, source_of(*source))) {
+    tasks_.edit_spec(retry).further.set(retry_of, {source->spec->id, false});
+  } else if (parent.further.get(strict_retry) == true) {
     auto& fields = tasks_.edit_spec(retry).further;
     fields.set(strict_retry, true);
     fields.set(forced_retry, true);
@@ -259,26 +258,41 @@ failure task_resumption::check_earlier_child(task_entry& task, const step_write&
     return check_awaited_child(parent, known->record.child, out);
   if (x.kind != step_kind::mark || known != nullptr || !parent.further.get(strict_retry))
     return {};
-  const auto dropped = number_in_mark(x.name, child_marks::dropped);
-  const auto number = dropped != 0 ? dropped : number_in_mark(x.name, child_marks::changed);
-  const auto* all = steps_.summary(parent.id);
-  if (number == 0 || all == nullptr || number > all->count ||
-      parent.further.get(dropped != 0 ? may_drop_children : strict_retry) == true)
+  const auto dropped = child_marks::number_after(x.name, child_marks::dropped);
+  const auto number = dropped != 0 ? dropped : child_marks::number_after(x.name, child_marks::changed);
+  const auto restarts = dropped == 0 && parent.further.get(restarts_children) == true;
+  if (!restarts && parent.further.get(dropped != 0 ? may_drop_children : strict_retry) == true)
+    return {};
+  const auto work = describe_obstacle(parent.id, number, dropped != 0);
+  if (work.empty())
     return {};
   const auto& step = steps_.at(parent.id, number).record;
-  const auto is_kept = step.kind == step_kind::child;
-  if (step.child.is_nil() || (!is_kept && dropped == 0))
-    return {};
-  const auto work = is_kept && step.status == step_status::completed
-                      ? "task " + to_string(step.child) + " has completed and was not undone"
-                      : describe_lasting_work(step.child, dropped != 0);
-  const auto name = is_kept ? step.name : step.name.substr(child_marks::earlier.size());
-  auto fault = needs_force(dropped != 0 ? dropped_child : changed_child, work, parent.id);
-  if (fault)
-    fault.message.insert(0, "step \"" + name + "\": ");
-  if (fault && dropped != 0)
+  const auto name = step.kind == step_kind::child ? step.name : step.name.substr(child_marks::earlier.size());
+  auto fault = needs_choice(work, parent.id);
+  if (dropped != 0) { // `hold_for_choice` adds the advice
+    fault.message = "its map drops this child and adds others, and " + work;
     tasks_.edit_spec(task).further.set(may_drop_children, false);
+  } else if (restarts) { // the attempt has read the record, and would use its result
+    fault.message = "the changed child starts afresh, so the handler is replayed";
+    steps_.reopen_child(parent.id, number, task.state.fence.attempt);
+    tasks_.edit_spec(task).further.set(outdated_attempt, task.state.fence.attempt);
+  }
+  fault.message.insert(0, "step \"" + name + "\": ");
   return fault;
+}
+
+// The work that is in the way if the child of this record is changed or dropped. Empty if there is none.
+std::string task_resumption::describe_obstacle(const task_id& parent, uint32_t number, bool is_dropped) {
+  const auto* all = steps_.summary(parent);
+  if (number == 0 || all == nullptr || number > all->count)
+    return {};
+  const auto& step = steps_.at(parent, number).record;
+  const auto is_kept = step.kind == step_kind::child;
+  if (step.child.is_nil() || (!is_kept && !is_dropped))
+    return {};
+  if (is_kept && step.status == step_status::completed)
+    return "task " + to_string(step.child) + " has completed and was not undone";
+  return describe_lasting_work(step.child, is_dropped);
 }
 
 } // namespace overwatch

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <charconv>
+#include <cstdint>
 #include <string_view>
 
 /// The names of the marks with which the state machine and a worker library find the children of a retry. No retry
@@ -24,7 +26,16 @@ inline constexpr std::string_view changed = "changed child ";
 /// Likewise: the map no longer has that child, and is about to add another one.
 inline constexpr std::string_view dropped = "dropped child ";
 
-inline bool has_prefix(std::string_view name, std::string_view prefix) { return name.starts_with(prefix); }
+/// From the gateway, as the name of a hold: another partition has refused a changed child.
+inline constexpr std::string_view remote_hold = "changed child";
+
+/// The number after the prefix, or 0.
+inline uint32_t number_after(std::string_view name, std::string_view prefix) {
+  uint32_t number = 0;
+  if (name.starts_with(prefix))
+    std::from_chars(name.data() + prefix.size(), name.data() + name.size(), number);
+  return number;
+}
 
 /// Whether the name has the form `NAME[INDEX]`, which a map gives its children.
 inline bool is_of_map(std::string_view name) {

@@ -221,6 +221,11 @@ public:
   /// Whether the signal repeats one that the task has.
   bool has_signal(const signal_request& x);
   void add_signal(const signal_request& x);
+  const stored_step* find_signal(const task_id& id, const std::string& name, uint32_t position);
+
+  /// Takes a signal out of its queue, and lets its wait go on waiting. Changes nothing and returns false if a wait for
+  /// a later signal shows that the handler has accepted it.
+  bool set_signal_aside(const task_id& id, uint32_t number);
 
   /// The numbers of the signals that no wait has delivered to the handler. It has seen the waits that the attempts
   /// before `attempt` left open, and no others.
@@ -341,6 +346,9 @@ public:
   /// Lets a held task repeat the calls whose failure has ended its attempt. Returns whether one of them is a child.
   bool reopen_failed_calls(const task_id& id, uint32_t attempt);
 
+  /// Turns the record of a child that has ended into an `earlier_child`, so that a later attempt calls it again.
+  void reopen_child(const task_id& id, uint32_t number, uint32_t attempt);
+
   /// If the first of `runs` is strict, gives its retry an `earlier_child` for each child of theirs that it has not
   /// taken over. Returns whether it is strict and had children.
   bool pass_on_children(const std::vector<task_id>& runs, const task_id& to);
@@ -371,9 +379,10 @@ private:
   void replace(const task_id& id, uint32_t number, stored_step x);
   void check_refusal(const task_id& id, stored_step& x);
   void put_mark(const task_id& id, std::string name, const step_record& about = {});
+  void replace_child_with_marks(const task_id& id, step_record x);
+  void mark_as_resumed(const task_id& id, uint32_t attempt);
   void count_result(step_summary& all, const step_record& x);
   void await_child(const task_id& id, uint32_t attempt, uint32_t number, uint32_t group);
-  const stored_step* find_signal(const task_id& id, const std::string& name, uint32_t position);
   uint32_t choose_position(const task_id& id, uint32_t attempt, const std::string& signal);
   void index_signals(const task_id& id, const step_record& x);
   uint32_t queued_signals(const task_id& id);

@@ -98,21 +98,34 @@ bool step_table::reopen_failed_calls(const task_id& id, uint32_t attempt) {
       step.record.is_final.reset();
       continue;
     }
-    auto stand_in = mark_about(std::string{child_marks::reopened} + std::to_string(number), {}, context_.now());
-    indexes_.erase(step_name_key(id, x.kind, x.name));
-    indexes_.put(step_name_key(id, step_kind::mark, stand_in.record.name), {{number}});
-    replace(id, number, std::move(stand_in));
-    ++edit_summary(id).marks;
-    if (!strict) // a lenient library would take the mark for the child
-      x.note.clear();
-    put_mark(id, std::string{child_marks::earlier} + x.name, x);
+    replace_child_with_marks(id, std::move(x));
     has_child = true;
   }
-  if (has_child && strict)
-    put_mark(id, std::string{child_marks::supported});
   if (has_child)
-    put_mark(id, std::string{child_marks::resumed} + std::to_string(attempt));
+    mark_as_resumed(id, attempt);
   return has_child;
+}
+
+void step_table::reopen_child(const task_id& id, uint32_t number, uint32_t attempt) {
+  replace_child_with_marks(id, at(id, number).record);
+  mark_as_resumed(id, attempt);
+}
+
+void step_table::replace_child_with_marks(const task_id& id, step_record x) {
+  auto stand_in = mark_about(std::string{child_marks::reopened} + std::to_string(x.number), {}, context_.now());
+  indexes_.erase(step_name_key(id, x.kind, x.name));
+  indexes_.put(step_name_key(id, step_kind::mark, stand_in.record.name), {{x.number}});
+  replace(id, x.number, std::move(stand_in));
+  ++edit_summary(id).marks;
+  if (!is_strict(id)) // a lenient library would take the mark for the child
+    x.note.clear();
+  put_mark(id, std::string{child_marks::earlier} + x.name, x);
+}
+
+void step_table::mark_as_resumed(const task_id& id, uint32_t attempt) {
+  if (is_strict(id))
+    put_mark(id, std::string{child_marks::supported});
+  put_mark(id, std::string{child_marks::resumed} + std::to_string(attempt));
 }
 
 } // namespace overwatch

@@ -69,7 +69,10 @@ const stored_step* step_table::find_signal(const task_id& id, const std::string&
   return &at(id, queue->values[position - 1]);
 }
 
+// Before `way_on_format`, a signal without an id repeats one with the same data.
 bool step_table::has_signal(const signal_request& x) {
+  if (x.message_id.empty() && context_.format >= way_on_format)
+    return false;
   if (!x.message_id.empty() && indexes_.find(delivered_message_key(x.id, {x.name, x.message_id})) != nullptr)
     return true;
   const auto* first = find_signal(x.id, x.name, 1);
@@ -131,6 +134,37 @@ void step_table::give_up_signals(const task_id& id, uint32_t attempt, const std:
   for (uint32_t number = summary(id)->count; number > 0; --number)
     if (has_undelivered_signal(at(id, number), attempt))
       edit(id, number).record.status = step_status::cancelled;
+}
+
+// The later signals move up, so positions stay dense. The record stays, with its data and without a position.
+bool step_table::set_signal_aside(const task_id& id, uint32_t number) {
+  const auto signal = at(id, number).record;
+  std::vector<uint32_t> takers;
+  for (uint32_t other = 1; other <= summary(id)->count; ++other) {
+    const auto& x = at(id, other).record;
+    if (x.kind != step_kind::wait || x.signal != signal.name ||
+        (x.status != step_status::completed && x.status != step_status::waiting))
+      continue;
+    if (x.position > signal.position)
+      return false;
+    if (x.position == signal.position)
+      takers.push_back(other);
+  }
+  for (const auto taker : takers) {
+    auto& wait = edit(id, taker).record;
+    wait.status = step_status::waiting;
+    wait.finished_at.reset();
+  }
+  auto& queue = indexes_.edit(step_name_key(id, step_kind::signal, signal.name)).values;
+  std::erase(queue, number);
+  for (auto position = signal.position; position <= queue.size(); ++position)
+    edit(id, queue[position - 1]).record.position = position;
+  auto& record = edit(id, number).record;
+  record.status = step_status::cancelled;
+  record.position = 0;
+  if (!signal.message_id.empty())
+    remember_message(id, {signal.name, signal.message_id});
+  return true;
 }
 
 // The waits that lose a race are cancelled.
@@ -204,7 +238,8 @@ void step_table::index_signals(const task_id& id, const step_record& x) {
     count_taken_signals(id, x);
   if (x.kind != step_kind::signal)
     return;
-  indexes_.edit(signal_content_key(id, x.name, x.result)).values.push_back(x.number);
+  if (context_.format < way_on_format)
+    indexes_.edit(signal_content_key(id, x.name, x.result)).values.push_back(x.number);
   if (!x.message_id.empty())
     indexes_.edit(signal_content_key(id, x.name, x.message_id)).values.push_back(x.number);
 }

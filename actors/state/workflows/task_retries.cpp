@@ -3,6 +3,7 @@
 #include "actors/state/documents/run_retry.hpp"
 #include "actors/state/log/command_replies.hpp"
 #include "messages/compensation.hpp"
+#include "messages/hold_choices.hpp"
 
 #include <algorithm>
 #include <functional>
@@ -111,6 +112,8 @@ command_result task_retries::run(const retry_command& x, applied_entry& out) {
       break;
     source = next;
   }
+  if (const auto parent = source->spec->further.get(dropped_by); parent && mode == retry_mode::bulk)
+    return accepted(*parent, source->state.status, true);
   if (auto fault = undos_.check_entity_allows_retry(*source))
     return refused(x.id, std::move(fault));
   if (const auto newer = newer_version(*source->spec, mode)) {

@@ -15,7 +15,8 @@ struct retry_flags {
 
   /// The flags must outlive `command`.
   void add_to(CLI::App* command, const char* meaning_of_force = force_for_tasks) {
-    command->add_flag("--fresh", fresh, "Start over instead of keeping finished steps");
+    command->add_flag("--fresh", fresh,
+                      "Start over instead of keeping finished steps; of a held task, its changed children");
     command->add_flag("--force", force, meaning_of_force);
   }
 

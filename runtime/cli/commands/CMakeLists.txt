@@ -2,7 +2,7 @@ overwatch_library(cli_commands
   SOURCES
     tasks/control_commands.cpp tasks/create_command.cpp tasks/events_command.cpp tasks/failure_commands.cpp
     tasks/bulk_command.cpp tasks/bulk_pages.cpp tasks/task_filter_flags.cpp tasks/owed_undos.cpp
-    tasks/key_commands.cpp tasks/limit_commands.cpp tasks/list_command.cpp tasks/pool_commands.cpp tasks/step_commands.cpp
+    tasks/key_commands.cpp tasks/limit_commands.cpp tasks/list_command.cpp tasks/pool_commands.cpp tasks/step_commands.cpp tasks/step_sends.cpp
     tasks/task_commands.cpp tasks/task_options.cpp tasks/watch_command.cpp tasks/workflow_commands.cpp
     automation/gate_commands.cpp automation/rule_commands.cpp automation/schedule_changes.cpp automation/schedule_commands.cpp
     monitoring/alert_commands.cpp monitoring/graph_command.cpp monitoring/health_monitor_command.cpp

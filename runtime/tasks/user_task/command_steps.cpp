@@ -230,6 +230,13 @@ step_reply command_steps::run(const owned_fd& connection, const step_call& call)
   return {0, printed ? std::string{} : output_of_step(result)};
 }
 
+// The children of `--first-of` have no payload that a replay could confuse, so they are numbered like their wait.
+std::string command_steps::next_contender(const std::string& race) {
+  const std::lock_guard lock{mutex_};
+  const auto number = ++contenders_[race];
+  return number == 1 ? race : race + '#' + std::to_string(number);
+}
+
 step_reply command_steps::wait_for_first(const step_call& call) {
   std::vector<step_event> events;
   for (const auto& x : call.alternatives) {
@@ -239,7 +246,7 @@ step_reply command_steps::wait_for_first(const step_call& call) {
     }
     check_command("--first-of", x.name);
     auto child = child_of_command(task_, {x.kind, call.name, x.name}, "{}", 1);
-    events.push_back(step_event::child(steps_.start_child(call.name, std::move(child))));
+    events.push_back(step_event::child(steps_.start_child(next_contender(call.name), std::move(child))));
   }
   const auto [index, step] = steps_.wait_for_first(call.name, events);
   const auto& first = call.alternatives[index];

@@ -55,6 +55,7 @@ private:
   step_reply run(const owned_fd& connection, const step_call& call);
   step_reply run_children(const step_call& call);
   step_reply wait_for_first(const step_call& call);
+  std::string next_contender(const std::string& race);
   void check_command(const char* option, const std::string& name) const;
 
   durable_steps& steps_;
@@ -68,6 +69,7 @@ private:
 
   std::mutex mutex_;
   std::list<session> sessions_;
+  std::map<std::string, size_t> contenders_; // how many children `--first-of` has started, by the name of the step
   size_t active_ = 0;
   bool interrupted_ = false;
   std::optional<step_listener> listener_;

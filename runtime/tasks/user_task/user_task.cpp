@@ -4,6 +4,7 @@
 #include "config/text/json.hpp"
 #include "config/text/script.hpp"
 #include "config/text/strings.hpp"
+#include "messages/hold_choices.hpp"
 #include "messages/task_id.hpp"
 #include "runtime/handlers/json_text.hpp"
 #include "runtime/handlers/output_lines.hpp"
@@ -201,7 +202,8 @@ outcome run_named_command(const attempt_context& ctx, const std::string& name, c
   if (const auto original = ctx.task().further.get(rollback_of))
     return run_undo_commands(ctx, *original, commands, api);
   // Only an interruption leads to a start beyond the limit.
-  if (command.interrupted == "count" && ctx.attempt() > ctx.task().retry.max_attempts)
+  const auto starts = ctx.attempt() - ctx.task().further.get(last_held_attempt).value_or(0);
+  if (command.interrupted == "count" && starts > ctx.task().retry.max_attempts)
     return outcome::failed_for_good("command \"" + name +
                                     "\" was interrupted because its node stopped, and is not run again");
   const parents_file parents{ctx.parents(), command.user};

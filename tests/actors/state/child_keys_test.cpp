@@ -1,3 +1,4 @@
+#include "messages/failure_groups.hpp"
 #include "messages/unstarted_attempt.hpp"
 #include "tests/actors/state/settlement_fixture.hpp"
 
@@ -95,7 +96,7 @@ public:
     for (const auto forces : {false, true}) {
       const auto fault = write({x}, id_of(2)).error;
       EXPECT_THAT(fault.field, testing::EndsWith("/force"));
-      EXPECT_THAT(fault.message, HasSubstr("retry task " + to_string(id_of(2)) + " with `force` to keep what stands"));
+      EXPECT_THAT(fault.message, HasSubstr("retry task " + to_string(id_of(2)) + " with `force` to "));
       finish(2, violation::exception);
       ASSERT_EQ(waits_for(2), "held");
       ASSERT_FALSE((forces ? force(2) : retry(id_of(2), 90)).error);
@@ -151,6 +152,113 @@ public:
     ASSERT_EQ(waits_for(n), "held");
   }
 };
+
+class HeldChoicesTest : public ChildKeysTest {
+public:
+  HeldChoicesTest() { set_format(way_on_format); }
+
+  void restart_after(const step_write& x) {
+    EXPECT_THAT(write({x}, id_of(2)).error.message, HasSubstr("or with `fresh`"));
+    finish(2, violation::exception);
+    ASSERT_EQ(retry(id_of(2), 90, true).id, id_of(2));
+    restart();
+    start(2);
+  }
+  static step_write refusal_of(const char* signal, uint32_t position) {
+    step_write x{step_kind::hold, "hold"};
+    x.signal = signal;
+    x.position = position;
+    return x;
+  }
+};
+
+// -- choices -----------------------------------------------------------------------
+
+TEST_F(HeldChoicesTest, AChildStartsAfreshOnlyWhenItsEarlierRunHasEnded) {
+  write({call(1, 10, "1")});
+  start(10);
+  write({run("label")}, id_of(10));
+  fail_and_retry(1, 2);
+  restart_after(call(2, 11, "2"));
+  ASSERT_FALSE(write({call(2, 11, "2")}, id_of(2)).error);
+  EXPECT_EQ(status(11), task_status::pending);
+  finish(10, violation::exception);
+  EXPECT_EQ(status(11), task_status::queued);
+  EXPECT_THAT(names_of(11), testing::IsEmpty());
+  EXPECT_EQ(scope_of(11, "label"), id_of(11));
+}
+
+TEST_F(HeldChoicesTest, ARetryOfAChildThatAlreadyWaitsStartsAfresh) {
+  write({call(1, 10, "1")});
+  start(10);
+  fail_and_retry(1, 2);
+  ASSERT_FALSE(write({call(2, 11, "2")}, id_of(2)).error);
+  hand_back(2);
+  write({run("label")}, id_of(10));
+  finish(10, violation::exception);
+  ASSERT_TRUE(starts(2));
+  restart_after(call(2, 11, "2"));
+  ASSERT_FALSE(write({call(2, 11, "2")}, id_of(2)).error);
+  EXPECT_EQ(status(11), task_status::queued);
+  EXPECT_EQ(scope_of(11, "label"), id_of(11));
+}
+
+TEST_F(HeldChoicesTest, AChangedChildWithoutWorkThatStandsKeepsItsKeys) {
+  write({call(1, 10, "1"), call(1, 20, "1", "ship")});
+  for (const auto& [n, step] : {std::pair{10U, failed("charge")}, std::pair{20U, run("label")}}) {
+    start(n);
+    write({step}, id_of(n));
+    finish(n, violation::exception);
+  }
+  fail_and_retry(1, 2);
+  restart_after(call(2, 21, "2", "ship"));
+  ASSERT_FALSE(write({call(2, 21, "2", "ship"), call(2, 11, "2")}, id_of(2)).error);
+  EXPECT_EQ(scope_of(21, "label"), id_of(21));
+  EXPECT_EQ(scope_of(11, "charge"), id_of(10));
+}
+
+TEST_F(HeldChoicesTest, ForcingTheHoldOfASignalDecidesNothingAboutChildren) {
+  fail_in_child({run("charge")});
+  result(signal_request{id_of(2), "go", "1"});
+  write({timed(step_kind::wait, "go", {}), refusal_of("go", 1)}, id_of(2));
+  finish(2, violation::exception);
+  ASSERT_FALSE(force(2).error);
+  start(2);
+  expect_hold_until_forced(call(2, 11, "2"));
+}
+
+TEST_F(HeldChoicesTest, ARepeatedRefusalSetsOnlyOneSignalAside) {
+  signal("go", "1");
+  signal("go", "2");
+  write({timed(step_kind::wait, "go", {}), refusal_of("go", 1)});
+  finish(1, violation::exception);
+  ASSERT_FALSE(force(1).error);
+  restart();
+  start(1);
+  write({refusal_of("go", 1)});
+  write({refusal_of("go", 1)});
+  finish(1, violation::exception);
+  ASSERT_TRUE(starts(1));
+  EXPECT_EQ(write_one(timed(step_kind::wait, "go", {})).result, "2");
+  fail_and_retry(1, 2);
+  EXPECT_EQ(find_record(2, step_kind::wait, "go").value().result, "2");
+}
+
+TEST_F(HeldChoicesTest, TheFailedDescendantsOfADroppedChildAreNoOpenFailures) {
+  write({call(1, 10, "1", "pay[0]")});
+  start(10);
+  write({call(10, 20, "1")}, id_of(10));
+  start(20);
+  finish(20, violation::exception);
+  finish(10, violation::exception);
+  fail_and_retry(1, 2);
+  ASSERT_FALSE(write({report("dropped", step_kind::mark, "earlier child pay[0]")}, id_of(2)).error);
+  for (const uint64_t n : {10U, 20U}) {
+    EXPECT_FALSE(is_open_failure(spec_of(id_of(n))));
+    EXPECT_TRUE(result(retry_command{id_of(n), id_of(30), {false, retry_mode::bulk}, {}, {}}).existing);
+  }
+  EXPECT_EQ(retry(id_of(10), 30).id, id_of(30));
+}
 
 // -- children ----------------------------------------------------------------------
 

@@ -1,6 +1,7 @@
 """The advice of a refusal finishes the task that it has held. Each deploy follows the error literally."""
 
 import asyncio
+import dataclasses
 import functools
 import uuid
 from collections.abc import Callable
@@ -14,6 +15,11 @@ Handler = Callable[[Any], object]
 class Declined(Exception):
     def __init__(self) -> None:
         self.response = object()
+
+
+@dataclasses.dataclass
+class Decision:
+    ok: bool
 
 
 class AdviceTest(NodeTestCase):
@@ -104,6 +110,52 @@ class AdviceTest(NodeTestCase):
         self.hold(twice, "wait for it in one place, with a timeout or `ctx.wait_for_first`")
         self.handle.signal("go", "ship")
         self.assertEqual(self.deploy(once), ["ask", "ship"])
+
+    def approve(self, ctx: Any, annotation: Any = Decision) -> None:
+        ctx.step("scan", self.effect("scan"))
+        ctx.step("act", self.effect(str(ctx.wait_for_signal("approval", type=annotation))))
+        ctx.wait_for_signal("end")
+
+    def hold_for_signals(self, *signals: object) -> None:
+        self.handler, self.handle = self.approve, self.task.submit()
+        self.handle.signal("end")
+        for number, data in enumerate(signals):
+            self.handle.signal("approval", data, message_id=f"event-{number}")
+        self.assertRaisesRegex(overwatch.TaskHeldError, "with `force`: that sets this signal", self.handle.result, WAIT)
+
+    def test_each_force_sets_one_wrong_signal_aside(self) -> None:
+        self.hold_for_signals({"okay": True}, {"k": 1}, {"ok": True})
+        for force in False, True:
+            self.assertRaises(overwatch.TaskHeldError, self.handle.retry(force=force).result, WAIT)
+        self.handle.retry(force=True).result(WAIT)
+        self.assertEqual(self.effects, ["scan", "Decision(ok=True)"])
+        aside = [x["message"].split("its data was ")[1] for x in self.handle.logs() if "is set aside" in x["message"]]
+        self.assertEqual((aside, self.handle.info()["unsettled"]), (['{"okay":true}', '{"k":1}'], []))
+
+    def test_a_task_waits_again_after_its_only_signal_is_set_aside(self) -> None:
+        self.hold_for_signals({"okay": True})
+        self.handle.retry(force=True)
+        eventually(lambda: self.handle.info()["waits_for"] == "signal:approval")
+        self.handle.signal("approval", {"okay": True}, message_id="event-0")
+        self.handle.signal("approval", {"ok": False})
+        self.handle.result(WAIT)
+        self.assertEqual(self.effects, ["scan", "Decision(ok=False)"])
+
+    def test_force_keeps_a_signal_that_fits_by_then(self) -> None:
+        self.hold_for_signals(7)
+        self.handler = lambda ctx: self.approve(ctx, int)
+        self.handle.retry(force=True).result(WAIT)
+        self.assertEqual(self.effects, ["scan", "7"])
+
+    def test_force_keeps_a_signal_that_an_earlier_attempt_has_accepted(self) -> None:
+        self.handler, self.handle = (lambda ctx: self.approve(ctx, int)), self.task.submit()
+        self.handle.signal("approval", 7)
+        eventually(lambda: self.handle.info()["waits_for"] == "signal:end")
+        self.handler = self.approve
+        self.handle.signal("end")
+        self.assertRaisesRegex(overwatch.TaskHeldError, "has accepted the signal; deploy", self.handle.result, WAIT)
+        self.assertRaises(overwatch.TaskHeldError, self.handle.retry(force=True).result, WAIT)
+        self.assertEqual(self.deploy(lambda ctx: self.approve(ctx, int)), ["scan", "7"])
 
     def test_an_undo_that_reads_an_unset_variable(self) -> None:
         def order(ctx: Any) -> None:

@@ -45,7 +45,7 @@ class ChildKeysTest(NodeTestCase):
     def force_held(self, handle: Any, problem: str) -> Any:
         """A plain retry leaves the task held. Returns its result after a forced one."""
         for force in (False, True):
-            self.assertRaisesRegex(overwatch.TaskHeldError, f"{problem}.*`force` to keep", handle.result, WAIT)
+            self.assertRaisesRegex(overwatch.TaskHeldError, f"{problem}.*with `force`", handle.result, WAIT)
             handle.retry(force=force)
         return handle.result(WAIT)
 
@@ -139,6 +139,84 @@ class ChildKeysTest(NodeTestCase):
         may_end.set()
         self.force_held(second, "other arguments")
         self.assertEqual(self.counts("charge"), [(1, 1)])
+
+    def restart_held(self, handle: Any) -> Any:
+        self.assertRaisesRegex(overwatch.TaskHeldError, "`fresh` to repeat all steps of the child", handle.result, WAIT)
+        return handle.retry(fresh=True).result(WAIT)
+
+    def test_fresh_restarts_only_the_changed_child_of_a_held_retry(self) -> None:
+        @self.app.task
+        def ship(ctx: overwatch.Context, reservation: str) -> str:
+            label = ctx.step("label", lambda: (self.act("label"), reservation)[1])
+            self.step(ctx, "dispatch")
+            return label
+
+        @self.task
+        def order(ctx: overwatch.Context) -> Any:
+            self.step(ctx, "charge")
+            ctx.call("gift", self.pay.spec("gift"))
+            self.step(ctx, "reserve", undoes=True)
+            return ctx.call("ship", ship.spec(ctx.id))
+
+        self.errors["dispatch"] = [OSError()]
+        self.start_worker(self.app)
+        retry = self.retry(order.submit())
+        self.assertEqual(self.restart_held(retry), retry.id)
+        self.assertEqual(self.counts("charge", "gift", "label", "dispatch"), [(1, 1), (1, 1), (2, 2), (2, 2)])
+        self.assertEqual(self.app.client.list_failures(task_type=ship.task_type)["groups"], [])
+
+    def test_one_fresh_restarts_every_changed_child_that_had_completed(self) -> None:
+        @self.task
+        def order(ctx: overwatch.Context) -> None:
+            ctx.call("ann", self.pay.spec("ann", ctx.id))
+            ctx.call("bob", self.pay.spec("bob"))
+            ctx.wait_for_child(ctx.submit("eve", self.pay.spec("eve", ctx.id, undoes=True)))
+            self.step(ctx, "mail")
+            self.step(ctx, "ship")
+
+        self.errors["ship"] = [OSError()]
+        self.start_worker(self.app)
+        self.restart_held(self.retry(order.submit()))
+        self.assertEqual(self.counts("ann", "bob", "eve", "mail", "ship"), [(2, 2), (1, 1), (2, 2), (1, 1), (2, 1)])
+
+    def test_fresh_is_refused_for_the_hold_of_a_map_whose_error_counts_the_effects(self) -> None:
+        self.errors["ann"] = [TimeoutError()]
+        retry = self.run_maps(["ann", "bob", "cy"], ["di", "ed", "cy"])
+        self.assertRaisesRegex(overwatch.TaskHeldError, "2 of them have work that stands", retry.result, WAIT)
+        self.assertRaises(overwatch.ConflictError, retry.retry, fresh=True)
+        [group] = self.app.client.list_failures(task_type=self.pay.task_type)["groups"]
+        retry.cancel()
+        self.app.client.retry_failures(group["id"])
+        eventually(lambda: len(self.keys["ann"]) == 2)
+        self.assertEqual(self.counts("ann", "bob", "cy", "di"), [(2, 1), (1, 1), (1, 1), (0, 0)])
+
+    def assert_dropped(self, retry: Any) -> None:
+        retry.result(WAIT)
+        client, task_type = self.app.client, self.pay.task_type
+        self.assertEqual(client.list_failures(task_type=task_type)["groups"], [])
+        body = {"action": "retry", "filter": {"task_type": task_type, "status": "failed"}}
+        self.assertEqual(client.request("POST", "/tasks/bulk", body)["skipped"], 1)
+
+    def test_a_failed_child_that_a_map_has_replaced_is_no_open_failure(self) -> None:
+        self.errors["ann"] = [overwatch.Refused("no")]
+        self.assert_dropped(self.run_maps(["ann", "bob"], ["eve", "bob"]))
+
+    def test_a_failed_child_that_a_map_no_longer_has_is_no_open_failure(self) -> None:
+        self.errors["ann"] = [TimeoutError()]
+        self.assert_dropped(self.run_maps(["ann", "bob"], ["bob"]))
+
+    def test_why_counts_the_children_of_a_map_and_names_a_held_one(self) -> None:
+        @self.task
+        def payroll(ctx: overwatch.Context) -> None:
+            ctx.map("pay", [self.pay.options(on_exhausted="hold").spec(x) for x in ("ann", "bob", "cy")])
+
+        self.errors["bob"] = [OSError()]
+        self.start_worker(self.app)
+        parent = payroll.submit()
+        why = functools.partial(self.app.client.request, "GET", f"/tasks/{parent.id}/why")
+        eventually(lambda: 'Map "pay": 2 of 3 children have ended. Its child' in why()["sentence"])
+        self.app.client.handle(why()["data"]["held_child"]).retry()
+        parent.result(WAIT)
 
     def test_a_map_finds_its_children_in_any_order(self) -> None:
         self.errors |= {"ann": [TimeoutError()], "eve": [TimeoutError()]}

@@ -5,6 +5,7 @@ import { randomUUID } from 'node:crypto';
 import { after, before, describe, test } from 'node:test';
 import { App, Worker } from '@overwatch/client';
 import { LocalNode } from '@overwatch/client/testing';
+import { z } from 'zod';
 import { collect, defer, PATIENT_NODE, PATIENT_WORKER, until } from './support.mjs';
 
 let node;
@@ -51,6 +52,41 @@ describe('the advice for', { concurrency: true }, () => {
       for (const item of ['bob', 'ann', 'cy']) await (item === 'ann' ? ctx.step('charge', effect(item)) : ctx.step('charge each', effect(item), { item }));
     };
     assert.deepEqual(await deploy(asAdvised), ['ann', 'bob', 'cy']);
+  });
+
+  const approve = (schema) => async (ctx, effect) => {
+    await ctx.step('scan', effect('scan'));
+    await ctx.step('act', effect(await ctx.waitForSignal('approval', { schema })));
+    await ctx.waitForSignal('end');
+  };
+
+  test('wrong signals, of which each force sets one aside', async (t) => {
+    const { handle, isHeld, deploy } = await submit(t, approve(z.boolean()));
+    for (const data of ['yes', 'ok']) await handle.signal('approval', data);
+    for (const force of [false, true, true]) {
+      await isHeld(/with `force`: that sets this signal aside/);
+      await handle.retry({ force });
+    }
+    await until(async () => (await handle.info()).waitsFor === 'signal:approval');
+    await handle.signal('approval', true);
+    await until(async () => (await handle.info()).waitsFor === 'signal:end');
+    const aside = (await collect(handle.logs())).flatMap(({ message }) => message.split('set aside; its data was ').slice(1));
+    assert.deepEqual(aside, ['"yes"', '"ok"']);
+    await handle.signal('end');
+    await handle.result();
+    assert.deepEqual(await deploy(approve(z.boolean())), ['scan', true]);
+  });
+
+  test('a signal that an earlier attempt has accepted', async (t) => {
+    const state = await submit(t, approve(z.number()));
+    await state.handle.signal('approval', 7);
+    await until(async () => (await state.handle.info()).waitsFor === 'signal:end');
+    state.handler = approve(z.boolean());
+    await state.handle.signal('end');
+    await state.isHeld(/an earlier attempt has accepted it/);
+    await state.handle.retry({ force: true });
+    await state.isHeld(/an earlier attempt has accepted it/);
+    assert.deepEqual(await state.deploy(approve(z.number())), ['scan', 7]);
   });
 
   test('children with one item', async (t) => {

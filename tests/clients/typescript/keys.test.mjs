@@ -82,7 +82,7 @@ describe('the children of a retry', { concurrency: true }, () => {
   /** A plain retry leaves the task held. Resolves with its result after a forced one. */
   async function forceHeld(handle, problem) {
     for (const force of [false, true]) {
-      await assert.rejects(handle.result(), (error) => error instanceof TaskHeldError && problem.test(error.message) && error.message.includes('`force` to keep'));
+      await assert.rejects(handle.result(), (error) => error instanceof TaskHeldError && problem.test(error.message) && error.message.includes('with `force`'));
       await handle.retry({ force });
     }
     return handle.result();
@@ -110,6 +110,20 @@ describe('the children of a retry', { concurrency: true }, () => {
     const second = await retry(first);
     await second.result();
     assert.deepEqual([counts('reserve', 'ann'), tokens], [[[2, 2], [2, 1]], [first.id, second.id]]);
+  });
+
+  test('one fresh restarts every changed child whose work stands, and nothing else', async (t) => {
+    const { task, counts } = await shop(t, 'afresh', { ship: lost() }, async (ctx, { step, pay }) => {
+      await ctx.call('ann', pay.spec({ payee: 'ann', token: ctx.id }));
+      await ctx.call('bob', pay.spec({ payee: 'bob' }));
+      await (await ctx.submit('eve', pay.spec({ payee: 'eve', token: ctx.id, undoes: true }))).result();
+      await step(ctx, 'mail');
+      await step(ctx, 'ship');
+    });
+    const handle = await retry(await task.submit());
+    await assert.rejects(handle.result(), /`fresh` to repeat all steps of the child/);
+    await (await handle.retry({ fresh: true })).result();
+    assert.deepEqual(counts('ann', 'bob', 'eve', 'mail', 'ship'), [[2, 2], [1, 1], [2, 2], [1, 1], [2, 1]]);
   });
 
   test('a new argument of a child replaces the default that its original got', async (t) => {

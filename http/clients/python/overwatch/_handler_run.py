@@ -95,7 +95,7 @@ async def _run_handler(handler: Handler, ctx: Context) -> bytes:
         ctx._has_result, ctx._result = True, result
         return encoded
     except BaseException as error:
-        if await ctx._steps.hold_after(error):
+        if await ctx._steps.hold_after(error, functools.partial(ctx.log, level="warning")):
             raise
         if ctx.stop_reason != "stale" and not ctx._steps.suspended:  # if stale, the next attempt may already be running
             await _call_rollback_hook(handler, ctx, error)

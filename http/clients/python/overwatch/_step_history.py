@@ -307,9 +307,9 @@ class History:
             if done < len(items):
                 self.raise_if_stopped()
 
-    async def write_alone(self, name: str, writes: Sequence[Write]) -> None:
+    async def write_alone(self, name: str, writes: Sequence[Write]) -> dict[str, Any]:
         """Without the deferred writes, the node accepts a step's outcome even from an attempt that has ended."""
-        await self._reply(self._send(_steps_member(map(_encode, writes))), name)
+        return await self._reply(self._send(_steps_member(map(_encode, writes))), name)
 
     def post(self, write: Write) -> Future[dict[str, Any]]:
         """Like `write_alone`, but it neither waits nor acts on a refusal."""

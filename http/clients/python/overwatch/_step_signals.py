@@ -3,11 +3,29 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
+from typing import NamedTuple
 
 from ._bridge import let_others_run, on_event_loop
 from ._step_errors import ReplayError
 from ._step_history import Record, note_of
 from ._step_order import SETTLE_TURNS, Call, Order
+from ._text import encode
+
+
+class UnfitSignal(NamedTuple):
+    """A signal that has held the task, and that `force` can set aside."""
+
+    refusal: Exception
+    wait: Record
+
+    @property
+    def writes(self) -> list[Record]:
+        """The hold that names it, and a read of its wait."""
+        hold = {"kind": "hold", "name": "hold", "signal": self.wait["signal"], "position": self.wait.get("position", 1)}
+        return [hold, {"kind": "wait", "name": self.wait["name"], "op": "update"}]
+
+    def describe(self) -> str:
+        return f"the signal {self.wait['signal']!r} is set aside; its data was {encode(self.wait['result']).decode()}"
 
 
 class Signals:

@@ -53,7 +53,7 @@ from ._step_order import Call, Order, current_branch
 from ._step_place import inside, place_in
 from ._step_rules import Branch, Rules, warn_once
 from ._step_run import StepRun
-from ._step_signals import Signals
+from ._step_signals import Signals, UnfitSignal
 from ._step_undos import (
     DryRun,
     FoundUndo,
@@ -167,6 +167,7 @@ class Steps:
         self._calls = 0
         self._groups = itertools.count(1)
         self._signals = Signals(self.order)
+        self._unfit: UnfitSignal | None = None
         self._versions: dict[str, int] = {}
         self._failures: list[_Failure] = []
         self._last_failure: _Failure | None = None  # unless a call was made or delivered since
@@ -249,8 +250,18 @@ class Steps:
         except ConversionError as error:
             if wait and not self.rules.holds_for_signals:
                 raise NonRetryableError(str(error)) from None
-            fix = ". The signal stays queued; deploy a handler that accepts it, then retry the task"
-            raise self._refuse(f"{error}{fix if wait else ''}") from None
+            raise (self._refuse_signal(error, wait, was_delivered) if wait else self._refuse(str(error))) from None
+
+    def _refuse_signal(self, error: ConversionError, wait: str, was_delivered: bool) -> Exception:
+        fix = "deploy a handler that accepts it, then retry the task"
+        if was_delivered or (self.order.is_sequential and self._is_behind):
+            return self._refuse(f"{error}. An earlier attempt has accepted the signal; {fix}")
+        refusal = self._refuse(
+            f"{error}. The signal stays queued; {fix}. If the signal is wrong, retry the task with `force`: that sets "
+            "this signal aside unless it fits by then, and logs its data"
+        )
+        self._unfit = self._unfit or UnfitSignal(refusal, self.history.records["wait", wait])
+        return refusal
 
     def _refuses_ambiguity(self, wait: str, was_delivered: bool, is_exact: bool) -> bool:
         is_first_reading = is_exact and not (was_delivered or self.uncalled)
@@ -259,8 +270,11 @@ class Steps:
     def execution(self) -> Execution:
         return Execution(self.history.stopping, self.threads)
 
-    async def hold_after(self, error: BaseException) -> bool:
-        """Asks the node to hold the task if the error is a mistake in the code, which must not start the undos."""
+    async def hold_after(self, error: BaseException, log: Callable[[str], None]) -> bool:
+        """Asks the node to hold the task if the error is a mistake in the code, which must not start the undos.
+
+        Raises `Suspended` if the node has set aside the signal that is the cause, and queues the task for a replay.
+        """
         history = self.history
         if self.suspended or history.stopping.is_set():
             return False
@@ -268,7 +282,13 @@ class Steps:
         is_covered = self._attempt.get("on_exhausted") == "hold" and any(map(is_refusal, causes(error).values()))
         if not (is_covered or (is_mistake and self._has_steps())):
             return False
-        await history.write_alone("hold", [*self._hook_writes(), {"kind": "hold", "name": "hold"}])
+        unfit = self._unfit if self._unfit and self._unfit.refusal is self.order.divergence else None
+        writes = unfit.writes if unfit else [{"kind": "hold", "name": "hold"}]
+        reply = await history.write_alone("hold", [*self._hook_writes(), *writes])
+        if unfit and reply["steps"][-1]["status"] == "waiting":
+            log(unfit.describe())
+            self.order.divergence = None
+            raise self.order.halt() from None
         return True
 
     def _has_steps(self) -> bool:

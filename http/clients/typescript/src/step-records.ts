@@ -209,9 +209,9 @@ export class StepRecords {
   }
 
   /** Like `write`, but without the preamble, which the node may have refused. */
-  async writeLast(name: string, writes: readonly string[]): Promise<void> {
+  async writeLast(name: string, writes: readonly string[]): Promise<StepPage> {
     await this.settled();
-    await this.#send(`"steps":[${writes}]`, name);
+    return this.#send(`"steps":[${writes}]`, name);
   }
 
   /** For what the node accepts even after the attempt has ended. Resolves with whether it was stored. */

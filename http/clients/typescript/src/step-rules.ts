@@ -71,6 +71,6 @@ export interface Rules {
   /** Returns the function that yields the handler's error at the delivery. Throws `ReplayError` if no replay could. */
   errorOf(step: FailedStep, replay: Replay): () => unknown;
 
-  /** Returns the error for a signal that fails its schema. */
-  invalidSignal(problem: string, cause: unknown): NonRetryableError;
+  /** Returns the error for a signal that fails its schema. `wait` has got it, unless an earlier attempt has accepted it. */
+  invalidSignal(problem: string, cause: unknown, wait: StoredStep | undefined): NonRetryableError;
 }

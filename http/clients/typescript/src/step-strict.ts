@@ -7,6 +7,7 @@ import { changedClass, type ErrorDetails, errorDetails, replayedError, unlistedC
 import { Identities } from './step-identities';
 import { refuseLostReads } from './step-lost-reads';
 import type { FailedStep, Naming, Replay, Rules } from './step-rules';
+import { refuseSignal } from './step-unfit-signals';
 
 export const STRICT_MARK = 'strict';
 
@@ -48,7 +49,5 @@ export class StrictRules implements Rules {
     };
   }
 
-  invalidSignal(problem: string, cause: unknown): ReplayError {
-    return new ReplayError(`${problem}; it stays queued, so deploy code that accepts it and retry the task`, { cause });
-  }
+  readonly invalidSignal = refuseSignal;
 }

@@ -284,8 +284,14 @@ export class Waits implements SignalWaits {
     try {
       return await readValue(structuredClone(result), 'data', schema);
     } catch (cause) {
-      throw rules.invalidSignal(`the signal '${signal}' is invalid: ${describe(cause)}`, cause);
+      throw rules.invalidSignal(`the signal '${signal}' is invalid: ${describe(cause)}`, cause, this.#wasAccepted(call, record) ? undefined : record);
     }
+  }
+
+  /** The delivery to a wait without company may have left no entry, but then any later call has followed it. */
+  #wasAccepted({ entry, contested }: Call, wait: StoredStep): boolean {
+    const isLaterCall = (x: StoredStep) => x.number > wait.number && this.scheduler.uncalled.has(labelOf(x));
+    return entry.order !== undefined || (!contested && this.records.all().some(isLaterCall));
   }
 
   async #single(call: Call, write: WaitWrite, outcomeOf: (record: StoredStep) => Outcome): Promise<Outcome | undefined> {

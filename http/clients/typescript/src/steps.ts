@@ -13,6 +13,7 @@ import { StepMode } from './step-mode';
 import { isCall, labelOf, type StepHost, StepRecords, type StepStore, type StoredStep } from './step-records';
 import { containRejections, type Unhandled } from './step-rejections';
 import type { Scheduler } from './step-scheduler';
+import { describeSetAside, holdFor, waitOf } from './step-unfit-signals';
 import { shorten } from './text';
 
 const DEFAULTS_MARK = 'input defaults';
@@ -171,14 +172,18 @@ export class Steps implements CallListener {
 
   /**
    * Asks the node to hold the task if the error that ends this attempt is a mistake in the code. Returns whether the
-   * `rollback` hook waits for the end of the task.
+   * `rollback` hook waits for the end of the task. Suspends instead if the node sets aside the signal that is the cause.
    */
   async holdIfMistaken(error: unknown): Promise<boolean> {
     const { records, host } = this;
     const isMistake = (this.refusal && this.isWorthHolding) || (records.assignment.onExhausted === 'hold' && stemsFromRefusedCall(error));
     if (host.stopped || !isMistake) return false;
-    await records.writeLast('hold', [...this.#hookWrites(), { kind: 'hold', name: 'hold' }].map(encode));
-    return true;
+    const wait = waitOf(this.refusal);
+    const { steps } = await records.writeLast('hold', [...this.#hookWrites(), ...(wait ? holdFor(wait) : [{ kind: 'hold', name: 'hold' }])].map(encode));
+    if (!wait || steps.at(-1)?.status !== 'waiting') return true;
+    host.log(describeSetAside(wait), 'warning');
+    this.suspended = true;
+    throw new SuspendedError();
   }
 
   /** Runs the defers of a handler that has returned. It never fails the task: the node gives the rest to a rollback task. */

@@ -4,6 +4,7 @@
 #include "config/text/bounded_json.hpp"
 #include "config/text/json.hpp"
 #include "runtime/cli/client/arguments.hpp"
+#include "runtime/cli/commands/tasks/step_sends.hpp"
 #include "runtime/cli/render/json_fields.hpp"
 #include "runtime/cli/client/short_ids.hpp"
 #include "runtime/cli/render/text.hpp"
@@ -52,9 +53,11 @@ exit_code send_task_signal(const command_context& context, const signal_argument
     throw usage_failure("DATA: " + error->message + R"(; JSON is expected, such as '{"ok": true}' or '"text"')");
   const auto client = context.client();
   const auto id = whole_id(client, arguments.id);
-  auto path = "/tasks/" + percent_encode(id) + "/signals/" + percent_encode(arguments.name);
-  if (!arguments.message_id.empty())
-    path += "?message_id=" + percent_encode(arguments.message_id);
+  auto message_id = arguments.message_id;
+  if (message_id.empty())
+    message_id = message_id_of_send({parse_task_id(id).value_or(task_id{}), arguments.name, data});
+  const auto path = "/tasks/" + percent_encode(id) + "/signals/" + percent_encode(arguments.name) +
+                    "?message_id=" + percent_encode(message_id);
   return answer(context, client.request("POST", path, data), [&](const boost::json::value& receipt) {
     context.console.out << printable(id) << "  signal " << printable(arguments.name)
                         << (is_true(receipt, "existing")
@@ -213,6 +216,7 @@ int run_step_command(std::vector<std::string> command, const std::string& key, s
   static const auto inherited_sigpipe = std::signal(SIGPIPE, SIG_IGN); // for the command of every try
   ::setenv(step_key_variable, key.c_str(), 1);
   ::unsetenv(step_address_variable); // a replay would skip nested steps
+  const auto sends = count_sends_of_step();
   std::vector<char*> argv;
   for (auto& argument : command)
     argv.push_back(argument.data());
@@ -392,8 +396,7 @@ void add_step_commands(CLI::App& app, command_context& context) {
   signal->add_option("NAME", sent->name, "Signal name; each wait takes the next signal with its name")->required();
   signal->add_option("DATA", sent->data, "JSON of at most 1 MiB, @FILE, or - for standard input");
   signal
-    ->add_option("--message-id", sent->message_id,
-                 "Identifies the signal; without it, one with earlier data is a repeat")
+    ->add_option("--message-id", sent->message_id, "Identifies the signal; a repeat with this id is ignored [a new id]")
     ->type_name("ID");
   signal->footer("Example:\n  overwatch signal 019ab3d2 shipped '{\"tracking\": \"X1\"}'");
   runs(signal, context, [&context, sent] { return send_task_signal(context, *sent); });
@@ -409,7 +412,7 @@ void add_step_commands(CLI::App& app, command_context& context) {
 
   auto given = std::make_shared<step_arguments>();
   auto* step = app.add_subcommand("step", "Run a durable step in the script of a named command");
-  step->add_option("NAME", given->name, "Step name; a repeated name is numbered")->required();
+  step->add_option("NAME", given->name, "Step name; in a loop, put the item's id into it")->required();
   step->add_option("COMMAND", given->command, "Program and arguments to run once, after --");
   step->add_option("--undo", given->undo, "Named command that undoes the step; its input is the step's output")
     ->type_name("NAME");

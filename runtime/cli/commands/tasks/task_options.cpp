@@ -7,6 +7,7 @@
 #include "messages/task_fields.hpp"
 #include "runtime/cli/client/arguments.hpp"
 #include "runtime/cli/client/command.hpp"
+#include "runtime/cli/commands/tasks/step_sends.hpp"
 #include "runtime/cli/render/text.hpp"
 
 #include <algorithm>
@@ -220,11 +221,12 @@ json::object payload_value(const std::string& argument, std::istream& standard_i
 
 json::object signal_value(const task_options& options, std::istream& standard_input) {
   json::object signal{{"name", options.signal}};
-  if (!options.message_id.empty())
-    signal["message_id"] = options.message_id;
+  const auto text = text_argument(options.signal_data, "--signal-data", task_limits::result_bytes, standard_input);
+  signal["message_id"] = options.message_id.empty()
+                           ? message_id_of_send({{}, options.unique_key + '/' + options.signal, text})
+                           : options.message_id;
   if (options.signal_data.empty())
     return signal;
-  const auto text = text_argument(options.signal_data, "--signal-data", task_limits::result_bytes, standard_input);
   if (const auto error = parse_bounded_json(text, {}, signal["data"], user_data::whole))
     throw usage_failure("--signal-data: " + error->message +
                         R"(; JSON is expected, such as '{"ok": true}' or '"text"')");
