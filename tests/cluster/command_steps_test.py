@@ -91,7 +91,8 @@ SCRIPTS = {
     """,
     "races": 'for i in 1 2; do step race --first-of child:child --first-of child:child > /dev/null; done',
     "sends": """
-        send='for item in tea milk tea; do "$OVERWATCH_BIN" signal "$(cat "$SHARED/cart")" add "\\"$item\\""; done'
+        . "$SHARED/sender"
+        send='for item in tea milk tea; do "$OVERWATCH_BIN" signal "$CART" add "\\"$item\\""; done'
         step send --max-attempts 2 --backoff fixed:1ms -- sh -c "$send"'; ! mkdir "$EFFECTS.sent"'
     """,
     "counted": "step nap --sleep 1s",
@@ -309,7 +310,8 @@ class CommandStepsTest(unittest.TestCase):
 
     def test_a_step_that_runs_twice_sends_each_signal_once(self):
         cart = self.submit("order")
-        (self.home / "cart").write_text(cart)
+        key, ca = self.keys["operator"], self.home / "ca/ca.crt"
+        (self.home / "sender").write_text(f"export CART={cart} OVERWATCH_KEY={key} OVERWATCH_CA_FILE={ca}")
         self.ended(self.submit("sends"))
         self.assertEqual(self.signals(cart), ["tea", "milk", "tea"])
 
