@@ -315,6 +315,7 @@ std::vector<task_row> make_task_rows() {
     internal("strict_parent", 161, carried),
     internal("may_drop_children", 162),
     internal("retried_run", 180),
+    internal("gate_place", 205),
   };
 }
 

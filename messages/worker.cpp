@@ -1,5 +1,6 @@
 #include "messages/worker.hpp"
 
+#include "messages/schedule_lock.hpp"
 #include "messages/snapshot_scope.hpp"
 
 #include <algorithm>
@@ -55,11 +56,13 @@ std::optional<std::string> key_tag_of(std::string_view worker) {
 }
 
 bool may_prefetch(const task_spec& x, uint32_t attempt) {
-  return attempt == 1 && !must_not_run_twice(x) && x.rate.key.empty() && x.required_gates.empty();
+  return attempt == 1 && !must_not_run_twice(x) && x.resources.exclusive.empty() && x.rate.key.empty() &&
+         x.required_gates.empty();
 }
 
 bool must_not_run_twice(const task_spec& x) {
-  return !x.resources.exclusive.empty() || !x.concurrency.key.empty() || has_snapshot_scope(x);
+  return !std::ranges::all_of(x.resources.exclusive, is_lock_of_schedule) || !x.concurrency.key.empty() ||
+         has_snapshot_scope(x);
 }
 
 bool permits_task(const access_limits& limits, const task_spec& x) {

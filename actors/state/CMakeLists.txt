@@ -49,6 +49,7 @@ overwatch_library(actors_state LOOPS
     limits/lock_watches.cpp
     limits/parked_counts.cpp
     limits/parked_order.cpp
+    limits/gate_backlogs.cpp
     older/limit_queues_older.cpp
     older/older_ready_tasks.cpp
     lifecycle/admission_control.cpp

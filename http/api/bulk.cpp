@@ -390,8 +390,8 @@ caf::error add_to_plan(service& s, const bulk_request& what, list_request list, 
     for (auto& task : page->tasks) {
       if (what.action == bulk_action::retry) {
         plan.add(task.spec, what.group.empty() || is_in_group(task, what.group));
-      } else if (is_delayed(task.state)) {
-        task.spec.unique_key.clear(); // running a task now supersedes none
+      } else if (what.action == bulk_action::set_priority || is_delayed(task.state)) {
+        task.spec.unique_key.clear(); // only a retry supersedes a task
         plan.add(task.spec);
       }
     }
@@ -453,8 +453,8 @@ caf::error act_on_filter(service& s, const request& x, const bulk_request& what,
         out.skipped.reset();
       return {};
     }
-  return retries ? act_oldest_first(s, x, what, std::move(list), out)
-                 : act_on_matching(s, x, what, std::move(list), out);
+  return retries || what.action == bulk_action::set_priority ? act_oldest_first(s, x, what, std::move(list), out)
+                                                             : act_on_matching(s, x, what, std::move(list), out);
 }
 
 std::string audit_details(const bulk_request& what, const bulk_outcome& x) {

@@ -5,6 +5,7 @@
 #include "messages/codec.hpp"
 #include "messages/edge.hpp"
 #include "messages/schedule.hpp"
+#include "messages/schedule_lock.hpp"
 #include "messages/settlement.hpp"
 
 #include <algorithm>
@@ -29,9 +30,7 @@ Inspector::result_type inspect(Inspector& f, run_group& x) {
 inline constexpr further_field<run_group> retried_run{180};
 
 /// The exclusive name that the retries of a group share.
-inline std::string retry_lock_of(const run_group& x) {
-  return "schedule:" + x.schedule + ":retry" + (x.node.empty() ? "" : '@' + x.node);
-}
+inline std::string retry_lock_of(const run_group& x) { return lock_of_schedule(x.schedule, x.node); }
 
 /// The schedule of a run, or of a retry of a run. Empty for any other task.
 inline std::string schedule_of(const task_spec& x) {

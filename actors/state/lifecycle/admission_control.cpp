@@ -104,6 +104,8 @@ limit_waits& admission_control::limits() {
 
 void admission_control::enqueue(task_entry& x) {
   auto& state = x.state;
+  if (wait_of(state).cause == wait_cause::gate) // without a `gate_place`, its rank is about to change
+    parked_order_.remove(state.waits_for, parked_rank(*x.spec, state), x.spec->id);
   tasks_.set_status(x, task_status::queued);
   state.due.reset();
   if (state.order == 0) {
@@ -173,7 +175,8 @@ void admission_control::renumber_gated(applied_entry& out) {
 }
 
 void admission_control::change_queue(task_entry& x) {
-  x.state.order = 0;
+  if (context_.format < way_on_format || has_older_number(x.state))
+    x.state.order = 0;
   if (x.state.status != task_status::queued)
     return;
   enqueue(x);
@@ -206,6 +209,8 @@ void admission_control::leave_queue(task_entry& x) {
 }
 
 change_kind admission_control::admit(task_entry& x, applied_entry& out) {
+  if (x.state.order == 0 && wait_of(x.state).cause != wait_cause::gate && x.spec->further.get(gate_place))
+    tasks_.edit_spec(x).further.take(gate_place);
   auto reason = blocked_outside_limits(x);
   if (!reason)
     reason = limits().blocker_on_arrival(x);
@@ -235,7 +240,8 @@ void admission_control::admit_and_report(task_entry& x, task_status before, appl
 }
 
 bool admission_control::is_in_parked_order(const task_spec& spec, const wait_reason& reason) {
-  return reason.cause == wait_cause::tenant || (reason.is_limit() && !queues_.has(spec));
+  return reason.cause == wait_cause::tenant || reason.cause == wait_cause::gate ||
+         (reason.is_limit() && !queues_.has(spec));
 }
 
 void admission_control::set_waits(task_entry& x, const wait_reason& reason) {
@@ -254,7 +260,11 @@ void admission_control::set_waits(task_entry& x, const wait_reason& reason) {
     if (before.is_limit())
       limits().unpark(before);
   }
+  if (before.cause == wait_cause::gate && spec.further.get(gate_place))
+    gate_backlogs_.remove(before.name, spec, spec.importance);
   key = reason.text();
+  if (reason.cause == wait_cause::gate && spec.further.get(gate_place))
+    gate_backlogs_.add(reason.name, spec, spec.importance);
   if (!reason.parks() || (has_joined && reason.is_limit()))
     return;
   parked_.add(key);
@@ -269,6 +279,10 @@ void admission_control::change_rank(task_entry& x, priority old_importance, uint
     parked_order_.remove(x.state.waits_for, old_rank, x.spec->id);
     parked_order_.add(x.state.waits_for, parked_rank(*x.spec, x.state), x.spec->id);
   }
+  if (const auto reason = wait_of(x.state); reason.cause == wait_cause::gate && x.spec->further.get(gate_place)) {
+    gate_backlogs_.remove(reason.name, *x.spec, old_importance);
+    gate_backlogs_.add(reason.name, *x.spec, x.spec->importance);
+  }
   if (old_importance != x.spec->importance && queues_.has(*x.spec)) {
     queues_.leave(*x.spec, false);
     queues_.join(*x.spec, *x.state.queued_at - context_.clock().offset, false);
@@ -278,8 +292,13 @@ void admission_control::change_rank(task_entry& x, priority old_importance, uint
 void admission_control::park(task_entry& x, wait_reason reason, applied_entry& out) {
   const auto before = standing_of(x);
   if (reason.cause == wait_cause::gate) {
-    if (context_.format >= turns_format && !x.state.queued_at && !wait_of(x.state).parks() &&
-        x.created_in != context_.totals.applied)
+    if (context_.format >= way_on_format) {
+      // A task that an earlier format has parked at a gate keeps its rank, by which its keys are found.
+      if (!x.spec->further.get(gate_place) && wait_of(x.state).cause != wait_cause::gate && !has_older_number(x.state))
+        tasks_.edit_spec(x).further.set(gate_place,
+                                        x.state.order != 0 ? arrival_in_order(x.state.order) : next_place());
+    } else if (context_.format >= turns_format && !x.state.queued_at && !wait_of(x.state).parks() &&
+               x.created_in != context_.totals.applied)
       tasks_.edit_spec(x).further.set(reached_gate_at, context_.now());
     tasks_.set_status(x, task_status::pending);
     x.state.due.reset();
@@ -339,6 +358,29 @@ const std::string* admission_control::closed_gate(const task_entry& x) const {
   return nullptr;
 }
 
+// The parked tasks of a gate that has opened return over several log entries. A later task of their lines waits for
+// them.
+wait_reason admission_control::blocked_by_backlog(const task_entry& x) {
+  const auto& spec = *x.spec;
+  if (spec.required_gates.empty() || context_.format < way_on_format || has_older_number(x.state))
+    return {};
+  auto place = spec.further.get(gate_place);
+  if (!place && wait_of(x.state).cause == wait_cause::gate) // it is older than all that are counted
+    return {};
+  if (!place)
+    place = x.state.order != 0 ? arrival_in_order(x.state.order)
+                               : std::max(context_.totals.last_order + 1, arrival_at(context_.steady_now()));
+  for (const auto& gate : spec.required_gates) {
+    wait_reason reason{wait_cause::gate, gate};
+    if (!gates_.contains(gate) && parked_.has(reason.text()) && gate_backlogs_.has_line_of(gate, spec) &&
+        parked_order_.has_before(reason.text(), rank_at_gate(spec.importance, *place), spec.id)) {
+      releasing_gates_.insert(gate);
+      return reason;
+    }
+  }
+  return {};
+}
+
 // The parked tasks of a resumed tenant return over several log entries. A later task of a serial limit waits for them.
 wait_reason admission_control::blocked_by_tenant(const task_entry& x) {
   const auto& spec = *x.spec;
@@ -364,6 +406,8 @@ wait_reason admission_control::blocked_outside_limits(const task_entry& x) {
   if (spec.on_closed_gate == gate_policy::wait)
     if (const auto* gate = closed_gate(x))
       return {wait_cause::gate, *gate};
+  if (auto reason = blocked_by_backlog(x))
+    return reason;
   if (auto reason = blocked_by_tenant(x))
     return reason;
   if (const auto* other = scope_in_the_way(spec, spec.placement.node))
@@ -604,6 +648,9 @@ void admission_control::settle(applied_entry& out) {
   for (const auto& tenant : std::exchange(resuming_tenants_, {}))
     if (!paused_tenants_.contains(tenant))
       free_reason({wait_cause::tenant, tenant}, out);
+  for (const auto& gate : std::exchange(releasing_gates_, {}))
+    if (!gates_.contains(gate))
+      free_reason({wait_cause::gate, gate}, out);
 }
 
 limit_page admission_control::list_limits(const limits_request& x) const {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "actors/state/limits/gate_backlogs.hpp"
 #include "actors/state/limits/limit_waits.hpp"
 #include "actors/state/limits/limit_queues.hpp"
 #include "actors/state/older/older_ready_tasks.hpp"
@@ -34,7 +35,7 @@ public:
   /// After a change of priority or times. The caller calls `recheck`, too.
   void change_rank(task_entry& x, priority old_importance, uint64_t old_rank);
 
-  /// After a change of priority: the task goes to the back of its new queue.
+  /// After a change of priority. The task keeps its arrival; before `way_on_format`, it went to the back.
   void change_queue(task_entry& x);
 
   /// The task is about to be replaced by `next`. Returns the initial state of that one, with the task's arrival.
@@ -131,6 +132,7 @@ private:
   change_kind offer(task_entry& x);
   void park(task_entry& x, wait_reason reason, applied_entry& out);
   bool is_in_parked_order(const task_spec& spec, const wait_reason& reason);
+  wait_reason blocked_by_backlog(const task_entry& x);
   wait_reason blocked_by_tenant(const task_entry& x);
   wait_reason blocked_outside_limits(const task_entry& x);
   void join_limits(task_entry& x, bool resumes);
@@ -143,6 +145,7 @@ private:
   limit_usage usage_{context_};
   parked_counts parked_{context_.base, context_.partition, tasks_.outlines().begins_anew()};
   parked_order parked_order_{context_.base, context_.partition};
+  gate_backlogs gate_backlogs_{context_};
   kept_locks kept_locks_;
   limit_queues queues_{context_, tasks_, usage_, parked_,
                        kept_locks_}; // its tasks are not in `parked_`, `parked_order_`
@@ -153,6 +156,7 @@ private:
   std::map<std::string, gate_record, std::less<>> gates_; // closed ones, without history
   std::set<std::string> paused_tenants_;
   std::set<std::string> resuming_tenants_; // a task had to wait behind their parked ones; empty between log entries
+  std::set<std::string> releasing_gates_;  // likewise
   scope_set scopes_;
   scope_set reserved_files_;
   std::set<task_id> rolling_back_;            // the finished tasks that hold scopes

@@ -3,6 +3,7 @@
 #include "actors/seams/invariant.hpp"
 #include "actors/state/values/gate_arrival.hpp"
 #include "actors/state/values/keys.hpp"
+#include "actors/state/values/ready_position.hpp"
 #include "actors/state/values/task_codec.hpp"
 #include "actors/state/values/task_memory.hpp"
 #include "actors/state/values/wait_reason.hpp"
@@ -64,7 +65,14 @@ task_change& report_change(change_kind kind, const task_entry& x, task_status be
   return change;
 }
 
+uint64_t rank_at_gate(priority importance, uint64_t place) {
+  return importance == priority::critical ? place - first_arrival
+                                          : place + static_cast<uint64_t>(importance) * rank_step;
+}
+
 uint64_t parked_rank(const task_spec& spec, const task_state& state) {
+  if (const auto place = spec.further.get(gate_place); place && wait_of(state).cause == wait_cause::gate)
+    return rank_at_gate(spec.importance, *place);
   if (spec.importance == priority::critical)
     return 0;
   const auto arrival = state.queued_at ? state.queued_at : spec.further.get(reached_gate_at);

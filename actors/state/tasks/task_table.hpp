@@ -88,6 +88,9 @@ task_change& report_change(change_kind kind, const task_entry& x, task_status be
 /// The order of tasks parked for one reason: critical ones first; the others gain one priority per minute of waiting.
 uint64_t parked_rank(const task_spec& spec, const task_state& state);
 
+/// The `parked_rank` of a task with this `gate_place` while it waits for a gate.
+uint64_t rank_at_gate(priority importance, uint64_t place);
+
 /// The tasks of a partition, with their indexes and counts: a write-behind cache over the store. It holds the tasks
 /// that have changed recently, are running or will run soon. A task that ends between two flushes is written once.
 ///

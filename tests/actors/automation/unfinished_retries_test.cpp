@@ -185,6 +185,15 @@ protected:
   std::vector<task_id> created;
 };
 
+TEST(RunRetryTest, OnlyItsOwnLocksGiveItALease) {
+  task_spec retry;
+  retry.resources.exclusive = {retry_lock_of({"nightly", {}}), retry_lock_of({"nightly", "b"})};
+  EXPECT_FALSE(must_not_run_twice(retry));
+  EXPECT_FALSE(may_prefetch(retry, 1));
+  retry.resources.exclusive.emplace_back("schedule:7");
+  EXPECT_TRUE(must_not_run_twice(retry));
+}
+
 TEST_P(RunRetriesTest, AllRetriesRunAndOneAtATime) {
   for (const auto overlap : {overlap_policy::skip, overlap_policy::queue}) {
     put(overlap);

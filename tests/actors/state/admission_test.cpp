@@ -77,6 +77,74 @@ TEST_F(AdmissionTest, GateThatClosesBeforeTheStartParksTheTaskAgain) {
   EXPECT_EQ(code(promote_command{id_of(1)}), ec::conflict);
 }
 
+TEST_F(AdmissionTest, OnlyTheLinesOfABacklogWaitForItWhileItsGateReleasesIt) {
+  const auto gated = [](const char* tenant, const char* lock = nullptr) {
+    return [=](task_spec& x) {
+      x.required_gates = {"g"};
+      x.on_closed_gate = gate_policy::wait;
+      x.fairness_key = tenant;
+      if (lock != nullptr)
+        x.resources.exclusive = {lock};
+    };
+  };
+  apply({gate("g", false), submit(1, gated("a")), submit(2, gated("a", "account"))});
+  apply({gate("g", true)});
+  restart();
+  const auto entry = apply({submit(3, gated("a")), submit(4, gated("b", "account")), submit(5, gated("b")), submit(6)});
+  EXPECT_THAT(entry.freed, Contains("gate:g"));
+  EXPECT_EQ(waits_for(3) + waits_for(4), "gate:ggate:g");
+  EXPECT_TRUE(starts(5) && starts(6));
+  EXPECT_EQ(code(promote_command{id_of(3)}), ec::conflict);
+  for (const uint64_t n : {1U, 2U, 3U, 4U})
+    apply({promote_command{id_of(n)}});
+  EXPECT_LT(task(1).order, task(3).order);
+  EXPECT_FALSE(starts(4));
+  apply({submit(7, gated("a"))});
+  EXPECT_TRUE(starts(1) && starts(2) && starts(3) && starts(7));
+}
+
+TEST_F(AdmissionTest, ATaskThatWasNeverParkedDoesNotPassTheParkedFront) {
+  apply({submit(1, waits_for_gate("g")), submit(2, waits_for_gate("g")), gate("g", false)});
+  EXPECT_FALSE(starts(1));
+  apply({gate("g", true)});
+  EXPECT_FALSE(starts(2));
+  apply({promote_command{id_of(1)}, promote_command{id_of(2)}});
+  EXPECT_TRUE(starts(1) && starts(2));
+}
+
+TEST_F(AdmissionTest, ATaskFromOneGateDoesNotPassTheBacklogOfAnother) {
+  const auto both = [](task_spec& x) {
+    x.required_gates = {"a", "b"};
+    x.on_closed_gate = gate_policy::wait;
+  };
+  apply({gate("a", false), gate("b", false), submit(1, both), submit(2, both)});
+  apply({gate("a", true), promote_command{id_of(1)}, gate("b", true), promote_command{id_of(2)}});
+  EXPECT_EQ(waits_for(2), "gate:b");
+  apply({promote_command{id_of(1)}, promote_command{id_of(2)}});
+  EXPECT_LT(task(1).order, task(2).order);
+}
+
+TEST_F(AdmissionTest, ABatchWaitsAtAGateInItsOwnOrderWhateverItsIds) {
+  uint64_t n = 10;
+  for (const auto importance : {priority::critical, priority::normal}) {
+    const auto gated = [=](task_spec& x) {
+      waits_for_gate("g")(x);
+      x.importance = importance;
+    };
+    apply({gate("g", false), submit(n + 1, gated), submit(n, gated), gate("g", true)});
+    EXPECT_EQ(code(promote_command{id_of(n)}), ec::conflict);
+    apply({promote_command{id_of(n + 1)}, promote_command{id_of(n)}});
+    EXPECT_LT(task(n + 1).order, task(n).order);
+    n += 10;
+  }
+}
+
+TEST_F(AdmissionTest, AChangeOfPriorityKeepsTheArrival) {
+  apply({submit(1), submit(2)});
+  apply({patch_command{id_of(2), priority::high, {}, {}, {}}, patch_command{id_of(1), priority::high, {}, {}, {}}});
+  EXPECT_LT(task(1).order, task(2).order);
+}
+
 TEST_F(AdmissionTest, AllGatesMustBeOpen) {
   apply({gate("a", false), gate("b", false)});
   apply({submit(1, [](task_spec& x) {

@@ -46,6 +46,7 @@ TEST_F(BulkTest, AllThatMatchAreCancelledPageByPage) {
   EXPECT_EQ(node->cancels.size(), 600u);
   EXPECT_EQ(node->cancels.back().reason, "too late");
   EXPECT_EQ(node->patches.back().importance, priority::low);
+  EXPECT_TRUE(std::ranges::is_sorted(node->patches, std::less{}, &patch_request::id)) << "the oldest go first";
 }
 
 TEST_F(BulkTest, TheCursorOfARetryIsAUuid) {
