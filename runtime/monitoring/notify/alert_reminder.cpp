@@ -73,7 +73,9 @@ void alert_reminder_state::select(alerts_request x, alert_page page, due_alerts 
           for (const auto& to : one.receivers)
             if (alert != page.alerts.end() && alertmanagers_.count(to.receiver) > 0 &&
                 needs_reminder(*alert, to, options_.clock())) {
-              due[to.receiver].alerts.push_back(*alert);
+              auto& repeated = due[to.receiver].alerts.emplace_back(*alert);
+              if (*to.accepted != health_status::healthy) // no notification would resolve another severity
+                repeated.severity = *to.accepted;
               due[to.receiver].contexts[one.alert] = {one.description, one.tags};
             }
         }

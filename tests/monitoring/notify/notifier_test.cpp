@@ -419,12 +419,12 @@ TEST(AlertReminderTest, RepeatsWhatTheReceiverAcceptedUntilFiveMinutesAfterItsEn
   EXPECT_FALSE(needs_reminder(alert, delivery, later)) << "it was raised again during a mute";
 }
 
-TEST_F(NotifierTest, TheOutcomeOfEachRepetitionIsReported) {
+TEST_F(NotifierTest, EachRepetitionHasTheAcceptedSeverityAndItsOutcomeIsReported) {
   outside server{{"web", "--answers", "401,200"}};
   auto front = self_->spawn([test = caf::actor{self_}](caf::event_based_actor* self) -> caf::behavior {
     cluster_status cluster;
     cluster.partitions.emplace_back().leader = "db1";
-    receiver_delivery delivered{"ops", delivery_state::delivered, {}, {}, health_status::critical};
+    receiver_delivery delivered{"ops", delivery_state::delivered, {}, {}, health_status::degraded};
     return {[cluster](const cluster_request&) { return cluster; },
             [](const alerts_request&) {
               return alert_page{{full_disk()}, {}};
@@ -446,6 +446,8 @@ TEST_F(NotifierTest, TheOutcomeOfEachRepetitionIsReported) {
     self_->receive([&](const report_repetition_request& x) { reports.push_back(x.receiver + ": " + x.error); },
                    caf::after(std::chrono::seconds{60}) >> [] {});
   EXPECT_THAT(reports, testing::ElementsAre(testing::MatchesRegex("ops: .*401.*"), "ops: "));
+  EXPECT_THAT(text_at(server.told(1).at(0), "body"), testing::Not(HasSubstr(R"("severity":"critical")")));
+  EXPECT_THAT(text_at(server.told(1).at(0), "body"), HasSubstr(R"("degraded")"));
   caf::anon_send_exit(reminder, caf::exit_reason::kill);
   caf::anon_send_exit(front, caf::exit_reason::kill);
 }
