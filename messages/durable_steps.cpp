@@ -22,11 +22,16 @@ constexpr uint32_t most_skipped_steps = 1'000;
 
 // A task that has records but not this mark began while repeated names were numbered, and finishes that way.
 constexpr const char* distinct_names_mark = "distinct names";
+constexpr std::string_view repeated_name_mark = "repeated name "; // followed by a name that has held the task
 
 thread_local std::optional<std::chrono::steady_clock::time_point> step_deadline;
 thread_local bool is_in_step = false; // or in an undo or a cleanup; no replay repeats that code
 
 std::string step_called(const std::string& name) { return "step \"" + name + '"'; }
+
+std::string call_named(step_kind kind, const std::string& name) {
+  return kind == step_kind::child ? "child \"" + name + '"' : step_called(name);
+}
 
 void check_step_name(const char* what, const std::string& name) {
   if (name.empty() || name.size() > step_limits::name_bytes)
@@ -190,6 +195,8 @@ void durable_steps::load() {
     scope_ = page.scope;
     for (auto& step : page.steps) {
       after = step.number;
+      if (step.kind == step_kind::mark && step.name.starts_with(repeated_name_mark))
+        repeated_names_.push_back(step.name.substr(repeated_name_mark.size()));
       step_key key{step.kind, step.name};
       stored_[std::move(key)] = std::move(step);
     }
@@ -226,24 +233,45 @@ std::string durable_steps::next_name(step_kind kind, const std::string& name, bo
     unique += '#' + std::to_string(uses);
   check_step_name("step", unique);
   lock.unlock();
-  if (unique != name && !continues_call && (kind == step_kind::run || kind == step_kind::child)) {
+  const auto is_effect = kind == step_kind::run || kind == step_kind::child;
+  if (is_effect && unique != name && !continues_call) {
     if (stored_.contains({kind, unique})) // a node that is not upgraded has numbered it; a new name would repeat it
       refuses_repeats_ = false;
     if (refuses_repeats_)
       refuse_repeat(kind, name);
   }
+  if (is_effect && !replaying_ && !stored_.contains({kind, unique}))
+    check_not_renamed(kind, name);
   move_past_outcomes();
   return unique;
 }
 
 // A numbered call would get another item's result if the order of the items changed between two attempts.
 void durable_steps::refuse_repeat(step_kind kind, const std::string& name) {
-  store({{step_kind::hold, std::string{name_of(step_kind::hold)}}});
-  interrupt(attempt_failed{(kind == step_kind::child ? "child \"" + name + '"' : step_called(name)) +
-                             " is called twice; put the item's id into the name, such as \"" + name +
-                             "-42\". This task has made the first call: keep that name for the item that it ran for, "
-                             "give the other calls names with their ids, then retry the task",
-                           false});
+  const std::string mark{front_bytes(std::string{repeated_name_mark} + name, step_limits::name_bytes)};
+  const auto why = call_named(kind, name) +
+                   " is called twice. This task has made the first call: keep its name and make it first. Put the "
+                   "item's id or the number of the round into the name of every other call, such as \"" +
+                   name + "-42\", then retry the task";
+  hold({{step_kind::mark, mark}}, why);
+}
+
+// The obvious fix gives every call a longer name, which would repeat the first one.
+void durable_steps::check_not_renamed(step_kind kind, const std::string& name) {
+  std::unique_lock lock{mutex_};
+  for (const auto& repeated : repeated_names_) {
+    if (!name.contains(repeated) || !stored_.contains({kind, repeated}) || uses_.contains({kind, repeated}))
+      continue;
+    lock.unlock();
+    hold({}, call_named(kind, name) + " may repeat the stored " + call_named(kind, repeated) +
+               ". Keep that name for the item that it ran for, and make that call first; then retry the task");
+  }
+}
+
+void durable_steps::hold(std::vector<step_write> marks, const std::string& why) {
+  marks.push_back({step_kind::hold, std::string{name_of(step_kind::hold)}});
+  store(std::move(marks));
+  interrupt(attempt_failed{why, false});
 }
 
 // Null if the attempt has to run or write the step. A replay passes over a limited number of such steps, because a

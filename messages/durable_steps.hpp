@@ -183,6 +183,8 @@ private:
   void set_child_options(step_write& step, const child_options& options) const;
   std::string next_name(step_kind kind, const std::string& name, bool continues_call = false);
   [[noreturn]] void refuse_repeat(step_kind kind, const std::string& name);
+  void check_not_renamed(step_kind kind, const std::string& name);
+  [[noreturn]] void hold(std::vector<step_write> marks, const std::string& why);
   const step_record* find_finished(step_kind kind, const std::string& name);
   void observe(const step_record& step);
   void set_final(const std::vector<step_key>& steps, bool is_final);
@@ -209,7 +211,8 @@ private:
   std::mutex load_mutex_; // the members below do not change once `loaded_` is set
   bool loaded_ = false;
   task_id scope_;
-  std::map<step_key, step_record> stored_; // before this attempt's first step
+  std::map<step_key, step_record> stored_;  // before this attempt's first step
+  std::vector<std::string> repeated_names_; // that have held the task
 
   std::atomic<bool> refuses_repeats_{false}; // of the names of steps and children
   std::atomic<bool> owes_mark_{false};       // by which later attempts know that

@@ -85,7 +85,8 @@ SCRIPTS = {
     "loop": """
         for customer in ann bob cy; do
             name=charge
-            if test -e "$EFFECTS.fixed" && test "$customer" != ann; then name="charge-$customer"; fi
+            if test -e "$EFFECTS.renamed"; then name="charge-$customer"; fi
+            if test -e "$EFFECTS.fixed" && test "$customer" = ann; then name=charge; fi
             step "$name" --undo refund -- sh -c 'echo "$0" >> "$EFFECTS"' "$customer" || effect "went on"
         done
     """,
@@ -319,7 +320,10 @@ class CommandStepsTest(unittest.TestCase):
         for command in "loop", "counted-loop":
             task = self.submit(command)
             error = self.reaches(task, "held", True)["error"]["message"]
-            self.assertRegex(error, "item's id into the name.*keep that name for the item that it ran for")
+            self.assertRegex(error, "keep its name and make it first. Put the item's id")
+            (self.home / f"{task}.renamed").touch()
+            self.cli("retry", task)
+            self.assertIn("may repeat the stored step", self.reaches(task, "held", True)["error"]["message"])
             self.assertEqual(self.effects(task), ["ann"])
             (self.home / f"{task}.fixed").touch()
             self.cli("retry", task)

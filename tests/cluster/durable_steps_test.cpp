@@ -106,7 +106,7 @@ TEST_F(AttachedStepsTest, ARepeatedChildHoldsTheTaskUntilItsAdviceIsFollowed) {
     return "true";
   });
   ASSERT_TRUE(test::eventually([&] { return is_held(cluster_->get(id).spec); }));
-  EXPECT_THAT(cluster_->get(id).state.error.message, HasSubstr("child \"pay\" is called twice; put the item's id"));
+  EXPECT_THAT(cluster_->get(id).state.error.message, HasSubstr("child \"pay\" is called twice"));
   *is_fixed = true;
   cluster_->retry(id);
   EXPECT_EQ(ended(id).state.status, task_status::completed);

@@ -49,11 +49,11 @@ std::string task_resumption::hold_for_choice(task_entry& task, std::span<const s
   }
   const auto count = std::ranges::count_if(
     rest, [&](const step_write& x) { return !describe_obstacle(id, dropped_number(x), true).empty(); });
-  return std::move(problem) + ": retry task " + to_string(id) +
-         " with `force` to run the added children with new idempotency keys, in all its maps. That repeats the effects "
-         "of each dropped child that an added one replaces, and " +
-         (is_full ? "at least " : "") + std::to_string(count) + " of them " + (count == 1 ? "has" : "have") +
-         " work that stands or is in doubt. To repeat nothing, cancel the task and retry only its failed children";
+  return std::move(problem) + ". In all, " + (is_full ? "at least " : "") + std::to_string(count) +
+         (count == 1 ? " dropped child has" : " dropped children have") +
+         " work that stands or is in doubt: retry task " + to_string(id) +
+         " with `force` to run the added children under new idempotency keys, in all its maps. Each one that replaces "
+         "such a child repeats its effects. To repeat nothing, cancel the task and retry only the failed children";
 }
 
 // -- resuming ----------------------------------------------------------------------

@@ -140,6 +140,21 @@ class ChildKeysTest(NodeTestCase):
         self.force_held(second, "other arguments")
         self.assertEqual(self.counts("charge"), [(1, 1)])
 
+    def test_a_replay_repeats_no_signal_that_the_handler_has_sent_outside_a_step(self) -> None:
+        cart = self.app.task("cart")(lambda ctx: ctx.wait_for_signal("end")).submit()
+
+        @self.task
+        def till(ctx: overwatch.Context, rounds: int) -> None:
+            for _ in range(2):
+                cart.signal("add", "tea")
+                ctx.sleep("pause", 0.01)
+            if rounds > 1:
+                ctx.continue_as_new(rounds=rounds - 1)
+
+        self.start_worker(self.app)
+        till.submit(2).result(WAIT)
+        self.assertEqual([x["result"] for x in cart.steps() if x["kind"] == "signal"], ["tea"] * 4)
+
     def restart_held(self, handle: Any) -> Any:
         self.assertRaisesRegex(overwatch.TaskHeldError, "`fresh` to repeat all steps of the child", handle.result, WAIT)
         return handle.retry(fresh=True).result(WAIT)
@@ -182,7 +197,7 @@ class ChildKeysTest(NodeTestCase):
     def test_fresh_is_refused_for_the_hold_of_a_map_whose_error_counts_the_effects(self) -> None:
         self.errors["ann"] = [TimeoutError()]
         retry = self.run_maps(["ann", "bob", "cy"], ["di", "ed", "cy"])
-        self.assertRaisesRegex(overwatch.TaskHeldError, "2 of them have work that stands", retry.result, WAIT)
+        self.assertRaisesRegex(overwatch.TaskHeldError, "2 dropped children have work", retry.result, WAIT)
         self.assertRaises(overwatch.ConflictError, retry.retry, fresh=True)
         [group] = self.app.client.list_failures(task_type=self.pay.task_type)["groups"]
         retry.cancel()

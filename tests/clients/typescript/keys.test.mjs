@@ -126,6 +126,21 @@ describe('the children of a retry', { concurrency: true }, () => {
     assert.deepEqual(counts('ann', 'bob', 'eve', 'mail', 'ship'), [[2, 2], [1, 1], [2, 2], [1, 1], [2, 1]]);
   });
 
+  test('a replay repeats no signal that the handler has sent outside a step', async (t) => {
+    const app = new App({ url: node.url, ...QUIET });
+    const cart = await app.task('cart', (ctx) => ctx.waitForSignal('end')).submit();
+    const till = app.task('till', { keepAlive: false }, async (ctx, { rounds }) => {
+      for (const item of [1, 2]) {
+        await cart.signal('add', 'tea');
+        await ctx.sleep('pause', '1200ms', { item });
+      }
+      if (rounds > 1) await ctx.continueAsNew({ rounds: rounds - 1 });
+    });
+    await start(t, app);
+    await (await till.submit({ rounds: 2 })).result();
+    assert.equal((await Array.fromAsync(cart.steps())).filter(({ kind }) => kind === 'signal').length, 4);
+  });
+
   test('a new argument of a child replaces the default that its original got', async (t) => {
     const cards = [];
     const app = new App({ url: node.url, ...QUIET });

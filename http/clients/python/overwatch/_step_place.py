@@ -24,6 +24,7 @@ class Place(NamedTuple):
 
 
 _place: ContextVar[Place | None] = ContextVar("overwatch_place", default=None)
+_handler: ContextVar[Place | None] = ContextVar("overwatch_handler", default=None)
 _counting = threading.Lock()
 
 
@@ -35,6 +36,17 @@ def inside(owner: object, description: str | None, key: str | None = None) -> It
         yield
     finally:
         _place.reset(token)
+
+
+@contextlib.contextmanager
+def in_handler(owner: object, scope: str) -> Iterator[None]:
+    """Marks one run of a handler from its top. `scope` is that of its task's idempotency keys."""
+    token = _handler.set(Place(owner, "handler", scope, Counter(), set()))
+    try:
+        with inside(owner, None):
+            yield
+    finally:
+        _handler.reset(token)
 
 
 def place_in(owner: object) -> Place | None:
@@ -55,8 +67,8 @@ def step_key() -> str:
 
 
 def new_message_id(task_id: str, signal: str, data: object) -> str:
-    """A step may run twice, so the signals that it sends get their ids from its idempotency key."""
-    place = _place.get()
+    """A step may run twice and a handler is replayed, so their signals get their ids from the step's key or scope."""
+    place = _place.get() or _handler.get()
     if place is None or place.key is None:
         return uuid.uuid4().hex
     return _next_send(place, task_id, signal, data)

@@ -50,7 +50,7 @@ from ._step_history import ABANDONED, History, Key, Record, StepStore, is_refusa
 from ._step_mode import choose_rules
 from ._step_names import Item, changed_arguments, check_name, derived_name
 from ._step_order import Call, Order, current_branch
-from ._step_place import inside, place_in
+from ._step_place import in_handler, place_in
 from ._step_rules import Branch, Rules, warn_once
 from ._step_run import StepRun
 from ._step_signals import Signals, UnfitSignal
@@ -367,7 +367,7 @@ class Steps:
             return await awaitable
 
         self._main_branch, self._main_thread = current_branch(), threading.get_ident()
-        with inside(self.history, None):
+        with in_handler(self.history, self.history.scope):
             value = handler()
             return await call_any(resolve, value) if inspect.isawaitable(value) else value
 

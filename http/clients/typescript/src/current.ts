@@ -8,8 +8,9 @@ export interface InputKeeper {
   keepDefaults(given: unknown, parsed: unknown): unknown;
 }
 
-/** The part of an attempt's records that submits need. */
+/** The part of an attempt's records that submits and signals need. */
 export interface ScopeRecords {
+  readonly scope: string;
   readonly assignment: { readonly resumed: boolean; readonly rollbackOf: string | undefined };
   get(kind: 'mark', name: string): object | undefined;
   write(name: string, writes: readonly string[]): Promise<void>;
