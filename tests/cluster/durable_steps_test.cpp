@@ -105,7 +105,7 @@ TEST_F(AttachedStepsTest, ARepeatedChildHoldsTheTaskUntilItsAdviceIsFollowed) {
                          {step_test_task("pay", R"({"to":)" + payee + '}')});
     return "true";
   });
-  ASSERT_TRUE(test::eventually([&] { return is_held(cluster_->get(id).spec); }));
+  ASSERT_TRUE(support::eventually([&] { return is_held(cluster_->get(id).spec); }));
   EXPECT_THAT(cluster_->get(id).state.error.message, HasSubstr("child \"pay\" is called twice"));
   *is_fixed = true;
   cluster_->retry(id);
@@ -449,11 +449,15 @@ TEST_F(DurableStepsTest, ATaskThatBeganWithNumberedNamesFinishesWithThem) {
     count(steps);
     return count(steps);
   };
-  stored_ = {{1, step_kind::run, "count", step_status::completed}};
+  const auto store = [this](step_kind kind, const char* name) {
+    auto& record = stored_.emplace_back();
+    std::tie(record.kind, record.name, record.status) = std::tuple{kind, name, step_status::completed};
+  };
+  store(step_kind::run, "count");
   EXPECT_EQ(execute(thrice), "2");
   EXPECT_EQ(writes_.back().name, "count#3");
-  stored_.push_back({2, step_kind::mark, "distinct names", step_status::completed});
-  stored_.push_back({3, step_kind::run, "count#2", step_status::completed}); // by a node that was not yet upgraded
+  store(step_kind::mark, "distinct names");
+  store(step_kind::run, "count#2"); // by a node that was not yet upgraded
   EXPECT_EQ(execute(thrice), "3");
 }
 
