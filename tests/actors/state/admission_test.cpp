@@ -139,12 +139,6 @@ TEST_F(AdmissionTest, ABatchWaitsAtAGateInItsOwnOrderWhateverItsIds) {
   }
 }
 
-TEST_F(AdmissionTest, AChangeOfPriorityKeepsTheArrival) {
-  apply({submit(1), submit(2)});
-  apply({patch_command{id_of(2), priority::high, {}, {}, {}}, patch_command{id_of(1), priority::high, {}, {}, {}}});
-  EXPECT_LT(task(1).order, task(2).order);
-}
-
 TEST_F(AdmissionTest, AllGatesMustBeOpen) {
   apply({gate("a", false), gate("b", false)});
   apply({submit(1, [](task_spec& x) {

@@ -69,6 +69,7 @@ TEST_F(FormatOfNodeTest, ANewNodeServesInAServedFormatAtOnce) {
 }
 
 TEST_F(FormatOfNodeTest, ALogOfEachEarlierFormatIsRaisedBeforeItsTasksStart) {
+  replication.standalone = true;
   start();
   for (auto earlier = first_format; earlier < oldest_served_format; ++earlier) {
     set_format(earlier);

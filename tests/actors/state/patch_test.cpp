@@ -33,11 +33,11 @@ TEST_F(PatchTest, FieldsThatAreNotNamedStay) {
   EXPECT_FALSE(state->find(id_of(1))->spec.deadline);
 }
 
-TEST_F(PatchTest, OtherPriorityIsAPlaceAtTheEndOfItsQueue) {
+TEST_F(PatchTest, ATaskKeepsItsArrivalInAnotherPriority) {
   apply({submit(1), submit(2, [](task_spec& x) { x.importance = priority::high; }), submit(3)});
   const auto before = task(1).order;
   auto entry = apply({patch_command{id_of(1), priority::high, {}, {}, {}}});
-  EXPECT_GT(task(1).order, task(3).order);
+  EXPECT_LT(task(1).order, task(2).order);
   EXPECT_EQ(entry.changes.at(0).old->importance, priority::normal);
   EXPECT_EQ(entry.changes.at(0).old_order, before);
   uint64_t high = 0;
