@@ -71,7 +71,7 @@ TEST_F(AttachedStepsTest, StepsRunOnceAcrossAFailureSuspensionsAndAKilledNode) {
   const auto id = submit(
     [this](durable_steps& steps) {
       const auto first = steps.run("count", [this](const auto& key) { return std::to_string(record(key)); });
-      const auto second = steps.run("count", [this](const auto& key) {
+      const auto second = steps.run("count again", [this](const auto& key) {
         const auto number = record(key);
         if (number == 2)
           throw std::runtime_error{"bad luck"};
@@ -86,14 +86,14 @@ TEST_F(AttachedStepsTest, StepsRunOnceAcrossAFailureSuspensionsAndAKilledNode) {
   node_->kill();
   start();
   cluster_->signal(id, "never", "0");
-  cluster_->signal(id, "go", "true");
-  EXPECT_TRUE(cluster_->signal(id, "go", "true").existing);
+  cluster_->signal(id, "go", "true", "event-17");
+  EXPECT_TRUE(cluster_->signal(id, "go", "false", "event-17").existing);
   const auto task = ended(id);
   EXPECT_EQ(task.result, "[1,3,null,true]") << task.state.error.message;
   EXPECT_EQ(task.state.failures, 1U);
   const auto key = to_string(id) + ":count";
-  EXPECT_THAT(effects(), ElementsAre(key, key + "#2", key + "#2"));
-  EXPECT_EQ(cluster_->steps(id, 3).steps.at(0).status, step_status::timed_out);
+  EXPECT_THAT(effects(), ElementsAre(key, key + " again", key + " again"));
+  EXPECT_EQ(cluster_->steps(id, 4).steps.at(0).status, step_status::timed_out);
 }
 
 TEST_F(AttachedStepsTest, ARepeatedChildHoldsTheTaskUntilItsAdviceIsFollowed) {
@@ -185,8 +185,8 @@ TEST_F(AttachedStepsTest, AParentWithOneSlotAwaitsMoreChildrenThanARequestHolds)
   });
   const auto task = ended(id);
   const auto page = cluster_->steps(id);
-  EXPECT_EQ(task.result, "\"1001 no order " + to_string(page.steps.at(0).child) + '"') << task.state.error.message;
-  EXPECT_EQ(page.total, 1003U);
+  EXPECT_EQ(task.result, "\"1001 no order " + to_string(page.steps.at(1).child) + '"') << task.state.error.message;
+  EXPECT_EQ(page.total, 1004U) << "with the mark";
 }
 
 TEST_F(AttachedStepsTest, ARollbackReplaysTheHandlerAndUndoesNewestFirst) {
