@@ -357,7 +357,7 @@ private:
   // Early, late and repeated: until one is acknowledged, or it is certain that the task was never stored.
   void send_signal() {
     auto id = *std::next(unsignalled_.begin(), static_cast<int>(world_.random.number(0, unsignalled_.size() - 1)));
-    ask_node<signal_receipt>(world_, nodes_.any(), signal_request{id, order_handler::signal_name},
+    ask_node<signal_receipt>(world_, nodes_.any(), signal_request{id, order_handler::signal_name, {}, {}, "once"},
                              [this, id](signal_receipt* reply, ec code) {
                                if (reply != nullptr || (code == ec::not_found && is_healed_))
                                  unsignalled_.erase(id);
