@@ -102,6 +102,27 @@ class ApplyTest(unittest.TestCase):
         other.apply(self.exported)
         self.assertEqual(other.json("export"), self.exported)
 
+    def test_a_pause_ends_only_if_the_file_says_so(self):
+        def paused():
+            shown = [self.node.json(*x) for x in (("schedules", "show", "night ly"), ("monitors", "show", "a-child"))]
+            return [x["paused"] for x in shown] + [not self.node.json("rules", "show", "never")["enabled"]]
+
+        self.node.run("schedules", "pause", "night ly")
+        self.node.run("monitors", "pause", "a-child")
+        self.node.run("rules", "disable", "never")
+        for definitions in (DEFINITIONS, self.exported):
+            self.assertRegex(self.node.apply(definitions).stdout, "^0 changed")
+        changed = {x: [{**DEFINITIONS[x][0], "description": "new"}] for x in ("schedules", "monitors", "rules")}
+        self.assertRegex(self.node.apply(changed).stdout, "\n3 changed")
+        self.assertEqual(paused(), [True] * 3)
+        with_pauses = self.node.json("export")
+        for section, [entry] in changed.items():
+            entry.update({"enabled": True} if section == "rules" else {"paused": False})
+        self.node.apply(changed)
+        self.assertEqual(paused(), [False] * 3)
+        self.node.apply(with_pauses)
+        self.assertEqual(paused(), [True] * 3)
+
     def test_a_dry_run_shows_a_diff_and_prune_keeps_other_sections_and_built_ins(self):
         wanted = {"schedules": [{**DEFINITIONS["schedules"][0], "cron": "0 4 1 1 *"}], "monitors": [], "rules": []}
         diff = self.node.apply(wanted, "--dry-run", "--prune").stdout

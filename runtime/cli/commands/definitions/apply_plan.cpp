@@ -92,6 +92,7 @@ private:
     definition_change change{section_, name, {}, {}, body};
     if (const auto stored = stored_.find(name); stored != stored_.end())
       change.before = stored->second.body;
+    keep_pause(change);
     if (section_ == "silences" && !prepare_silence(change))
       return std::nullopt;
     if (change.before != change.body && !validate(change))
@@ -101,6 +102,15 @@ private:
       return std::nullopt;
     }
     return change;
+  }
+
+  // A PUT would reset the pause that the file does not mention.
+  void keep_pause(definition_change& change) const {
+    const auto pause = pause_field_of(section_);
+    if (!pause || !change.before || !change.before->contains(pause->name))
+      return;
+    if (auto& wanted = change.body[pause->name]; wanted.is_null())
+      wanted = change.before->at(pause->name);
   }
 
   // False if there is nothing to do.

@@ -73,6 +73,8 @@ exit_code export_definitions(const command_context& context, const std::vector<s
       boost::json::object entry;
       entry["name"] = name;
       entry.insert(stored.body.begin(), stored.body.end());
+      if (const auto pause = pause_field_of(section); pause && is_true(stored.body, pause->name) == pause->when_active)
+        entry.erase(pause->name); // or the file would end a later pause
       list.emplace_back(std::move(entry));
     }
     if (section == "monitors")

@@ -96,6 +96,14 @@ boost::json::object node_definitions::body_of(std::string_view section, const bo
   return result;
 }
 
+std::optional<pause_field> pause_field_of(std::string_view section) {
+  if (section == "rules")
+    return pause_field{"enabled", true};
+  if (section == "schedules" || section == "monitors")
+    return pause_field{"paused", false};
+  return std::nullopt;
+}
+
 bool is_declared_by_app(const boost::json::value& schedule) {
   return find_nested(schedule, {"task", "context", "overwatch.app"}) != nullptr;
 }

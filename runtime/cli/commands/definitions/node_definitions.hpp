@@ -5,6 +5,7 @@
 #include <boost/json/object.hpp>
 
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -32,6 +33,15 @@ private:
   const rest_client& client_;
   std::map<std::string_view, std::set<std::string>> writable_; // by section
 };
+
+/// The field that pauses a schedule, monitor or rule.
+struct pause_field {
+  const char* name;
+  bool when_active; ///< its value without a pause
+};
+
+/// None for the other sections, in which a PUT keeps the state that it does not mention.
+std::optional<pause_field> pause_field_of(std::string_view section);
 
 /// Whether a worker declares this schedule in its code, and so creates, updates and removes it.
 bool is_declared_by_app(const boost::json::value& schedule);
