@@ -19,6 +19,7 @@ overwatch_library(actors_automation
     schedule_slots.cpp
     slot_series.cpp
     time_zone.cpp
+    trial_event.cpp
     schedule_outcomes.cpp
     schedule_targets.cpp
     fan_out.cpp

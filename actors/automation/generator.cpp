@@ -197,6 +197,11 @@ rule_links generator_state::make_rule_links() {
       .then([done](rule_events_reply& reply) { done(std::move(reply)); },
             [done](caf::error& error) { done(std::move(error)); });
   };
+  x.read_history = [this](event_request request, const std::function<void(caf::expected<event_batch>)>& done) {
+    self_->request(options_.events, load_timeout, std::move(request))
+      .then([done](event_batch& page) { done(std::move(page)); },
+            [done](caf::error& error) { done(std::move(error)); });
+  };
   x.read_task = [this](partition_id partition, const task_id& id,
                        const std::function<void(caf::expected<task_record>)>& done) {
     self_->request(replicas_[partition % replicas_.size()], load_timeout, get_request{id})

@@ -6,6 +6,7 @@
 #include "messages/codec.hpp"
 #include "messages/guarded_name.hpp"
 #include "messages/machine_tasks.hpp"
+#include "messages/rule_trial.hpp"
 
 #include <utility>
 
@@ -183,17 +184,33 @@ void rule_keeper::continue_with_events() {
     evaluate_event();
 }
 
-// The first of the turn's events, with what the scripts ask for of its task or alert.
+// The first of the turn's events. It waits for a replica that is busy.
 void rule_keeper::evaluate_event() {
-  const auto& source = turn_.events.front();
   const auto* rule = book_.find(turn_.what.rule);
-  const auto wanted = rule == nullptr ? event_fields{} : named_event_fields(rule->definition);
+  with_details(turn_.events.front(), rule == nullptr ? rule_definition{} : rule->definition,
+               [this](caf::expected<rule_event> x) {
+                 if (x) {
+                   evaluate(std::move(*x));
+                   return;
+                 }
+                 turn_.is_delayed = true;
+                 conclude();
+               });
+}
+
+// Adds what the scripts ask for of the event's task or alert, unless that is gone.
+void rule_keeper::with_details(const event& source, const rule_definition& rule, const detailed_event_taker& then) {
+  const auto wanted = named_event_fields(rule);
   auto x = event_of(source);
+  const auto unread = [x, then](const caf::error& error) {
+    const auto code = describe(error).code;
+    then(code == ec::timed_out || code == ec::unavailable ? caf::expected<rule_event>{error} : x);
+  };
   if (source.spec && wanted.any()) {
     const auto partition = source.cursor.partition; // an id that a client has chosen may encode another one
-    links_.read_task(partition, source.spec->id, [this, x, wanted](caf::expected<task_record> task) mutable {
+    links_.read_task(partition, source.spec->id, [x, wanted, unread, then](caf::expected<task_record> task) mutable {
       if (!task) {
-        evaluate_unread(std::move(x), describe(task.error()));
+        unread(task.error());
         return;
       }
       if (!task->state.node.empty())
@@ -202,30 +219,20 @@ void rule_keeper::evaluate_event() {
         x.payload = std::move(task->payload);
       if (wanted.result)
         x.result = std::move(task->result);
-      evaluate(std::move(x));
+      then(std::move(x));
     });
   } else if (const auto id = alert_id_of(source); id && wanted.place) {
-    links_.read_alert(to_string(*id), [this, x](caf::expected<alert_record> alert) mutable {
+    links_.read_alert(to_string(*id), [x, unread, then](caf::expected<alert_record> alert) mutable {
       if (!alert) {
-        evaluate_unread(std::move(x), describe(alert.error()));
+        unread(alert.error());
         return;
       }
       x.node = std::move(alert->node);
       x.monitor = std::move(alert->monitor);
-      evaluate(std::move(x));
+      then(std::move(x));
     });
   } else {
-    evaluate(std::move(x));
-  }
-}
-
-// The event waits for a replica that is busy, but not for a task or alert that is gone.
-void rule_keeper::evaluate_unread(rule_event x, const failure& why) {
-  if (why.code == ec::timed_out || why.code == ec::unavailable) {
-    turn_.is_delayed = true;
-    conclude();
-  } else {
-    evaluate(std::move(x));
+    then(std::move(x));
   }
 }
 
@@ -246,8 +253,7 @@ void rule_keeper::generate(std::function<void(caf::expected<submit_reply>)> done
 void rule_keeper::begin(judgement x) {
   const auto* rule = book_.find(x.rule);
   turn_ = {std::move(x)};
-  if (rule == nullptr || !rule->definition.enabled ||
-      (turn_.what.is_for_events() && !reads_events(rule->definition))) { // meanwhile
+  if (rule == nullptr || !rule->definition.enabled || turn_.what.is_for_events() != reads_events(rule->definition)) {
     finish();
     return;
   }
@@ -318,7 +324,9 @@ void rule_keeper::judged(timestamp time, judge_reply& reply) {
     finish();
     return;
   }
-  if (book_.judged(rule->name, reply.holds, reply.error, time)) {
+  // An event that the condition filters out does not show that the rule works again.
+  const auto keeps_error = !turn_.events.empty() && !reply.holds && reply.error.empty() && rule->error != delay_error;
+  if (book_.judged(rule->name, reply.holds, keeps_error ? rule->error : reply.error, time)) {
     turn_.has_changes = true;
     if (!reply.error.empty())
       log_rule_failure(rule->name);
@@ -615,28 +623,73 @@ void rule_keeper::test(const test_rule_request& x, std::function<void(caf::expec
   if (auto fault = cannot_wait())
     done(make_error(fault));
   else
-    run([this, x, done = std::move(done)] { test_now(x, done); });
+    run([this, x, done = std::move(done)] {
+      test_now(x, [this, done](caf::expected<test_rule_reply> reply) {
+        done(std::move(reply));
+        end_turn();
+      });
+    });
 }
 
 // A definition to try is looked at as if it were the stored rule's, if there is one.
-void rule_keeper::test_now(const test_rule_request& x,
-                           const std::function<void(caf::expected<test_rule_reply>)>& done) {
+void rule_keeper::test_now(test_rule_request x, const trial_answer& done) {
+  const auto task = take_trial_task(x.name);
   auto record = x.definition ? book_.put(x.name.empty() ? "trial" : x.name, *x.definition) : find(x.name);
-  if (!record) {
+  if (!record)
     done(std::move(record.error()));
-    end_turn();
-    return;
-  }
-  with_inputs([this, record = std::move(*record), done](rule_inputs inputs) {
-    auto request = judge_request_of(record, std::move(inputs));
+  else if (!record->definition.on.empty())
+    test_with_event(*record, task, done);
+  else if (task)
+    done(make_error(ec::invalid,
+                    "is empty, so the rule gets no event of task " + to_string(*task) +
+                      ": name event kinds, or omit the task",
+                    "/on"));
+  else
+    test_with(*record, std::nullopt, done);
+}
+
+void rule_keeper::test_with_event(const rule_record& rule, const std::optional<task_id>& task,
+                                  const trial_answer& done) {
+  const trial_event_query query{rule.name, rule.definition.on, task};
+  const auto evaluate_found = [this, rule, query, done](const caf::expected<std::optional<event>>& found) {
+    if (!found) {
+      done(found.error());
+      return;
+    }
+    const auto which = describe_trial_event(query, *found);
+    if (!*found) { // the scripts can still be compiled
+      links_.check(rule.definition, [which, done](const failure& fault) {
+        done(test_rule_reply{false, false, which, {}, fault ? fault.field + ": " + fault.message : "", {}});
+      });
+      return;
+    }
+    with_details(**found, rule.definition, [this, rule, which, done](const caf::expected<rule_event>& trigger) {
+      if (!trigger) {
+        done(trigger.error());
+        return;
+      }
+      test_with(rule, *trigger, [which, done](caf::expected<test_rule_reply> reply) {
+        if (reply)
+          reply->why += "; " + which;
+        done(std::move(reply));
+      });
+    });
+  };
+  find_trial_event({links_.read_history, links_.read_task}, query, evaluate_found);
+}
+
+void rule_keeper::test_with(const rule_record& rule, const std::optional<rule_event>& trigger,
+                            const trial_answer& done) {
+  with_inputs([this, rule, trigger, done](rule_inputs inputs) {
+    inputs.event = trigger;
+    auto request = judge_request_of(rule, std::move(inputs));
     request.trial = true;
-    links_.judge(std::move(request), [this, done](caf::expected<judge_reply> reply) {
+    links_.judge(std::move(request), [done](caf::expected<judge_reply> reply) {
       if (reply)
         done(test_rule_reply{reply->holds, reply->decision.fires, std::move(reply->decision.why),
                              std::move(reply->texts), std::move(reply->error), std::move(reply->printed)});
       else
         done(std::move(reply.error()));
-      end_turn();
     });
   });
 }

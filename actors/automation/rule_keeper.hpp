@@ -5,6 +5,7 @@
 #include "actors/automation/rule_book.hpp"
 #include "actors/automation/rule_view.hpp"
 #include "actors/automation/rule_worker.hpp"
+#include "actors/automation/trial_event.hpp"
 #include "actors/interfaces/actors.hpp"
 
 namespace overwatch {
@@ -25,13 +26,15 @@ struct rule_links : keeper_links {
   /// From this node's replicas. An alert is named by its id.
   std::function<void(partition_id, const task_id&, std::function<void(caf::expected<task_record>)>)> read_task{};
   std::function<void(const std::string&, std::function<void(caf::expected<alert_record>)>)> read_alert{};
+  /// The events that the node retains, for tests of rules.
+  std::function<void(event_request, std::function<void(caf::expected<event_batch>)>)> read_history{};
 };
 
 /// Keeps the rules: has them judged, one after the other, and creates the tasks of those that fire. A firing's tasks
 /// and the rule after it go into the log in one entry. `rule_book` knows when a rule fires; this class carries it out.
 ///
-/// Rules are judged when `generate` asks for it, and for the events that they name. An event of a task that a rule made
-/// does not make the same rule fire. What clients want to know or change has the next turn.
+/// A rule is judged for the events that it names, or else when `generate` asks for it. An event of a task that a rule
+/// made does not make the same rule fire. What clients want to know or change has the next turn.
 ///
 /// A rule reads its events from the node's event hub, a batch in each turn. Its cursor is stored in the same entry as
 /// the tasks of that batch, so that a keeper on another node continues with the next event.
@@ -60,7 +63,7 @@ public:
   void wake_all();
   void end_delay(const std::string& rule);
 
-  /// Judges all rules now; `done` gets the receipts of what they create, and may be empty.
+  /// Judges all rules without `on` now; `done` gets the receipts of what they create, and may be empty.
   void generate(std::function<void(caf::expected<submit_reply>)> done);
 
   caf::expected<rules_reply> list() const;
@@ -74,6 +77,10 @@ public:
   void test(const test_rule_request& x, std::function<void(caf::expected<test_rule_reply>)> done);
 
 private:
+  /// With an error if the details cannot be read now.
+  using detailed_event_taker = std::function<void(caf::expected<rule_event>)>;
+  using trial_answer = std::function<void(caf::expected<test_rule_reply>)>;
+
   /// The judgement under way, and what goes into its log entry.
   struct turn {
     judgement what;
@@ -104,7 +111,7 @@ private:
   void continue_with_events();
   void evaluate(std::optional<rule_event> trigger);
   void evaluate_event();
-  void evaluate_unread(rule_event x, const failure& why);
+  void with_details(const event& source, const rule_definition& rule, const detailed_event_taker& then);
   void with_inputs(std::function<void(rule_inputs)> then);
   judge_request judge_request_of(const rule_record& x, rule_inputs inputs) const;
   void judged(timestamp time, judge_reply& reply);
@@ -125,7 +132,9 @@ private:
   void put_now(const put_rule_request& x, const record_answer& done);
   void save(const rule_document& x, const record_answer& done);
   void remove_now(const remove_rule_request& request, const record_answer& done);
-  void test_now(const test_rule_request& x, const std::function<void(caf::expected<test_rule_reply>)>& done);
+  void test_now(test_rule_request x, const trial_answer& done);
+  void test_with_event(const rule_record& rule, const std::optional<task_id>& task, const trial_answer& done);
+  void test_with(const rule_record& rule, const std::optional<rule_event>& trigger, const trial_answer& done);
 
   rule_links links_;
   rule_book book_;

@@ -56,30 +56,11 @@ std::string unplaced_task_warning(service& s, const json::value& definition) {
          (built_in != nullptr ? "set placement.node in the task" : "add --node NAME or --each-node");
 }
 
-// The periodic evaluation has no event. A dry run shows what the rule does then, assuming that a condition which does
-// not name `event` is met.
-std::string eventless_firing_warning(service& s, const json::value& definition) {
-  const auto* on = member_of(&definition, "on");
-  if (on == nullptr || !on->is_array() || on->get_array().empty())
-    return {};
-  rule_definition trial;
-  if (auto condition = std::string{member_text(&definition, "condition")}; condition.contains("event"))
-    trial.condition = std::move(condition);
-  trial.make = std::string{member_text(&definition, "make")};
-  if (const auto* task = member_of(&definition, "task"); task != nullptr && trial.make.empty())
-    append_json(trial.task_json, *task);
-  const auto result = s.ask<test_rule_reply>(test_rule_request{{}, std::move(trial)});
-  if (!result || (result->tasks.empty() && result->error.empty()))
-    return {};
-  return "the rule is also evaluated at each interval without an event, and may fire or fail then: to react only to "
-         "events, begin its condition with `event ~= nil`";
-}
-
 } // namespace
 
 std::vector<std::string> warnings_about(service& s, const json::value& definition) {
   std::vector<std::string> result;
-  for (auto* check : {unknown_command_warning, unplaced_task_warning, eventless_firing_warning})
+  for (auto* check : {unknown_command_warning, unplaced_task_warning})
     if (auto warning = check(s, definition); !warning.empty())
       result.push_back(std::move(warning));
   if (const auto warning = member_text(&definition, "threshold_warning"); !warning.empty())

@@ -3,6 +3,7 @@
 #include "http/api/shared_parameters.hpp"
 #include "http/json/task_json.hpp"
 #include "http/json/task_reader.hpp"
+#include "messages/rule_trial.hpp"
 
 #include <algorithm>
 
@@ -90,7 +91,17 @@ response remove_rule(service& s, const request& x) {
   return rule_response(s, remove_definition(s, x, remove_rule_request{x.values.front()}));
 }
 
-response trial_response(const caf::expected<test_rule_reply>& trial) {
+response trial_response(service& s, const request& x, test_rule_request test) {
+  if (const auto* id = x.parameters.find("task")) {
+    const auto task = parse_task_id(*id);
+    if (!task) {
+      error_list errors;
+      errors.add(place{place::document::query}.child("task"), "value_error", "expected a task id (a UUID)");
+      return error_response(errors);
+    }
+    test.name = with_trial_task(std::move(test.name), *task);
+  }
+  const auto trial = s.ask<test_rule_reply>(std::move(test));
   if (!trial)
     return error_response(trial.error());
   response out;
@@ -114,19 +125,21 @@ response test_rule(service& s, const request& x) {
       return error_response(definition.error());
     trial.definition = std::move(*definition);
   }
-  return trial_response(s.ask<test_rule_reply>(std::move(trial)));
+  return trial_response(s, x, std::move(trial));
 }
 
 response test_definition(service& s, const request& x) {
   rule_definition body;
   if (auto error = read_rule(x, body))
     return std::move(*error);
-  return trial_response(s.ask<test_rule_reply>(test_rule_request{{}, std::move(body)}));
+  return trial_response(s, x, {{}, std::move(body)});
 }
 
 } // namespace
 
 std::vector<route> rule_routes() {
+  const auto trial_task = in_query(
+    "task", "string", "For a rule with `on`: the id of the task whose event is used, instead of the newest event.");
   std::vector<route> rows{
     route{"GET", "/api/overwatch/rules", needs::viewer, list_rules}
       .named("listRules", "List rules")
@@ -157,7 +170,7 @@ std::vector<route> rule_routes() {
     route{"POST", "/api/overwatch/rules/{name}/test", needs::operator_, test_rule}
       .named("testRule", "Test a stored rule")
       .details("Creates no tasks. Fields in the body override the stored rule for this test.")
-      .takes(name_parameter())
+      .takes({name_parameter(), trial_task})
       .allows_body("RuleChange")
       .example("other", R"({"condition": "(metrics.cpu_percent or 0) > 50"})")
       .returns(200, "RuleTrial", "What the rule would do.")
@@ -165,10 +178,12 @@ std::vector<route> rule_routes() {
     route{"POST", "/api/overwatch/rules/test", needs::operator_, test_definition}
       .named("testDefinition", "Test a rule definition")
       .details("Creates no tasks and stores nothing.")
+      .takes(trial_task)
       .needs_body("RuleChange")
       .example("busy", R"({"condition": "(metrics.cpu_percent or 0) > 90", "for": "1m", "cooldown": "10m",
         "task": {"name": "Why so busy?", "task_type": "performance_check"}})")
-      .returns(200, "RuleTrial", "What the rule would do."),
+      .returns(200, "RuleTrial", "What the rule would do.")
+      .fails_with({404}),
   };
   return tagged("rules", std::move(rows));
 }

@@ -29,7 +29,7 @@ const table<rule_definition>& rule_fields() {
     field<&rule::holds_for>("for", "How long the condition must be true before the rule fires.")
       .between(0s, task_limits::max_timeout),
     field<&rule::cooldown>("cooldown", "Minimum time between firings.").between(0s, task_limits::max_timeout),
-    field<&rule::on>("on", "Event kinds that also trigger an evaluation; empty: only the periodic evaluation.")
+    field<&rule::on>("on", "The rule is evaluated only for events of these kinds. Empty: periodically.")
       .one_of(event_kind_names)
       .entries(0, event_kind_names.size()),
   };
@@ -46,7 +46,8 @@ const table<rule_record>& rule_state_fields() {
     field<&rule_record::fired_at>("fired_at", "When the rule last fired.").or_null(),
     field<&rule_record::fired>("fired", "Number of times the rule has fired."),
     field<&rule_record::created>("created", "Number of tasks that it has created."),
-    field<&rule_record::error>("error", "Error of the latest evaluation.").or_null(),
+    field<&rule_record::error>("error", "Error of the latest evaluation. With `on`, it stays until an event succeeds.")
+      .or_null(),
     field<&rule_record::failed_at>("failed_at", "Time of that error.").or_null(),
     field<&rule_record::tasks>("tasks", "The most recent tasks that the rule created, at most 10."),
   };

@@ -333,8 +333,7 @@ class OriginalSystemTest(ThreeServers):
 class RuleBurstTest(ThreeServers):
     def test_each_of_10000_failures_gets_one_ticket_across_a_leader_kill(self):
         rule = {"on": ["task_failed"], "make": TICKET}
-        self.assertIn("without an event", self.call("PUT", "/rules/tickets", rule)["warnings"][0])
-        self.assertNotIn("warnings", self.call("PUT", "/rules/tickets", {**rule, "condition": "event ~= nil"}))
+        self.assertNotIn("warnings", self.call("PUT", "/rules/tickets", rule))
         self.call("PUT", "/gates/supplier", {"open": False})
         order = {"name": "order", "task_type": "noop", "required_gates": ["supplier"]}
         for _ in range(10):
@@ -347,6 +346,9 @@ class RuleBurstTest(ThreeServers):
         self.assertEqual((rule["created"], rule["waiting_events"], rule["lost_events"]), (10_000, 0, 0))
         client = overwatch.Client(self.url, timeout=WAIT)
         self.assertEqual(len({x["name"] for x in client.list_tasks(task_type="custom")}), 10_000)
+        [failed, *_] = self.tasks("status=failed")
+        trial = self.cli("rules", "test", "tickets", "--event-of", failed["id"])
+        self.assertIn(f"task_failed of task {failed['id']}", trial)
 
 
 class LostEventsTest(Requests):
@@ -359,7 +361,7 @@ class LostEventsTest(Requests):
         self.url = node.url
         many = 'local all = {} for i = 1, 100 do all[i] = {name = "x", task_type = "custom"} end return all'
         self.call("PUT", "/rules/source", {"make": many})
-        self.call("PUT", "/rules/slow", {"on": ["task_created"], "condition": "event ~= nil", "make": TICKET})
+        self.call("PUT", "/rules/slow", {"on": ["task_created"], "make": TICKET})
         for name in "System Health Check", "Performance Monitor":
             self.cli("rules", "disable", name)
         for _ in range(10):

@@ -307,6 +307,8 @@ export function controlChecks({ api, call, create, ended }) {
     for (const name of ["fixed", "chunk"]) await call("POST", one + "/test", { values: [name] });
     await call("POST", one + "/test", { values: ["fixed"], content: { condition: "false" } });
     await call("POST", root + "/rules/test", { content: { make: "print('x') return {name = 'n'}" } });
+    const unknownTask = "task=00000000-0000-7000-8000-000000000001";
+    await call("POST", root + "/rules/test", { query: unknownTask, content: rule, expect: 404, valid: true });
     const wrong = [
       { make: "return {}", task },
       { make: 5 },

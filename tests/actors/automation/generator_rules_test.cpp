@@ -1,3 +1,5 @@
+#include "actors/events/event_hub.hpp"
+#include "messages/rule_trial.hpp"
 #include "tests/actors/automation/played_generator.hpp"
 
 #include <gmock/gmock.h>
@@ -193,6 +195,67 @@ TEST_F(GeneratorRulesTest, EventMakesItFire) {
   EXPECT_EQ(event->origin, "api:");
   EXPECT_EQ(judge->seen.front().stats.at("failed_last_minute"), 1);
   EXPECT_EQ(rule("a").created, 1u);
+}
+
+TEST_F(GeneratorRulesTest, ARuleWithEventsIsNotEvaluatedWithoutOne) {
+  start_generator();
+  auto x = makes("help");
+  x.on = {event_kind::task_failed};
+  put("a", x);
+  EXPECT_THAT(ask_generator<submit_reply>(generate_request{}).receipts, IsEmpty());
+  EXPECT_THAT(judge->judged, IsEmpty());
+}
+
+TEST_F(GeneratorRulesTest, AnErrorStaysUntilAnEventSucceeds) {
+  start_generator();
+  auto x = makes("help");
+  x.on = {event_kind::task_created};
+  x.condition = "fragile";
+  put("a", x);
+  judge->conditions["fragile"] = {false, {}, "condition:1: broken", {}};
+  submit("first");
+  judge->conditions["fragile"] = {};
+  submit("filtered out");
+  ask_generator<submit_reply>(generate_request{});
+  restart();
+  EXPECT_EQ(rule("a").error, "condition:1: broken");
+  judge->conditions.clear();
+  submit("third");
+  EXPECT_EQ(rule("a").error, "");
+}
+
+TEST_F(GeneratorRulesTest, ATestUsesTheNewestEventOrThatOfATask) {
+  start_generator();
+  auto x = makes("help");
+  x.on = {event_kind::task_created};
+  EXPECT_THAT(test("", x).why, HasSubstr("has no event task_created"));
+  EXPECT_THAT(judge->seen, IsEmpty());
+  const auto first = submit("first").id;
+  submit("second");
+  EXPECT_TRUE(test("", x).would_fire);
+  EXPECT_EQ(judge->seen.back().event->task_name, "second");
+  EXPECT_THAT(test(with_trial_task("", first), x).why, HasSubstr("task_created of task " + to_string(first)));
+  EXPECT_EQ(judge->seen.back().event->task_name, "first");
+  x.on = {event_kind::task_failed};
+  EXPECT_THAT(test(with_trial_task("", first), x).why, HasSubstr("has no event task_failed"));
+  x.on.clear();
+  EXPECT_EQ(refusal_of<test_rule_reply>(test_rule_request{with_trial_task("", first), x}).field, "/on");
+}
+
+TEST_F(GeneratorRulesTest, ATestDerivesAnEventThatIsNoLongerRetainedFromItsTask) {
+  start_generator();
+  auto pool = offer("noop", 1);
+  const auto id = submit("fragile").id;
+  settle();
+  finish(take_assigned(pool).at(0), violation::exception, "broken");
+  options.events = keep(spawn_event_hub(system_, {}));
+  caf::anon_send(options.events, applied_position{control_partition, 1'000});
+  replace_generator();
+  auto x = makes("help");
+  x.on = {event_kind::task_failed};
+  EXPECT_FALSE(test("", x).would_fire);
+  EXPECT_TRUE(test(with_trial_task("", id), x).would_fire);
+  EXPECT_EQ(judge->seen.back().event->error, "broken");
 }
 
 TEST_F(GeneratorRulesTest, ARuleDoesNotMakeItselfFire) {

@@ -133,7 +133,7 @@ exit_code remove_rule(const command_context& context, const std::string& name) {
 }
 
 struct rule_options {
-  std::string name, file, description, condition, make, task_file, holds_for, cooldown;
+  std::string name, file, description, condition, make, task_file, holds_for, cooldown, event_of;
   std::vector<std::string> on;
   bool disabled = false;
 };
@@ -176,7 +176,8 @@ exit_code test_rule(const command_context& context, const rule_options& options)
   const auto body = definition_of(options, context.console.in);
   if (options.name.empty() && body.empty())
     throw usage_failure("rules test: name a stored rule, or define one with --file, or with --condition and --make");
-  const auto path = options.name.empty() ? "/rules/test" : rule_path(options.name) + "/test";
+  const auto path = (options.name.empty() ? "/rules/test" : rule_path(options.name) + "/test") +
+                    (options.event_of.empty() ? "" : "?task=" + percent_encode(options.event_of));
   const auto reply = context.client().request("POST", path, body.empty() ? std::string{} : json_of(body));
   const auto trial = content_of(reply);
   const auto error = text_of(trial, "error");
@@ -213,7 +214,7 @@ void add_definition_options(CLI::App* command, rule_options& options) {
     ->excludes(make);
   command->add_option("--for", options.holds_for, "How long the condition must be true [0s]")->type_name("DURATION");
   command->add_option("--cooldown", options.cooldown, "Minimum time between firings [0s]")->type_name("DURATION");
-  add_list_option(command, "--on", options.on, "Also evaluate the rule on this kind of event; repeatable")
+  add_list_option(command, "--on", options.on, "Evaluate the rule only for this kind of event; repeatable")
     ->check(CLI::IsMember(texts_of(event_kind_names)))
     ->delimiter(',');
 }
@@ -227,7 +228,7 @@ void add_set_rule_command(CLI::App* rules, command_context& context) {
   set->footer("Examples:\n"
               "  echo '{\"name\": \"check\", \"task_type\": \"system_health\"}' |\n"
               "    overwatch rules set failures --condition \"stats.failed_last_minute > 10\" --task - --cooldown 10m\n"
-              "  overwatch rules set failures --condition 'stats.failed_last_minute > 0' --on task_failed \\\n"
+              "  overwatch rules set failures --on task_failed \\\n"
               "    --make 'return {name = \"check\", task_type = \"system_health\"}'\n"
               "  overwatch rules set failures --cooldown 1h");
   runs(set, context, [&context, options] { return set_rule(context, *options); });
@@ -239,6 +240,9 @@ void add_test_command(CLI::App* rules, command_context& context) {
   test->add_option("NAME", options->name,
                    "Stored rule to test, with any options as overrides; if omitted, the options define the rule");
   add_definition_options(test, *options);
+  test
+    ->add_option("--event-of", options->event_of, "Test a rule that has --on with this task's event [the newest event]")
+    ->type_name("ID");
   test->footer("Examples:\n"
                "  overwatch rules test failures\n"
                "  overwatch rules test --condition @failures.lua --make @tasks.lua");
