@@ -37,7 +37,7 @@ overwatch_library(actors_health
     alerts/schedule_alerts.cpp
     checks/resource_suffix.cpp
     checks/heartbeat_runs.cpp
-    alerts/unreadable_documents.cpp alerts/rule_alerts.cpp alerts/home_alerts.cpp
+    alerts/unreadable_documents.cpp alerts/rule_alerts.cpp alerts/home_alerts.cpp alerts/key_alerts.cpp
     delivery/alert_routing.cpp
     delivery/receiver_health.cpp
     delivery/receiver_book.cpp

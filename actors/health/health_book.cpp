@@ -1,5 +1,6 @@
 #include "actors/health/health_book.hpp"
 
+#include "actors/health/alerts/key_alerts.hpp"
 #include "actors/health/alerts/rule_alerts.hpp"
 #include "actors/health/alerts/unreadable_documents.hpp"
 #include "actors/health/alerts/alert_text.hpp"
@@ -71,7 +72,7 @@ bool health_book::load_alert(std::string_view value, timestamp now) {
   tasks_.load(*alerts_.find(x.record.id));
   if (is_alert_limit(x.record.resource_type, x.record.resource_id) || is_schedule_alert(x.record) ||
       is_receiver_alert(x.record) || is_document_alert(x.record) || is_rule_alert(x.record) ||
-      is_home_alert(x.record) || x.memory.on_edge)
+      is_home_alert(x.record) || is_key_alert(x.record) || x.memory.on_edge)
     return true;
   if (x.is_open() && x.record.metric != report_age_metric)
     resources_.expect(state_of(x.record), now);

@@ -156,6 +156,11 @@ void health_manager_state::take(document_kind kind, const std::string& name, con
     rule_alerts_.report(book_->alerts(), options_.clock());
     look_soon();
   }
+  if (kind == document_kind::access) {
+    key_alerts_.set(name, value);
+    if (loaded_)
+      look_soon();
+  }
   if (kind == document_kind::alert) {
     readable = value == nullptr || book_->load_alert(*value, options_.clock());
   } else if (kind == document_kind::schedule) {
@@ -313,7 +318,7 @@ void health_manager_state::applied(const applied_entry& entry) {
       if (loaded_)
         wake_in(busy_interval);
     }
-    if (x.kind == document_kind::node || x.kind == document_kind::rule)
+    if (x.kind == document_kind::node || x.kind == document_kind::rule || x.kind == document_kind::access)
       take(x.kind, x.name, x.value.get());
   }
   if (!loaded_)
@@ -795,6 +800,7 @@ void health_manager_state::look() {
   add_missing_ping_tokens();
   store_nodes();
   remove_old_silences(now);
+  key_alerts_.report(book_->alerts(), now);
   ask_for_late_runs(now);
   ask_for_tasks(std::exchange(unanswered_, {}));
   begin_round();

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "actors/health/alerts/key_alerts.hpp"
 #include "actors/health/alerts/rule_alerts.hpp"
 #include "actors/health/health_manager_options.hpp"
 #include "actors/automation/document_changes.hpp"
@@ -134,6 +135,7 @@ private:
   std::set<std::string> members_; ///< of the control partition
   unreadable_documents unreadable_;
   rule_alerts rule_alerts_;
+  key_alerts key_alerts_;
   std::optional<uint64_t> tokens_revision_; ///< of the monitors, when all heartbeats had a ping token
   std::set<task_id> withdrawing_;           ///< repairs
   std::vector<task_id> unanswered_;         ///< tasks of an earlier leader whose state has to be requested again

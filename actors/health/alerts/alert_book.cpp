@@ -195,7 +195,9 @@ void alert_book::see(const resource_state& x, const resource_terms& terms, times
   metric_reading whole;
   whole.time = x.checked_at;
   whole.note = terms.output;
-  whole.status = lost ? health_status::no_data : wrong ? health_status::unhealthy : health_status::healthy;
+  const auto is_warning = x.status == health_status::degraded && x.readings.empty(); // see `report_problem`
+  const auto severity = is_warning ? health_status::degraded : health_status::unhealthy;
+  whole.status = lost ? health_status::no_data : wrong ? severity : health_status::healthy;
   if (!lost || !others || with_alert.count({}) > 0)
     judge({x, terms, std::move(whole), sentence_of(x)}, now);
 }

@@ -13,12 +13,13 @@ namespace overwatch {
 /// Reports the state of something that no monitor checks, such as a schedule, a receiver or a stored document.
 /// An empty `problem` means that it is healthy, and an empty `node` that it belongs to no node.
 inline void report_problem(alert_book& alerts, std::string_view type, const std::string& id, const std::string& node,
-                           const std::string& problem, timestamp now) {
+                           const std::string& problem, timestamp now,
+                           health_status severity = health_status::unhealthy) {
   resource_state state;
   state.resource_type = type;
   state.resource_id = id;
   state.node = node;
-  state.status = problem.empty() ? health_status::healthy : health_status::unhealthy;
+  state.status = problem.empty() ? health_status::healthy : severity;
   state.checked_at = now;
   state.problem = problem;
   resource_terms terms;

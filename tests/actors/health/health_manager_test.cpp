@@ -137,6 +137,36 @@ TEST_F(HealthManagerTest, AnUnreadableDocumentHasAnAlertUntilItIsReplaced) {
   EXPECT_EQ(open_alerts(), std::set<std::string>{});
 }
 
+TEST_F(HealthManagerTest, ALongLivedKeyHasAWarningFromAWeekBeforeItsExpiryUntilItIsRevoked) {
+  const auto store = [this](const std::string& name, std::optional<std::string> value) {
+    ask<propose_reply>(links.scheduler,
+                       propose_request{{put_command{document_kind::access, name, std::move(value), {}}}});
+    pass(2s);
+  };
+  const auto key_for = [this](std::chrono::seconds age, std::chrono::seconds left) {
+    access_key key;
+    key.created_at = time() - age;
+    key.expires_at = time() + left;
+    return encode(key);
+  };
+  constexpr std::chrono::days week{7};
+  run();
+  store("deploy", key_for(0s, week));
+  store("old", key_for(10 * week, -2 * week));
+  store("ci", key_for(week, week + 60s));
+  EXPECT_TRUE(alerts().empty());
+  pass_with_reports(120s);
+  caf::anon_send_exit(manager, caf::exit_reason::kill);
+  run_manager();
+  pass_with_reports(120s);
+  ASSERT_EQ(alerts().size(), 1U);
+  EXPECT_EQ(alerts().front().resource_id, "ci");
+  EXPECT_EQ(alerts().front().severity, health_status::degraded);
+  EXPECT_FALSE(alerts().front().resolved_at);
+  store("ci", std::nullopt);
+  EXPECT_TRUE(std::ranges::all_of(alerts(), [](const auto& x) { return x.resolved_at.has_value(); }));
+}
+
 TEST_F(HealthManagerTest, KnowsAFormatThatTheSchedulerHasNotHeardOf) {
   start();
   pass(1s);
