@@ -11,6 +11,7 @@
 #include "runtime/random_seed.hpp"
 #include "runtime/storage/data_directory.hpp"
 #include "runtime/storage/store_backup.hpp"
+#include "messages/restore_pause.hpp"
 
 namespace overwatch {
 
@@ -40,6 +41,8 @@ caf::expected<node_backup> restore_backup(const std::string& from, std::optional
     auto commands = forget_expected_nodes(documents, time);
     for (auto& x : pause_restored_receivers(documents, time))
       commands.push_back(std::move(x));
+    commands.emplace_back(setting_command{"dispatch", "stopped"});
+    commands.emplace_back(setting_command{restore_pause_setting, "1"});
     return commands;
   };
   auto found = [&](store& db) {

@@ -16,6 +16,7 @@
 #include "actors/state/values/tenant_setting.hpp"
 #include "config/log/log.hpp"
 #include "messages/guarded_name.hpp"
+#include "messages/restore_pause.hpp"
 
 #include <algorithm>
 
@@ -35,6 +36,8 @@ caf::result<dispatch_reply> setting_answers::dispatch(const dispatch_request& x)
     [this, promise, x](const scheduler_status& before) mutable {
       auto changed = before.dispatching != x.run;
       std::vector<command> commands{setting_command{"dispatch", x.run ? "" : "stopped"}};
+      if (before.settings.contains(restore_pause_setting))
+        commands.emplace_back(setting_command{restore_pause_setting, ""});
       if (const auto cancels = !x.run && x.cancel_running;
           cancels || (changed && before.settings.count(cancel_running_setting) > 0))
         commands.emplace_back(setting_command{cancel_running_setting, cancels ? "1" : ""});

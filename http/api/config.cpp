@@ -4,6 +4,7 @@
 #include "http/api/shared_parameters.hpp"
 #include "http/json/json_text.hpp"
 #include "http/api/service.hpp"
+#include "messages/restore_pause.hpp"
 
 #include <array>
 
@@ -201,6 +202,7 @@ response get_config(service& s, const request&) {
   response out;
   object_writer json{out.body};
   std::map<std::string, std::string> slots;
+  settings->values.erase(restore_pause_setting); // the status has it
   for (const auto& [key, value] : settings->values) {
     if (key.compare(0, slots_prefix.size(), slots_prefix) == 0)
       slots[key.substr(slots_prefix.size())] = value;

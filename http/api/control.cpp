@@ -1,6 +1,7 @@
 #include "http/api/described_bodies.hpp"
 #include "http/api/health.hpp"
 #include "http/api/totals.hpp"
+#include "messages/restore_pause.hpp"
 
 #include <boost/json.hpp>
 
@@ -104,6 +105,7 @@ response status(service& s, const request&) {
   response out;
   object_writer json{out.body};
   json.boolean("running", status->dispatching && !status->stopping).number("uptime", uptime);
+  json.boolean("paused_by_restore", settings->values.contains(restore_pause_setting));
   object_writer system{json.member("system_state")};
   system.time("started_at", status->started_at)
     .number("uptime", uptime)

@@ -132,6 +132,8 @@ TEST_F(NewClusterTest, BackupOfOneNodeBecomesAClusterThatGoesOnWithAllThatWasAck
     EXPECT_EQ(status(*new_, "z", id), wanted) << id;
   EXPECT_EQ(text_at(send(*new_, "y", "GET", "/keys/colour", {}), "value"), "blue");
   EXPECT_EQ(new_->ask("z", "/schedules/nightly")->status, 200);
+  EXPECT_NE(status(*new_, "x", running), "running") << "dispatch is paused";
+  send(*new_, "y", "POST", "/start", "{}");
   EXPECT_TRUE(eventually([&] { // on a node that is gone for this cluster: lost, and tried again
     auto task = json::parse(new_->ask("x", "/tasks/" + running)->body).as_object();
     return text_at(task, "status") == "running" && task["attempt"].to_number<int>() > 1;

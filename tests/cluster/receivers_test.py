@@ -164,7 +164,15 @@ class LifecycleTest(unittest.TestCase):
         fail_heartbeat(copy, "other")
         wait_for(lambda: delivery_of(copy, "other", "hook")["muted_by"] == "pause of receiver hook")
         self.assertEqual(inbox.received, [])
-        self.assertEqual(copy.run("receivers", "resume", "--restored").stdout, "resumed receiver hook\n")
+        waiting = call(copy, "POST", "/tasks", {"name": "payout", "task_type": "noop"})[1]["id"]
+        copy.stop()
+        copy.start()
+        self.assertEqual(call(copy, "GET", f"/tasks/{waiting}/why")[1]["kind"], "pause")
+        self.assertRegex(copy.run("status").stdout, "dispatch +paused by a restore: .*`overwatch resume --restored`")
+        self.assertEqual(copy.run("resume", "--restored").stdout, "resumed receiver hook\nresumed dispatch\n")
+        wait_for(lambda: call(copy, "GET", f"/tasks/{waiting}")[1]["status"] == "completed")
+        copy.run("pause")
+        self.assertEqual(copy.run("receivers", "resume", "--restored").stdout, "nothing is paused by a restore\n")
         wait_for(lambda: inbox.statuses("other") == ["firing"])
 
 

@@ -118,6 +118,8 @@ TEST_F(StoreBackupNodeTest, EveryTaskThatWasAcknowledgedBeforeIsThereAfterAResto
   start();
   for (const auto& id : before)
     EXPECT_EQ(client_->get("/tasks/" + to_string(id)).status, 200) << to_string(id);
+  EXPECT_EQ(client_->object("/status").at("paused_by_restore"), true);
+  ASSERT_EQ(client_->post("/start", "{}").status, 200);
   expect_working();
 }
 

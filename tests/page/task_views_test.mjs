@@ -59,6 +59,18 @@ test("incident: a tenant is paused and resumed, and delayed tasks are run now", 
   await until(async () => (await site.call("GET", `tasks/${other.id}`)).status === "completed");
 });
 
+test("list: the pause of a restore names the command that ends it", async () => {
+  await site.call("POST", "stop");
+  const status = { ...(await site.call("GET", "status")), paused_by_restore: true };
+  await page.route("**/api/overwatch/status", (route) => route.fulfill({ json: status }));
+  await look(page, site, "#/tasks");
+  await page.reload();
+  await page.getByText("overwatch resume --restored").waitFor();
+  await page.unroute("**/api/overwatch/status");
+  await site.call("POST", "start");
+  await page.reload();
+});
+
 test("list: a global pause is shown in every view", async () => {
   await site.call("POST", "stop");
   for (const hash of ["#/tasks", "#/health"]) {

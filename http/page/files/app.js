@@ -39,7 +39,8 @@ function Paused() {
     status.reload();
   };
   return html`<div role="status">${status.data?.node.dispatching === false && html`<p class="banner warn">
-    <span><strong>Dispatch is paused.</strong> Tasks are accepted, but none starts.</span>
+    <span><strong>Dispatch is paused.</strong> Tasks are accepted, but none starts.${status.data.paused_by_restore && html` A restore has paused it. If this cluster
+      replaces the original, run <code>overwatch resume --restored</code>, which also resumes the receivers.`}</span>
     ${may && html`<${Action} class="small" act=${resume}>Resume dispatch</${Action}>`}</p>`}</div>`;
 }
 

@@ -14,7 +14,8 @@ overwatch_library(cli_commands
     node/access_commands.cpp node/cluster_commands.cpp node/cluster_node_commands.cpp node/completion.cpp
     node/drain_wait.cpp
     node/config_commands.cpp node/daemon.cpp node/man_pages.cpp node/mcp_command.cpp node/node_commands.cpp
-    node/reload_command.cpp node/restore_command.cpp node/self_test.cpp node/start_command.cpp node/stop_command.cpp
+    node/reload_command.cpp node/restore_command.cpp node/resume_restored.cpp
+    node/self_test.cpp node/start_command.cpp node/stop_command.cpp
     definitions/apply_command.cpp definitions/apply_plan.cpp definitions/definition_file.cpp
     definitions/export_command.cpp definitions/node_definitions.cpp
     doctor/account.cpp doctor/certificates_check.cpp doctor/clock_check.cpp doctor/cluster_check.cpp

@@ -5,6 +5,7 @@
 #include "runtime/cli/render/table.hpp"
 #include "runtime/cli/render/text.hpp"
 #include "runtime/cli/views/alert_view.hpp"
+#include "messages/restore_pause.hpp"
 
 #include <boost/json.hpp>
 
@@ -157,8 +158,7 @@ std::vector<std::string> receiver_notices(const boost::json::value& list, const 
   else
     add_gap_notices(gaps, result);
   if (!restored.empty())
-    result.push_back("a restore has paused " + strings::join(restored, ", ") +
-                     ": if this cluster replaces the original, run `overwatch receivers resume --restored`");
+    result.push_back("a restore has paused " + strings::join(restored, ", ") + ": " + std::string{restore_pause_fix});
   return result;
 }
 

@@ -3,6 +3,7 @@
 #include "runtime/cli/render/json_fields.hpp"
 #include "runtime/cli/render/text.hpp"
 #include "runtime/platform/system/procfs.hpp"
+#include "messages/restore_pause.hpp"
 
 #include <filesystem>
 #include <fstream>
@@ -71,13 +72,15 @@ void compare_versions(const subject& x, const std::string& version, report& out)
     out.warn("the program was replaced after the node started: restart the node to run the new one");
 }
 
-void judge_state(const boost::json::value& health, report& out) {
+void judge_state(const boost::json::value& health, const boost::json::value& status, report& out) {
   if (const auto problem = text_of(health, "problem"); !problem.empty())
     out.fail(problem);
   else if (!is_true(health, "ready"))
     out.fail("the node is not ready yet: the node log shows what it is waiting for");
   if (is_true(health, "stopping"))
     out.note("the node is shutting down: running tasks may finish first");
+  else if (is_true(status, "paused_by_restore"))
+    out.warn("a restore has paused dispatch, so no task starts: " + std::string{restore_pause_fix});
   else if (is_true(health, "ready") && !is_true(health, "dispatching"))
     out.warn("dispatch is paused, so no task starts: run `overwatch resume`");
   if (const auto restarts = count_of(health, "restarts"); restarts > 0)
@@ -102,7 +105,7 @@ void check_node(const subject& x, report& out) {
     out.fail("GET " + x.answers.missing +
              " timed out: the node is overloaded or has no leader, so the following results may be incomplete");
   compare_versions(x, version, out);
-  judge_state(health, out);
+  judge_state(health, x.answers.at("/status"), out);
   if (text_of(x.answers.at("/status"), "access") == "open")
     out.warn("authentication is disabled, so every client has full access: run `overwatch access close` to require an "
              "access key");

@@ -9,6 +9,7 @@
 #include "runtime/cli/render/table.hpp"
 #include "runtime/cli/render/text.hpp"
 #include "runtime/cli/views/receiver_view.hpp"
+#include "runtime/cli/commands/node/resume_restored.hpp"
 
 #include <boost/json.hpp>
 
@@ -137,20 +138,8 @@ rest_reply pause_receiver(const command_context& context, const std::string& nam
 exit_code resume_receivers(const command_context& context, const receiver_arguments& x) {
   if (x.name.empty() != x.restored)
     throw usage_failure("give either NAME or --restored");
-  if (!x.restored)
-    return answer(context, pause_receiver(context, x.name, false), [](const auto&) {});
-  const auto list = content_of(context.client().request("GET", "/receivers"));
-  if (const auto* notifies = find_field(list, "notifies"); notifies != nullptr && notifies->is_null())
-    throw command_failure{exit_code::server, "the leader is not responding; try again in a moment"};
-  boost::json::array resumed;
-  for (const auto& one : list_of(list, "receivers"))
-    if (text_of(one, "paused_by") == "restore")
-      resumed.push_back(content_of(pause_receiver(context, text_of(one, "name"), false)));
-  if (context.options.json)
-    context.print_raw(json_of(boost::json::object{{"receivers", std::move(resumed)}}));
-  else if (resumed.empty())
-    context.console.out << "no receiver is paused by a restore\n";
-  return exit_code::good;
+  return x.restored ? resume_restored(context)
+                    : answer(context, pause_receiver(context, x.name, false), [](const auto&) {});
 }
 
 std::string receiver_option_help() {
@@ -245,7 +234,7 @@ void add_receiver_commands(CLI::App& app, command_context& context) {
 
   auto* resume = add_command("resume", "Resume a paused receiver", " --restored");
   resume->add_option("NAME", x->name, "Receiver name");
-  resume->add_flag("--restored", x->restored, "Resume all receivers that a restore has paused");
+  resume->add_flag("--restored", x->restored, "The same as `overwatch resume --restored`");
   runs(resume, context, [&context, x] { return resume_receivers(context, *x); });
 
   auto* options = add_command("options", "Describe the options of receivers", " --kind email");

@@ -13,6 +13,8 @@
 #include "runtime/cli/views/task_view.hpp"
 #include "runtime/cli/render/text.hpp"
 #include "config/text/json.hpp"
+#include "messages/restore_pause.hpp"
+#include "runtime/cli/commands/node/resume_restored.hpp"
 
 #include <algorithm>
 #include <boost/json.hpp>
@@ -121,8 +123,9 @@ exit_code show_status(const command_context& context) {
             : health == "degraded" ? colour::yellow
                                    : colour::red);
   const auto has_leader = add_alert_fact(facts, context);
-  facts.add("dispatch", running ? "running" : "paused: run `overwatch resume` to continue",
-            running ? colour::green : colour::yellow);
+  const auto pause = is_true(status, "paused_by_restore") ? "paused by a restore: " + std::string{restore_pause_fix}
+                                                          : "paused: run `overwatch resume` to continue";
+  facts.add("dispatch", running ? "running" : pause, running ? colour::green : colour::yellow);
   if (has_leader)
     add_tenant_facts(facts, context);
   facts.add("address", context.options.url);
@@ -307,8 +310,14 @@ void add_node_commands(CLI::App& app, command_context& context) {
   auto* resumed = resume->add_option("--type", *task_type, "Resume only this task type")->type_name("TYPE");
   auto* resumed_key =
     resume->add_option("--fairness-key", *tenant, "Resume only this tenant")->type_name("KEY")->excludes(resumed);
+  auto* restored = resume->add_flag("--restored")
+                     ->description("Resume the dispatch and the receivers that a restore has paused")
+                     ->excludes(resumed)
+                     ->excludes(resumed_key);
   resume->footer("Example:\n  overwatch resume");
-  runs(resume, context, [&context, task_type, resumed, tenant, resumed_key] {
+  runs(resume, context, [&context, task_type, resumed, tenant, resumed_key, restored] {
+    if (restored->count() > 0)
+      return resume_restored(context);
     if (resumed_key->count() > 0)
       return switch_fairness_key(context, *tenant, false);
     return resumed->count() > 0 ? switch_task_type(context, *task_type, false) : resume_dispatch(context);

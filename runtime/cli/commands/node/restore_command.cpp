@@ -5,6 +5,7 @@
 #include "runtime/cli/render/table.hpp"
 #include "runtime/cli/render/text.hpp"
 #include "config/text/json.hpp"
+#include "messages/restore_pause.hpp"
 
 #include <boost/json.hpp>
 #include <date/date.h>
@@ -99,9 +100,10 @@ void warn_of_old_state(const command_context& context, const node_backup& restor
     << "warning: access keys revoked since " << local_time(restored.time)
     << " are valid again, and keys created since then are gone. Check `overwatch access list` before clients connect.\n"
        "warning: edge nodes removed and join tokens revoked since then are valid again; newer nodes must join again.\n"
-       "warning: tasks that were unfinished then run again. Pauses, gates and silences are as they were then.\n"
-       "warning: managed receivers are paused, so that a copy notifies nobody. If this node replaces the original, run "
-       "`overwatch receivers resume --restored`.\n"
+       "warning: dispatch and managed receivers are paused, so that a copy runs no task and notifies nobody: "
+    << restore_pause_fix
+    << ".\n"
+       "warning: tasks that were unfinished then run again. Other pauses, gates and silences are as they were then.\n"
        "warning: tasks, schedules and monitors that name a node wait until a node has that name. This backup is of "
        "node "
     << printable(restored.node) << " (see `overwatch start --name`).\n";
