@@ -13,6 +13,11 @@ inline bool is_machine_task(std::string_view task_type) {
          task_type == "maintenance" || task_type == "security_scan";
 }
 
+/// Whether a schedule of such tasks gets a home. `source` is that of the payload: any server can back up the store.
+inline bool works_with_local_files(std::string_view task_type, std::string_view source) {
+  return task_type == "maintenance" || task_type == "security_scan" || (task_type == "data_backup" && source != "node");
+}
+
 /// The exclusive name of maintenance tasks. They compact the store, which must not slow down two servers at once.
 inline constexpr std::string_view maintenance_lock = "overwatch:maintenance";
 

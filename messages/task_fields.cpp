@@ -12,6 +12,7 @@
 #include "messages/replacement.hpp"
 #include "messages/retry.hpp"
 #include "messages/retry_obstacle.hpp"
+#include "messages/schedule_home.hpp"
 #include "messages/settlement.hpp"
 #include "messages/task_history.hpp"
 #include "messages/task_rank.hpp"
@@ -268,6 +269,7 @@ std::vector<task_row> make_task_rows() {
     internal("compensates", compensates.number),
     internal("compensated_by", compensated_by.number),
     internal("on_each_node", on_each_node.number, carried),
+    internal("home_of_schedule", home_of_schedule.number),
     internal("held_task", held_task.number),
     internal("accepts_step_reports", accepts_step_reports.number),
     internal("succession_of_key", succession_of_key.number),

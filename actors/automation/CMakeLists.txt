@@ -15,6 +15,7 @@ overwatch_library(actors_automation
     rule_view.cpp
     rule_worker.cpp
     schedule_book.cpp
+    schedule_homes.cpp
     schedule_keeper.cpp
     schedule_slots.cpp
     slot_series.cpp

@@ -68,6 +68,7 @@ keeper_links generator_state::make_links() {
 schedule_links generator_state::make_schedule_links() {
   schedule_links x{make_links(), {}, {}, {}, {}, {}};
   x.ask_nodes = [this](const census_taker& done) { ask_nodes(done); };
+  x.ask_servers = [this](const auto& done) { ask_servers(done); };
   x.check_task = [this](const submission& task) { return check_task(task); };
   x.ask_unfinished = [this](const task_id& id, std::function<void(caf::expected<bool>)> done) {
     self_->request(replicas_[control_partition], load_timeout, get_request{id})
@@ -240,6 +241,8 @@ void generator_state::load() {
     if (auto i = settings.find(std::string{interval_setting}); i != settings.end() && !i->second.empty())
       interval_ = std::chrono::seconds{std::stoll(i->second)};
     declare_types(declared_types(settings));
+    for (const auto& [key, value] : settings)
+      schedules_->set_setting(key, value);
     load_all({document_kind::schedule, document_kind::rule, document_kind::gate, document_kind::edge});
   };
   self_->request(scheduler_, load_timeout, settle_request{})
@@ -307,6 +310,7 @@ void generator_state::applied(const applied_entry& entry) {
     schedules_are_due |= schedules_->task_changed(change, entry.partition);
   if (entry.partition == control_partition) { // the others have copies of its settings
     for (const auto& [key, value] : entry.settings) {
+      schedules_->set_setting(key, value);
       if (key == interval_setting && value.empty())
         set_interval(options_.interval);
       const auto type = declared_type(key);

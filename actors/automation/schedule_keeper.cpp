@@ -277,6 +277,10 @@ void schedule_keeper::sleep() {
 
 void schedule_keeper::propose(schedule_change change, std::function<void(const failure&)> done) {
   changes_.begin(change.name);
+  if (change.record && home_of(change.record->definition)) {
+    store_at_home(std::move(change), std::move(done));
+    return;
+  }
   if (change.node_slots.empty()) {
     store(std::move(change), std::move(done));
     return;
@@ -290,6 +294,19 @@ void schedule_keeper::propose(schedule_change change, std::function<void(const f
     submit_on_nodes(std::make_shared<fan_out>(change, targets_.of(definition, *nodes),
                                               links_.check_task(definition.task), retries_, links_.clock()),
                     done);
+  });
+}
+
+void schedule_keeper::store_at_home(schedule_change change, std::function<void(const failure&)> done) {
+  links_.ask_servers([this, change = std::move(change), done = std::move(done)](const auto& servers) mutable {
+    if (!servers) {
+      abandon(std::move(change), servers.error(), std::move(done));
+      return;
+    }
+    if (auto tracking = homes_.rename_tracking(*servers)) // if it fails, the next change proposes it again
+      links_.propose({std::move(*tracking)}, [](const document_changes::results&) {});
+    homes_.place(change, book_.find(change.name), *servers);
+    store(std::move(change), std::move(done));
   });
 }
 
@@ -384,7 +401,7 @@ void schedule_keeper::put(const put_schedule_request& x, answer done) {
     }
   }
   auto make = [this, definition = x.definition](const std::string& name) {
-    return book_.put(name, definition, links_.clock());
+    return book_.put(name, with_allowed_home(definition, book_.find(name), links_.clock()), links_.clock());
   };
   change(x.name, std::move(make), std::move(done));
 }

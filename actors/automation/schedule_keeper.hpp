@@ -4,6 +4,7 @@
 #include "actors/automation/keeper_links.hpp"
 #include "actors/automation/node_histories.hpp"
 #include "actors/automation/schedule_book.hpp"
+#include "actors/automation/schedule_homes.hpp"
 #include "actors/interfaces/edge.hpp"
 
 #include <deque>
@@ -27,6 +28,8 @@ struct schedule_links : keeper_links {
   /// Lists tasks of the control partition.
   std::function<void(const list_request&, std::function<void(caf::expected<task_page>)>)> list_tasks =
     [](const list_request&, const auto& done) { done(task_page{}); };
+  /// The names of the cluster's members, for schedules that have a home.
+  std::function<void(std::function<void(caf::expected<std::vector<std::string>>)>)> ask_servers{};
 };
 
 /// Keeps the schedules: their slots make tasks, clients change them. The tasks of slots go into the log in one entry
@@ -49,6 +52,8 @@ public:
 
   /// Of the control partition.
   void applied(const document_change& x);
+  /// A setting of the control partition. Call it for all of them before `begin`.
+  void set_setting(const std::string& key, const std::string& value) { homes_.set_setting(key, value); }
   /// A stored document of the kind `edge`. Call it for all of them before `begin`.
   void load_edge(const std::string& name, const std::string& value);
   /// A change of a task in any partition. True: call `look` after the changes of its log entry.
@@ -87,6 +92,7 @@ private:
   void look_at_clock();
   void sleep();
   void propose(schedule_change change, std::function<void(const failure&)> done);
+  void store_at_home(schedule_change change, std::function<void(const failure&)> done);
   void submit_on_nodes(const std::shared_ptr<fan_out>& run, const std::function<void(const failure&)>& done);
   void store(schedule_change change, std::function<void(const failure&)> done);
   void abandon(schedule_change change, caf::error why, std::function<void(const failure&)> done);
@@ -106,6 +112,7 @@ private:
 
   schedule_links links_;
   schedule_targets targets_;
+  schedule_homes homes_;
   unfinished_retries retries_;
   std::optional<list_request> retry_search_; // for the next page
   bool is_listing_ = false;

@@ -2,6 +2,7 @@
 
 #include "actors/state/documents/schedule_runs.hpp"
 #include "actors/state/values/task_template.hpp"
+#include "messages/schedule_home.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -66,6 +67,7 @@ submission task_of_slot(const schedule_record& record, timestamp slot, const tas
                         std::string unique_key) {
   const auto& pattern = record.definition.task;
   auto spec = task_from_template(*pattern.spec, id, {origin_kind::schedule, record.name}, now);
+  spec->further.erase(home_of_schedule.number);
   spec->scheduled_at = slot;
   spec->unique_key = std::move(unique_key);
   return {std::move(spec), pattern.payload};

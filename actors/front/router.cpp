@@ -60,7 +60,8 @@ router_state::interface::behavior_type router(router_state::pointer self, router
   };
   auto to_control = [&state](auto& x, auto reply) {
     using Reply = typename decltype(reply)::type;
-    if constexpr (std::is_same_v<std::decay_t<decltype(x)>, put_monitor_request>)
+    if constexpr (std::is_same_v<std::decay_t<decltype(x)>, put_monitor_request> ||
+                  std::is_same_v<std::decay_t<decltype(x)>, put_schedule_request>)
       state.propose_home(x.definition);
     if constexpr (has_level<std::decay_t<decltype(x)>>::value)
       return state.read<Reply>(control_partition, x);

@@ -38,6 +38,8 @@ public:
 
   /// Tells the health manager which server the client asked.
   void propose_home(monitor_definition& x) const;
+  /// The same for the schedule keeper.
+  void propose_home(schedule_definition& x) const;
   void connect(partition_id partition, partition_gateway_actor own);
   void set_sessions(caf::actor sessions) { sessions_ = std::move(sessions); }
   void set_disk(const disk_report& x) { disk_ = x.state; }

@@ -2,6 +2,8 @@
 
 #include "config/text/monitor_home.hpp"
 #include "messages/fields/tables.hpp"
+#include "messages/schedule_home.hpp"
+#include "messages/machine_tasks.hpp"
 
 namespace overwatch {
 
@@ -11,6 +13,14 @@ void router_state::propose_home(monitor_definition& x) const {
   if (is_machine_target(name_of(x.kind), x.target) &&
       x.options.size() < fields::monitor_fields().find("options")->max_entries)
     set_home(x.options, {options_.node, peers_.empty()});
+}
+
+void router_state::propose_home(schedule_definition& x) const {
+  if (!x.task.spec || !is_machine_task(x.task.spec->task_type))
+    return;
+  auto spec = std::make_shared<task_spec>(*x.task.spec);
+  spec->further.set(home_of_schedule, {options_.node, {}});
+  x.task.spec = std::move(spec);
 }
 
 // An edge node takes no tests, so only a service that is the same from everywhere is checked in its place.

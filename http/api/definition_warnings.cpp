@@ -49,11 +49,14 @@ std::string unplaced_task_warning(service& s, const json::value& definition) {
   if (!is_machine_task(task_type) || (placement != nullptr && !placement->is_null()) ||
       (built_in != nullptr && *built_in == true) || targets_fleet(s, definition))
     return {};
+  const auto is_schedule = built_in == nullptr;
+  if (is_schedule && works_with_local_files(task_type, member_text(member_of(task, "payload"), "source")))
+    return {}; // it gets a home
   const auto cluster = s.ask<cluster_status>(cluster_request{});
   if (!cluster || cluster->nodes.size() < 2)
     return {};
   return unplaced_machine_task_warning(task_type) +
-         (built_in != nullptr ? "set placement.node in the task" : "add --node NAME or --each-node");
+         (is_schedule ? "add --node NAME or --each-node" : "set placement.node in the task");
 }
 
 } // namespace

@@ -6,6 +6,7 @@
 #include "http/api/routing.hpp"
 #include "http/json/task_json.hpp"
 #include "http/json/task_template.hpp"
+#include "messages/schedule_home.hpp"
 
 #include <algorithm>
 
@@ -45,6 +46,8 @@ void append_schedule(std::string& out, const schedule_record& x, size_t history_
   add_fields(json, fields::schedule_state_fields(), x);
   add_fields(json, fields::schedule_fields(), definition);
   json.raw("task", template_json(definition.task, definition.task_json));
+  if (const auto home = definition.task.spec ? definition.task.spec->further.get(home_of_schedule) : std::nullopt)
+    json.text("home", home->server);
   auto last_run = std::find_if(x.history.begin(), x.history.end(), [](const auto& y) { return run_of_slot(y); });
   if (last_run == x.history.end())
     json.null("last_run");

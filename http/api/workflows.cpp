@@ -111,6 +111,27 @@ response workflow_response(const caf::expected<workflow_record>& workflow, const
   return out;
 }
 
+// In a cluster, a later task or attempt would not find the files that an unplaced task has changed.
+std::optional<response> refuse_unplaced_files(service& s, const submit_workflow_request& workflow) {
+  error_list errors;
+  const place root;
+  const auto tasks = root.child("tasks");
+  for (size_t i = 0; i < workflow.tasks.size(); ++i) {
+    const auto& spec = *workflow.tasks[i].task.spec;
+    if (!spec.snapshot.files.empty() && spec.placement.node.empty() && spec.placement.labels.empty())
+      errors.add(tasks.child(i).child("placement"), "missing",
+                 "task \"" + spec.name +
+                   "\" would change files on whichever server is free: set placement.node in it, and in the tasks that "
+                   "use those files");
+  }
+  if (errors.empty())
+    return std::nullopt;
+  const auto cluster = s.ask<cluster_status>(cluster_request{});
+  if (!cluster)
+    return error_response(cluster.error());
+  return cluster->nodes.size() > 1 ? std::optional{error_response(errors)} : std::nullopt;
+}
+
 response create_workflow(service& s, const request& x) {
   workflow_body body;
   body.now = now();
@@ -135,6 +156,8 @@ response create_workflow(service& s, const request& x) {
     spec->further.set(compensating_task, undo);
     step.spec = std::move(spec);
   }
+  if (auto refusal = refuse_unplaced_files(s, body.request))
+    return std::move(*refusal);
   auto workflow = s.ask<workflow_record>(std::move(body.request));
   auto out = workflow_response(workflow);
   if (workflow)

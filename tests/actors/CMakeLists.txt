@@ -24,7 +24,7 @@ overwatch_test(actors
     automation/schedule_book_test.cpp
     automation/schedule_crash_test.cpp
     automation/schedule_fan_out_test.cpp
-    automation/schedule_keeper_test.cpp
+    automation/schedule_homes_test.cpp automation/schedule_keeper_test.cpp
     automation/unfinished_retries_test.cpp
     automation/time_zone_test.cpp
     cluster/founding_test.cpp

@@ -115,6 +115,18 @@ class HomeTest(unittest.TestCase):
 
             wait_for(lambda x=name: places() == [(x, x, str(node.home))])
 
+    def test_the_home_of_a_schedule_follows_its_server_through_each_renaming(self):
+        node = Node(self)
+        for name in "first", "second", "third":
+            node.arguments[1:] = [f"--name={name}"]
+            node.start()
+            if name == "first":
+                node.run("schedules", "set", "tidy", "--cron", "@yearly", "--type", "maintenance")
+            node.run("schedules", "run", "tidy")
+            self.assertEqual(node.finished_task("tidy")["status"], "completed")
+            self.assertEqual(node.json("schedules", "show", "tidy")["home"], name)
+            node.stop()
+
     def test_undos_follow_their_server_through_each_renaming(self):
         node = Node(self)
         site, undone = node.home / "site", node.home / "undone"

@@ -139,6 +139,7 @@ class OriginalSystemTest(ThreeServers):
         self.check_scans()
         self.check_maintenance_and_backups()
         self.check_unplaced_machine_tasks_are_pointed_out()
+        self.check_work_on_local_files_stays_on_one_server()
         self.check_monitors_stay_where_they_were_saved()
         self.check_named_commands()
         self.check_vehicle()
@@ -196,6 +197,21 @@ class OriginalSystemTest(ThreeServers):
         self.assertIn(f"schedule pulse: {warning}", doctor.stdout.decode())
         self.assertNotIn(warning, self.cli(*schedule, "--each-node"))
         self.cli("schedules", "delete", "pulse")
+
+    def check_work_on_local_files_stays_on_one_server(self):
+        nightly = {"cron": "@yearly", "task": {"name": "nightly", "task_type": "data_backup"}}
+        saved = self.call("PUT", "/schedules/nightly", nightly)
+        self.assertEqual((saved["home"], saved["task"], saved.get("warnings")), (self.follower, nightly["task"], None))
+        for node in self.nodes.values():
+            client = overwatch.Client(node.url, timeout=WAIT)
+            self.assertEqual(client.request("PUT", "/schedules/nightly", nightly)["home"], self.follower)
+            run = self.ended(client.request("POST", "/schedules/nightly/run")["history"][0]["task"])
+            self.assertEqual((run["status"], run["placement"]["node"]), ("completed", self.follower))
+        self.assertNotIn("home", self.call("PUT", "/schedules/nightly", {**nightly, "each_node": True}))
+        self.call("DELETE", "/schedules/nightly")
+        deploy = {"name": "deploy", "task_type": "noop", "snapshot": {"files": [str(self.root / "a" / "etc")]}}
+        with self.assertRaisesRegex(Exception, "/tasks/0/placement|set placement.node"):
+            self.call("POST", "/workflows", {"name": "release", "tasks": [deploy]})
 
     def check_monitors_stay_where_they_were_saved(self):
         for name in "one", "two", "three":

@@ -70,20 +70,6 @@ TEST(WorkflowTest, SubmitSendsTheFile) {
   EXPECT_EQ(run_command({"workflow", "submit", "-", "--url", node.url()}, options).code, 2);
 }
 
-TEST(WorkflowTest, SubmitWarnsOfFilesOnAnArbitraryServer) {
-  const auto warnings_with = [](const std::string& cluster) {
-    stub_node node;
-    node.on("POST /workflows", {200, running_workflow});
-    node.on("GET /cluster", {200, cluster});
-    run_options options;
-    options.input = R"({"name": "release", "tasks": [{"name": "deploy", "snapshot": {"files": ["/srv"]}},
-      {"name": "placed", "snapshot": {"files": ["/srv"]}, "placement": {"node": "a"}}, {"name": "test"}]})";
-    return run_command({"workflow", "submit", "-", "--url", node.url()}, options).err;
-  };
-  EXPECT_THAT(warnings_with(R"({"nodes":[{},{}]})"), HasSubstr("set placement.node in \"deploy\", and in"));
-  EXPECT_EQ(warnings_with(R"({"nodes":[{}]})"), "");
-}
-
 TEST(WorkflowTest, WaitTellsEachChangeOnce) {
   stub_node node;
   node.on("POST /workflows", {200, running_workflow});

@@ -124,6 +124,7 @@ void print_schedule(const console& console, const json::value& schedule) {
   facts.add("missed runs", text_of(schedule, "missed"));
   facts.add("overlap", text_of(schedule, "overlap"));
   facts.add("runs on", is_true(schedule, "each_node") ? "every node with the labels of its task" : "");
+  facts.add("home", text_of(schedule, "home"));
   facts.add("starts", short_time(text_of(schedule, "starts_at")));
   facts.add("ends", short_time(text_of(schedule, "ends_at")));
   facts.add("queued runs", queued == 0 ? "" : std::to_string(queued));

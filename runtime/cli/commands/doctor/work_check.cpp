@@ -120,9 +120,9 @@ void judge_rules(const json::value& rules, report& out) {
 void check_placements(const json::value& schedules, report& out) {
   sentences found{out, "`overwatch schedules` lists them"};
   for (const auto& schedule : list_of(schedules, "schedules"))
-    if (const auto* task = find_field(schedule, "task"); task != nullptr && !is_true(schedule, "each_node") &&
-                                                         is_machine_task(text_of(*task, "task_type")) &&
-                                                         text_of(*task, "placement").empty())
+    if (const auto* task = find_field(schedule, "task");
+        task != nullptr && !is_true(schedule, "each_node") && is_machine_task(text_of(*task, "task_type")) &&
+        text_of(*task, "placement").empty() && text_of(schedule, "home").empty())
       found.add("schedule " + text_of(schedule, "name") + ": " +
                 unplaced_machine_task_warning(text_of(*task, "task_type")) + "add --node NAME or --each-node");
 }

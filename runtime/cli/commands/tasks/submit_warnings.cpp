@@ -66,28 +66,4 @@ void warn_of_unknown_names(const console& console, const rest_client& client, co
   print_warnings(console, boost::json::object{{"warnings", std::move(warnings)}});
 }
 
-void warn_of_unplaced_files(const console& console, const rest_client& client, const boost::json::array& tasks) {
-  constexpr size_t most_named = 5;
-  std::string names;
-  size_t count = 0;
-  for (const auto& task : tasks) {
-    const auto* snapshot = find_field(task, "snapshot");
-    const auto* placement = find_field(task, "placement");
-    if (snapshot != nullptr && !list_of(*snapshot, "files").empty() &&
-        (placement == nullptr ||
-         (text_of(*placement, "node").empty() && find_field(*placement, "labels") == nullptr)) &&
-        ++count <= most_named)
-      names += (names.empty() ? "\"" : ", \"") + text_of(task, "name") + '"';
-  }
-  const auto cluster = count == 0 ? std::nullopt : try_to_read(client, "/cluster");
-  if (!cluster || list_of(*cluster, "nodes").size() <= 1)
-    return;
-  if (count > most_named)
-    names += " and " + std::to_string(count - most_named) + " more";
-  boost::json::array warnings;
-  warnings.emplace_back("the workflow changes files on whichever server is free: set placement.node in " + names +
-                        ", and in the tasks that use those files");
-  print_warnings(console, boost::json::object{{"warnings", std::move(warnings)}});
-}
-
 } // namespace overwatch::cli

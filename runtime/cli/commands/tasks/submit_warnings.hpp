@@ -10,7 +10,4 @@ namespace overwatch::cli {
 /// machine tasks without a placement in a cluster. It never fails, because the tasks are already stored.
 void warn_of_unknown_names(const console& console, const rest_client& client, const boost::json::array& tasks);
 
-/// Warns about the tasks of a workflow that snapshot files and have no placement, in a cluster. It never fails either.
-void warn_of_unplaced_files(const console& console, const rest_client& client, const boost::json::array& tasks);
-
 } // namespace overwatch::cli

@@ -47,7 +47,6 @@ exit_code start_workflow(const command_context& context, const std::string& path
                         << format_count(list_of(created, "tasks").size()) << " tasks\n"
                         << std::flush;
   warn_of_unknown_names(context.console, client, tasks);
-  warn_of_unplaced_files(context.console, client, tasks);
   if (wait)
     reply = follow_workflow(context, client, id, limit);
   const auto workflow = content_of(reply);
