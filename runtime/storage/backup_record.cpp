@@ -31,7 +31,8 @@ std::string to_text(const backup_record& x) {
   out << first_line << "\nbackup " << x.backup.id << ' ' << x.backup.time.time_since_epoch().count() << ' '
       << x.backup.bytes << ' ' << x.backup.files << ' ' << x.backup.new_bytes << ' ' << x.backup.new_files << '\n'
       << "store " << x.backup.format << ' ' << x.list_checksum << '\n'
-      << "node " << one_line(x.backup.node) << '\n';
+      << "node " << one_line(x.backup.node) << '\n'
+      << "identity " << x.identity << '\n';
   for (const auto& file : x.files)
     out << "file " << file.size << ' ' << file.checksum << ' ' << one_line(file.name) << '\n';
   auto text = out.str();
@@ -60,6 +61,8 @@ std::optional<backup_record> parse_record(const std::string& text) {
       in >> x.backup.format >> x.list_checksum;
     } else if (kind == "node") {
       std::getline(in >> std::ws, x.backup.node);
+    } else if (kind == "identity") {
+      in >> x.identity;
     } else if (kind == "file") {
       recorded_file file;
       in >> file.size >> file.checksum;

@@ -19,6 +19,7 @@ struct recorded_file {
 struct backup_record {
   store_backup backup;
   uint32_t list_checksum = 0; ///< of RocksDB's list of its files and their checksums
+  uint32_t identity = 0;      ///< the checksum of the node's identity; 0: unknown
   std::vector<recorded_file> files;
 };
 

@@ -15,6 +15,7 @@
 
 #include <algorithm>
 #include <map>
+#include <ranges>
 
 namespace fs = std::filesystem;
 
@@ -132,12 +133,31 @@ std::string find_damage_in(const backup_directory& directory, const opened_reade
   return status.ok() ? std::string{} : status.ToString();
 }
 
+/// Gives each backup the latest name of its node. A renamed node keeps its identity, and a restored one its name.
+std::vector<store_backup> under_latest_names(const std::vector<backup_record>& oldest_first) {
+  std::map<uint32_t, std::string> by_identity;
+  std::map<std::string, std::string> by_name;
+  std::vector<store_backup> result;
+  for (const auto& x : oldest_first | std::views::reverse) {
+    auto& name = result.emplace_back(x.backup).node;
+    if (by_identity.contains(x.identity))
+      name = by_identity.at(x.identity);
+    else if (by_name.contains(name))
+      name = by_name.at(name);
+    by_name.try_emplace(x.backup.node, name);
+    if (x.identity != 0)
+      by_identity.try_emplace(x.identity, name);
+  }
+  std::ranges::reverse(result);
+  return result;
+}
+
 caf::error told_to_stop() { return make_error(ec::unavailable, "stopped before completion"); }
 
 } // namespace
 
 caf::expected<store_backup> create_store_backup(rocks_store& store, const std::string& path, const std::string& node,
-                                                const backup_watch& watch) {
+                                                const backup_watch& watch, const std::string& identity) {
   auto directory = backup_directory::open(path, backup_directory::purpose::write);
   if (!directory)
     return directory.error();
@@ -178,6 +198,7 @@ caf::expected<store_backup> create_store_backup(rocks_store& store, const std::s
   backup_record record;
   record.backup = {id, now(), node, info.size, info.number_files, 0, 0, newest_format};
   record.list_checksum = checksum_of(*list);
+  record.identity = checksum_of(identity);
   record.backup.new_bytes = info.size;
   record.backup.new_files = info.number_files;
   for (const auto& [name, size] : before)
@@ -197,11 +218,11 @@ caf::expected<std::vector<store_backup>> list_store_backups(const std::string& p
   auto directory = backup_directory::open(path, backup_directory::purpose::read);
   if (!directory)
     return directory.error();
-  std::vector<store_backup> result;
+  std::vector<backup_record> records;
   for (auto id : (*directory)->ids())
     if (auto record = (*directory)->read(id))
-      result.push_back(record->backup);
-  return result;
+      records.push_back(std::move(*record));
+  return under_latest_names(records);
 }
 
 caf::expected<std::vector<verified_backup>> verify_store_backups(const std::string& path, std::optional<uint32_t> id,

@@ -48,11 +48,13 @@ struct store_backup {
   bool damaged = false; ///< as its last verification has found
 };
 
-/// Makes one more backup. Copies what no earlier one has, and fails if that is damaged.
+/// Makes one more backup. Copies what no earlier one has, and fails if that is damaged. `identity` is any bytes that
+/// stay the same when the node is renamed; empty: unknown.
 caf::expected<store_backup> create_store_backup(rocks_store& store, const std::string& path, const std::string& node,
-                                                const backup_watch& watch);
+                                                const backup_watch& watch, const std::string& identity = {});
 
-/// All complete ones, the oldest first. One whose record is damaged is an error of `verify_store_backups` only.
+/// All complete ones, the oldest first, each under the latest name of its node. One whose record is damaged is an error
+/// of `verify_store_backups` only.
 caf::expected<std::vector<store_backup>> list_store_backups(const std::string& path);
 
 /// Reads a backup, or all, back and compares every byte's checksum: that of the copy, and that of the store. The

@@ -23,6 +23,16 @@ bool may_overlap(const std::string& x, const std::string& y) {
   return true;
 }
 
+/// Whether every match of the absolute path or pattern `inner` certainly lies within a match of `outer`.
+bool surely_within(const std::string& inner, const std::string& outer) {
+  const auto names = path_components(inner);
+  const auto patterns = path_components(outer);
+  return patterns.size() <= names.size() && std::ranges::all_of(std::views::zip(patterns, names), [](const auto& x) {
+           const auto& [pattern, name] = x;
+           return pattern == name || (!is_glob(name) && fits(pattern, name));
+         });
+}
+
 /// The text itself, which may be a literal path, and what its braces stand for.
 std::vector<std::string> readings_of(const std::string& text) {
   auto result = expand_braces(text).value_or(std::vector<std::string>{});
@@ -58,14 +68,41 @@ bool backup_coverage::lacks(const std::string& path) {
   return failed_parts.empty() || overlaps_any(path, failed_parts);
 }
 
+bool backup_coverage::includes(const manifest& other, const std::vector<std::string>& paths) {
+  if (!std::ranges::all_of(which_.excludes, [&](const auto& x) { return std::ranges::contains(other.excludes, x); }))
+    return false;
+  if (which_.counts.notes > other.counts.notes) // it may have skipped a file system that the other one has
+    return false;
+  backup_coverage others{from_, other, chunks_, stop_};
+  return std::ranges::all_of(part_names_of(other), [&](const auto& part) {
+    const auto is_served = [&](const auto& path) { return contains(path) || !others.overlaps_any(path, {part}); };
+    return contains(part) || (!paths.empty() && std::ranges::all_of(paths, is_served));
+  });
+}
+
+/// A source or dump lies at or above `path`, and above where its links lead.
+bool backup_coverage::contains(const std::string& path) {
+  if (!path.starts_with('/'))
+    return false;
+  std::vector<std::string> places;
+  for (const auto& part : part_names_of(which_))
+    places.append_range(spellings_of(part));
+  return std::ranges::all_of(spellings_of(path), [&](const auto& x) {
+    return std::ranges::any_of(places, [&](const auto& place) { return surely_within(x, place); });
+  });
+}
+
+std::vector<std::string> backup_coverage::spellings_of(const std::string& text) {
+  std::vector<std::string> result;
+  for (const auto& x : readings_of(text))
+    result.append_range(links().spellings_of(x));
+  return result;
+}
+
 bool backup_coverage::overlaps_any(const std::string& path, const std::vector<std::string>& places) {
   if (!path.starts_with('/')) // a pattern for names anywhere
     return true;
-  const auto overlaps = [&](const auto& spellings_of) {
-    const auto spelled = [&](const std::string& text) {
-      return readings_of(text) | std::views::transform(spellings_of) | std::views::join |
-             std::ranges::to<std::vector<std::string>>();
-    };
+  const auto overlaps = [&](const auto& spelled) {
     const auto requested = spelled(path);
     for (const auto& place : places)
       for (const auto& x : spelled(place))
@@ -73,8 +110,13 @@ bool backup_coverage::overlaps_any(const std::string& path, const std::vector<st
           return true;
     return false;
   };
-  return overlaps([](const std::string& x) { return std::vector{normal_path(x)}; }) ||
-         overlaps([this](const std::string& x) { return links().spellings_of(x); });
+  const auto as_given = [](const std::string& text) {
+    auto result = readings_of(text);
+    for (auto& x : result)
+      x = normal_path(x);
+    return result;
+  };
+  return overlaps(as_given) || overlaps([this](const std::string& x) { return spellings_of(x); });
 }
 
 const wanted_paths& backup_coverage::links() {

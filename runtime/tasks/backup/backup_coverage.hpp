@@ -26,7 +26,13 @@ public:
   /// Something at, above or below `path` could not be read.
   bool lacks(const std::string& path);
 
+  /// This backup's sources certainly include all that those of `other` hold of `paths` (none: everything), and it has
+  /// excluded or skipped no more.
+  bool includes(const manifest& other, const std::vector<std::string>& paths);
+
 private:
+  bool contains(const std::string& path);
+  std::vector<std::string> spellings_of(const std::string& text);
   bool overlaps_any(const std::string& path, const std::vector<std::string>& places);
   const wanted_paths& links();
 

@@ -8,6 +8,7 @@
 #include "runtime/tasks/backup/completeness.hpp"
 
 #include <algorithm>
+#include <ranges>
 #include <set>
 
 namespace overwatch::backup {
@@ -58,13 +59,24 @@ public:
     if (candidates.empty())
       return {"no backup of host " + host + " has a source that holds '" + strings::join(paths_, "' or '") + "'",
               best_of(sets)};
-    if (candidates.size() > 1)
+    if (!std::ranges::all_of(candidates | std::views::drop(1),
+                             [&](const auto& x) { return replaces(candidates.front(), x); }))
       return {"host " + host + " has several backup sets" + (paths_.empty() ? "" : " that hold these paths"),
               std::move(candidates)};
     return evaluate(candidates.front());
   }
 
 private:
+  /// Whether the set of `older` is a former version of that of `newest`, as far as the paths go. The order alone cannot
+  /// tell, because separate sets may have one backup each. So `newest` must also have all that `older` would restore.
+  bool replaces(const manifest& newest, const manifest& older) {
+    const auto ran_before = [&](const auto& x) {
+      return x.id < older.id && x.host == newest.host && contents_of(x) == contents_of(newest);
+    };
+    return std::ranges::none_of(all_, ran_before) &&
+           backup_coverage{from_, newest, chunks_, stop_}.includes(older, paths_);
+  }
+
   latest_choice evaluate(const manifest& newest) {
     if (auto doubt = unreadable_after(newest.id); !doubt.empty())
       return {std::move(doubt), {newest}};
@@ -72,9 +84,9 @@ private:
     const auto is_damaged = damaged.contains(newest.id);
     if (!is_damaged && !lacks_paths(newest))
       return {{}, {newest}};
-    latest_choice result{"the newest " + (is_damaged ? "backup, " + newest.id + ", is DAMAGED, as verify has found"
-                                                     : incompleteness_of(newest)),
-                         {newest}};
+    const auto damage = "backup, " + newest.id + ", is DAMAGED, as verify has found (`overwatch backup restore " +
+                        newest.id + "` restores its intact files)";
+    latest_choice result{"the newest " + (is_damaged ? damage : incompleteness_of(newest)), {newest}};
     const auto good = std::ranges::find_if(all_, [&](const auto& x) {
       return continues(newest, x) && !damaged.contains(x.id) && !lacks_paths(x) && held_paths(x) == held_paths(newest);
     });

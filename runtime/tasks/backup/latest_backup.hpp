@@ -16,7 +16,8 @@ struct latest_choice {
 };
 
 /// Chooses the newest backup of `host` whose sources hold `paths` (none: everything). If `host` has no backup, the
-/// repository's only host stands in for it. A backup set that has gained sources or databases is still one set. Blocks.
+/// repository's only host stands in for it. A backup set that has gained sources or databases is still one set. So is
+/// one that began after the last backup of another, and includes all that the other one holds of `paths`. Blocks.
 /// Throws `stopped`, and `backup_failed` if the repository has no backup.
 latest_choice choose_latest(const repository& from, const std::string& host, const std::vector<std::string>& paths,
                             const stop_check& stop);

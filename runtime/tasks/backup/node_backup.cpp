@@ -19,6 +19,8 @@
 
 #include <unistd.h>
 
+#include <map>
+
 namespace overwatch {
 
 namespace {
@@ -231,8 +233,9 @@ private:
     ctx_.progress(0, "waiting to catch up with the partition leaders");
     wait_for_acknowledged();
     auto copied = request_.verify ? 60.0 : 95.0;
-    auto made =
-      require(create_store_backup(store_, request_.destination, node_name(config_), watch(1, copied, "copying")));
+    const auto identity = store_.get(key_space::log, keys::node_identity()).value_or("");
+    auto made = require(
+      create_store_backup(store_, request_.destination, node_name(config_), watch(1, copied, "copying"), identity));
     for (auto& [name, value] : to_json(made))
       result_[name] = value;
     auto summary = "backup " + std::to_string(made.id) + " of the node's store: " + size_text(made.bytes) +
@@ -288,15 +291,21 @@ private:
     return failed;
   }
 
+  /// The rules apply separately to each node.
   std::set<uint32_t> expired(const std::vector<store_backup>& all) const {
-    std::vector<timestamp> times;
+    std::map<std::string, std::vector<store_backup>> by_node;
     for (const auto& x : all)
-      times.push_back(x.time);
-    auto kept = kept_by(request_.keep, times);
+      by_node[x.node].push_back(x);
     std::set<uint32_t> result;
-    for (size_t i = 0; i < all.size(); ++i)
-      if (!kept[i])
-        result.insert(all[i].id);
+    for (const auto& [node, own] : by_node) {
+      std::vector<timestamp> times;
+      for (const auto& x : own)
+        times.push_back(x.time);
+      const auto kept = kept_by(request_.keep, times);
+      for (size_t i = 0; i < own.size(); ++i)
+        if (!kept[i])
+          result.insert(own[i].id);
+    }
     return result;
   }
 

@@ -61,6 +61,13 @@ protected:
     EXPECT_EQ(store_->write(batch, true), store::write_result::done);
   }
 
+  void become(const std::string& name, int identity) {
+    config_.node.name = name;
+    write_batch batch;
+    batch.put(key_space::log, keys::node_identity(), std::to_string(identity));
+    EXPECT_EQ(store_->write(batch, true), store::write_result::done);
+  }
+
   outcome run(json::object fields) {
     fields["source"] = "node";
     fields.emplace("destination", (path_ / "backups").string());
@@ -177,6 +184,25 @@ TEST_F(NodeBackupTest, ARunPrunesOnlyTheBackupsOfItsNode) {
   config_.node.name = "node two";
   good({});
   EXPECT_EQ(good({{"keep", {{"last", 1}}}})["pruned"].at("removed"), json::array{"2"});
+}
+
+TEST_F(NodeBackupTest, ARenamedOrRestoredNodeKeepsOneHistory) {
+  good({}); // without an identity, as earlier releases wrote it
+  become("node one", 1);
+  good({});
+  become("renamed", 1);
+  good({});
+  become("renamed", 2);
+  EXPECT_EQ(good({{"keep", {{"last", 1}}}})["pruned"].at("removed"), (json::array{"1", "2", "3"}));
+}
+
+TEST_F(NodeBackupTest, APruneCountsTheBackupsOfEachNode) {
+  become("one", 1);
+  good({});
+  become("two", 2);
+  good({});
+  good({});
+  EXPECT_EQ(good({{"action", "prune"}, {"keep", {{"last", 1}}}})["pruned"].at("removed"), json::array{"2"});
 }
 
 TEST_F(NodeBackupTest, WithAKeyTheFirstOneNeedsADestination) {

@@ -168,6 +168,48 @@ TEST_F(SharedRepositoryTest, ASetThatHasGainedASourceIsStillOneSet) {
   EXPECT_THAT(restore_latest(), HasSubstr("several backup sets"));
 }
 
+TEST_F(SharedRepositoryTest, ASetThatHasDroppedOrNarrowedASourceServesWhatItStillHas) {
+  const auto both = back_up({tree("/mail"), tree("/site")});
+  const auto dropped = back_up({tree("/site")});
+  EXPECT_EQ(restore_latest({tree("/site")}), dropped);
+  EXPECT_EQ(restore_latest({tree("/mail")}), both);
+  EXPECT_THAT(restore_latest(), HasSubstr("several backup sets"));
+  const auto narrowed = back_up({tree("/site/f*")});
+  EXPECT_EQ(restore_latest({tree("/site/file")}), narrowed);
+  EXPECT_THAT(restore_latest({tree("/site")}), HasSubstr("several backup sets"));
+}
+
+TEST_F(SharedRepositoryTest, AWidenedSourceIsOneSetUnlessBothGoOn) {
+  back_up({tree("/site")});
+  const auto widened = back_up({tree()});
+  EXPECT_EQ(restore_latest(), widened);
+  EXPECT_EQ(restore_latest({tree("/site/file")}), widened);
+  back_up({tree("/site")});
+  EXPECT_THAT(restore_latest({tree("/site/file")}), HasSubstr("several backup sets"));
+}
+
+TEST_F(SharedRepositoryTest, ALaterSetWithAnotherExclusionReplacesNone) {
+  back_up({tree("/site")});
+  back_up({tree()}, {{"exclude", list_of({"file"})}});
+  EXPECT_THAT(restore_latest({tree("/site")}), HasSubstr("several backup sets"));
+}
+
+TEST_F(SharedRepositoryTest, ALaterSetThatHasSkippedMoreReplacesNone) {
+  back_up({tree("/site")});
+  const auto id = back_up({tree()});
+  auto stored = open(false).read_backup(id);
+  ++stored.counts.notes;
+  open().write_backup(stored);
+  EXPECT_THAT(restore_latest({tree("/site")}), HasSubstr("several backup sets"));
+}
+
+TEST_F(SharedRepositoryTest, ALaterSetThatHasOnlyTheLinkReplacesNone) {
+  std::filesystem::create_symlink("../mail", tree("/site/inbox"));
+  back_up({tree("/site/inbox")});
+  back_up({tree("/site")});
+  EXPECT_THAT(restore_latest({tree("/site/inbox")}), HasSubstr("several backup sets"));
+}
+
 TEST_F(SharedRepositoryTest, AnIncompleteBackupServesOnlyThePathsThatItHasInFull) {
   const test::ordinary_permissions permissions;
   write_file(tree("/site/key"), "key");
@@ -200,6 +242,7 @@ TEST_F(SharedRepositoryTest, ADamagedBackupIsListedAndNeitherChosenNorCounted) {
   EXPECT_TRUE(result.at("backups").at(0).at("damaged").as_bool());
   EXPECT_FALSE(result.at("backups").at(1).as_object().contains("damaged"));
   EXPECT_THAT(restore_latest(), HasSubstr(damaged + ", is DAMAGED"));
+  EXPECT_THAT(restore_latest({tree("/site/file")}), HasSubstr("`overwatch backup restore " + damaged + "`"));
   EXPECT_THAT(candidates(), ElementsAre(damaged, good));
   ASSERT_EQ(run({{"action", "prune"}, {"keep", object{{"last", 1}}}}), "");
   EXPECT_THAT(open(false).backups(), ElementsAre(good, damaged));

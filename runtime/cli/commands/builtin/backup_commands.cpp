@@ -180,7 +180,7 @@ void add_verify(const backup_group& to) {
 void add_restore(const backup_group& to) {
   auto options = std::make_shared<backup_options>();
   auto* command = to.add("restore", "Restore all or part of a backup", options);
-  command->add_option("BACKUP", options->backup, "Backup id [this host's newest that holds the paths]");
+  command->add_option("BACKUP", options->backup, "Backup id [this host's newest whose sources hold the paths]");
   command->add_option("--target", options->target, "Target directory: /etc/hosts is restored to TARGET/etc/hosts")
     ->type_name("DIR")
     ->required();
