@@ -7,6 +7,7 @@
 #include "runtime/snapshots/metadata.hpp"
 #include "runtime/snapshots/places.hpp"
 #include "runtime/snapshots/recent_directory.hpp"
+#include "runtime/snapshots/sqlite_files.hpp"
 
 #include <fcntl.h>
 #include <unistd.h>
@@ -41,6 +42,15 @@ void add_directories_of(const std::string& path, path_set& to) {
   auto at = directory_of(path);
   while (at != "/" && to.insert(at).second)
     at = directory_of(at);
+}
+
+// The database beside a WAL or a journal with content. Without it they cannot be read, and SQLite deletes them.
+std::optional<file_keeper::candidate> database_needed_by(int directory, const file_keeper::candidate& x) {
+  file_keeper::candidate result;
+  if (x.status.st_size == 0 || x.path.ends_with("-shm") || !is_sqlite_companion(x.path, result.path) ||
+      ::fstatat(directory, name_of(result.path).c_str(), &result.status, AT_SYMLINK_NOFOLLOW) != 0)
+    return std::nullopt;
+  return result;
 }
 
 } // namespace
@@ -146,6 +156,9 @@ bool file_keeper::keep(int directory, const candidate& x, fate how) {
   }
   if (!std::exchange(known.is_displaced, true) && known.place.empty())
     lost_.add(x.path);
+  if (const auto database = database_needed_by(directory, x);
+      database && !known.place.empty() && !files_.contains(database->path))
+    keep(directory, *database, fate::overwritten); // a copy, because the live file may stay
   return !known.place.empty();
 }
 

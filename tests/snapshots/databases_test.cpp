@@ -150,6 +150,27 @@ TEST_F(DatabasesTest, OneInUseStaysOwedAndIsThenRestoredAlone) {
   EXPECT_EQ(sqlite_service{kept("/shop.db", "migrate")}.orders(), "lamp,test,desk");
 }
 
+TEST_F(DatabasesTest, AnUnchangedOneIsKeptWithItsDisplacedLog) {
+  capture("release", {tree()});
+  service->order("desk");
+  service->crash();
+  service.reset();
+  restore("release");
+  EXPECT_EQ(sqlite_service{kept("/shop.db", "release")}.orders(), "lamp,desk");
+  EXPECT_EQ(orders(), "lamp") << "the checkpoint of the kept database does not reach the live one";
+}
+
+TEST_F(DatabasesTest, AnUnchangedOneIsKeptWithADisplacedJournalThatHasContent) {
+  service.reset();
+  run_with("release", [this] { shell("echo pages > shop.db-journal"); });
+  undo(undo_cause::cancel, "release");
+  shell("cmp shop.db " + kept("/shop.db", "release"));
+  capture("check", {tree()});
+  shell("touch shop.db-wal; echo index > shop.db-shm");
+  restore("check");
+  EXPECT_FALSE(exists(kept("/shop.db", "check")));
+}
+
 TEST_F(DatabasesTest, OneInUseThatWasOnlyReadIsLeftAlone) {
   capture("check", {database});
   service->run("PRAGMA wal_checkpoint(TRUNCATE)");
