@@ -218,6 +218,55 @@ test("switching a gate that was deleted does not create it", async () => {
   await decline("Cancel");
 });
 
+test("rows stay under the pointer while they are paused in turn, but follow a new order or search", async () => {
+  const names = ["s1", "s2", "s3", "s4"];
+  for (const name of names) await site.call("PUT", `schedules/${name}`, { interval: "1d", description: "in turn", task: { name, task_type: "noop" } });
+  const rows = page.getByRole("region", { name: "Schedules" }).locator("tbody tr");
+  const shown = async () => (await rows.locator("td:first-child a").allInnerTexts()).join();
+  await visit("#/plans/schedules?q=turn");
+  for (const row of [0, 1, 2]) {
+    await rows.nth(row).getByRole("button", { name: /^Pause/ }).click();
+    await button(`Resume: ${names[row]}`).waitFor();
+    strictEqual(await shown(), "s1,s2,s3,s4");
+  }
+  await page.mouse.move(0, 0);
+  await until(async () => (await shown()) === "s4,s1,s2,s3");
+  await button("Schedule").click();
+  await until(async () => (await shown()) === "s1,s2,s3,s4");
+  await rows.first().hover();
+  await page.getByRole("searchbox").fill("s2");
+  await until(async () => (await shown()) === "s2");
+
+  await visit("#/plans/schedules?q=turn&state=paused");
+  await button("Resume: s1").click();
+  await rows.first().getByText("No longer listed").waitFor();
+  strictEqual(await shown(), "s1,s2,s3");
+});
+
+test("an error names the position in a list, and quotes an unknown field as it was typed", async () => {
+  await visit("#/workflows");
+  await button("New workflow").click();
+  const tasks = [{}, { max_attempts: 2 }, { priority: "soon" }].map((more, n) => ({ name: `step ${n}`, task_type: "noop", ...more }));
+  await page.getByLabel("Definition (JSON)").fill(JSON.stringify({ name: "wrong", tasks }));
+  await button("Submit", dialog).click();
+  const error = await dialog.getByRole("alert").innerText();
+  match(error, /Tasks, item 2: unknown field "max_attempts"; the closest/);
+  match(error, /Tasks, item 3, priority: expected one of/);
+  await decline("Cancel");
+});
+
+test("the period of the task filters is on one line with its label and the search", async () => {
+  await page.setViewportSize({ width: 1360, height: 900 });
+  await visit("#/tasks");
+  await picture(page, "task-filters");
+  const search = await page.getByRole("searchbox").boundingBox();
+  for (const text of ["Created", "Last hour", "Last day"]) {
+    const { y } = await page.getByRole("search").getByText(text, { exact: true }).boundingBox();
+    ok(y >= search.y && y < search.y + search.height, text);
+  }
+  await page.setViewportSize({ width: 1440, height: 900 });
+});
+
 test("after a lost response, a task is created once, and another action has an unknown outcome", async () => {
   await visit("#/tasks/new?task_type=noop&name=only+once");
   proxy.lose(/^POST .*\/tasks$/);

@@ -1,8 +1,20 @@
 // Requests to the node that served the page. Addresses are relative, so a proxy may serve it on a path of its own.
 const root = new URL('api/overwatch/', document.baseURI);
 
-/** `/hours/0/time_zone` as `Hours, time zone`. */
-export const fieldTitle = (pointer) => pointer.split('/').filter((x) => /\D/.test(x)).join(', ').replaceAll('_', ' ').replace(/^./, (x) => x.toUpperCase());
+/** `/hours/0/time_zone` as `Hours, item 1, time zone`. */
+const fieldTitle = (pointer) => pointer.split('/').filter(Boolean).map((x) => (/\D/.test(x) ? x.replaceAll('_', ' ') : `item ${Number(x) + 1}`)).join(', ')
+  .replace(/^./, (x) => x.toUpperCase());
+
+const unknownField = 'unknown field';
+
+/** `message` after the title of its field. An unknown field is quoted as it was typed. */
+export function aboutField(pointer, message) {
+  const titled = (field, text) => [fieldTitle(field), text].filter(Boolean).join(': ');
+  if (!pointer || !message.startsWith(unknownField)) return titled(pointer, message);
+  const last = pointer.lastIndexOf('/');
+  const name = pointer.slice(last + 1).replaceAll('~1', '/').replaceAll('~0', '~');
+  return titled(pointer.slice(0, last), `${unknownField} "${name}"${message.slice(unknownField.length)}`);
+}
 
 /**
  * The node's message without JSON pointers, and without advice about requests.
@@ -18,7 +30,8 @@ export const plainMessage = (text) => text.replace(/(^|; )(\/[\w/~.-]+): /g, (al
 export class Refusal extends Error {
   constructor(status, problem, isUnknown = false) {
     const fields = problem.errors || [];
-    const told = fields.reduce((text, x) => text.replace(`${x.field}: `, x.field.lastIndexOf('/') > 0 ? `${fieldTitle(x.field)}: ` : '$&'), problem.message || '');
+    const told = fields.reduce((text, {field}) => text.replace(`${field}: ${unknownField}`, () => aboutField(field, unknownField))
+      .replace(`${field}: `, (pointer) => (field.lastIndexOf('/') > 0 ? `${fieldTitle(field)}: ` : pointer)), problem.message || '');
     super(plainMessage(told) || `The node returned HTTP ${status}`);
     this.status = status;
     this.code = problem.code || '';

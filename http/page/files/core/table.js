@@ -4,6 +4,7 @@ import {html, useLayoutEffect, useRef, useState} from '../lib/preact.js';
 import {count} from './format.js';
 import {Icon} from './icons.js';
 import {Empty} from './layout.js';
+import {useStill} from './still.js';
 
 /** @import {Child} from '../lib/preact.js' */
 /** @typedef {number | string | null | undefined} SortKey */
@@ -78,16 +79,19 @@ function useFittedRegion(isShown) {
 
 /**
  * `open(row)` turns the first cell into a link. `none` is shown without rows. `sort` is the initial order. With `limit`, that many
- * rows are shown after sorting, and a button adds more. A row that `isGone` only keeps its place, and shows nothing but its name.
+ * rows are shown after sorting, and a button adds more. With `still`, the default if there is a column of actions, rows keep their places
+ * under the pointer. One that `isGone` meanwhile shows nothing but its name.
  * @template {{id: unknown, isGone?: boolean}} Row
- * @param {{label: string, columns: Column<Row>[], rows: Row[], open?: (row: Row) => string, none?: Child, sort?: Order, limit?: number}} props
+ * @param {{label: string, columns: Column<Row>[], rows: Row[], open?: (row: Row) => string, none?: Child, sort?: Order, limit?: number,
+ *   still?: boolean}} props
  */
-export function Table({label, columns, rows, open, none = 'Nothing to show.', sort, limit = Infinity}) {
+export function Table({label, columns, rows: given, open, none = 'Nothing to show.', sort, limit = Infinity, still = columns.some((x) => x.name === 'Actions')}) {
   const [order, setOrder] = useState(sort);
   const [added, setAdded] = useState(0);
+  const keyOf = columns.find((column) => column.name === order?.by)?.sort;
+  const {rows, hold} = useStill(keyOf ? sorted(given, keyOf, order?.descending) : given, (row) => ({...row, isGone: true}), JSON.stringify([location.hash, order]));
   const region = useFittedRegion(rows.length > 0);
   if (rows.length === 0) return typeof none === 'string' ? html`<${Empty} title=${none} />` : none;
-  const keyOf = columns.find((column) => column.name === order?.by)?.sort;
   /** @param {Column<Row>} column */
   const header = (column) => {
     const current = column.sort && column.name === order?.by;
@@ -102,9 +106,9 @@ export function Table({label, columns, rows, open, none = 'Nothing to show.', so
     if (row.isGone && i > 0) return i === 1 ? html`<span class="quiet">No longer listed</span>` : html`<span class="gone">${column.of(row)}</span>`;
     return open && i === 0 ? html`<a href=${open(row)}>${column.of(row)}</a>` : column.of(row);
   };
-  return html`<div class="scroll" ref=${region} tabindex="0" role="region" aria-label=${label}><table>
+  return html`<div class="scroll" ref=${region} tabindex="0" role="region" aria-label=${label} ...${still && hold}><table>
     <thead><tr>${columns.map(header)}</tr></thead>
-    <tbody>${(keyOf ? sorted(rows, keyOf, order?.descending) : rows).slice(0, limit + added).map((row) => html`<tr key=${row.id}>${columns.map((column, i) => html`
+    <tbody>${rows.slice(0, limit + added).map((row) => html`<tr key=${row.id}>${columns.map((column, i) => html`
       <td class=${column.class} data-name=${column.name}>${cell(row, column, i)}</td>`)}</tr>`)}
     </tbody></table></div>
     ${rows.length > limit + added && html`<p><button type="button" onClick=${() => setAdded(added + 4 * limit)}>Show more (${count(rows.length - limit - added)} left)</button></p>`}`;

@@ -11,7 +11,7 @@ import {wallTime} from './inputs.js';
 import {DateTime, linkWith} from './parts.js';
 import {Range, rangeOf, Series} from './series.js';
 import {SilenceButton} from './silences.js';
-import {rank, useStill} from './values.js';
+import {rank} from './values.js';
 
 const live = {wants: (x) => x.kind.startsWith('alert_'), every: 30000};
 
@@ -44,9 +44,8 @@ function Outages({alert}) {
 
 /** `isPart`: there are more alerts, so sorting these by severity would not find the worst. */
 export function AlertList({alerts, reload, isPart, none = 'No alerts match these filters.'}) {
-  const {rows, hold} = useStill(alerts);
   const may = useMay('operator');
-  return html`<div ...${hold}><${Table} label="Alerts" rows=${rows} none=${none} columns=${[
+  return html`<${Table} label="Alerts" still rows=${alerts} none=${none} columns=${[
     {name: 'Alert', sort: alertTitle, of: (x) => html`<a href=${link(['health', 'alerts', x.id])}>${alertTitle(x)}</a>${
       x.held_by && html`<div class="quiet small">${suppression(x)}</div>`}`},
     {name: 'Severity', class: 'bare', sort: isPart ? undefined : rank, of: (x) => html`<${Status} value=${x.severity} />`},
@@ -54,7 +53,7 @@ export function AlertList({alerts, reload, isPart, none = 'No alerts match these
       x.flapping && html` <span class="tag">flapping</span>`}`},
     {name: 'Started', class: 'bare', sort: (x) => x.started_at, of: (x) => html`<${Outages} alert=${x} />`},
     ...(may ? [{name: 'Actions', class: 'actions', of: (x) => html`<${Buttons} alert=${x} reload=${reload} />`}] : []),
-  ]} /></div>`;
+  ]} />`;
 }
 
 export function Alerts({path, query}) {

@@ -9,7 +9,7 @@ import {SearchBox} from '../core/search.js';
 import {html, Loaded, Status, Table, Time, useData} from '../core/ui.js';
 import {Log} from './logs.js';
 import {RetryGroup, tasksOfGroup} from './task_bulk.js';
-import {useStill} from './values.js';
+import './values.js'; // its stylesheet
 
 /** @import {Column} from '../core/table.js' */
 /** @import {Data, FailureGroup, FailurePage, Task, ViewProps} from '../core/types.js' */
@@ -37,15 +37,6 @@ function useFailures(query, group) {
 function Incomplete({page, path, query}) {
   return !page.complete && html`<${Notice}><p>The counts are lower bounds: the node stopped after the newest ${plural(page.examined, 'failed task')}.
     ${' '}${query.has('scan') ? 'Filter by type or period to see the rest.' : html`<a href=${link(path, {...Object.fromEntries(query), scan: 'long'})}>Scan for up to ${longScan} s</a>`}</p></${Notice}>`;
-}
-
-/**
- * Rows keep their places under the pointer, so that a click on Retry cannot hit another group.
- * @param {{groups: FailureGroup[], columns: Column<FailureGroup>[], none: unknown}} props
- */
-function GroupTable({groups, columns, none}) {
-  const {rows, hold} = useStill(groups);
-  return html`<div ...${hold}><${Table} label="Failure groups" columns=${columns} rows=${rows} none=${none} /></div>`;
 }
 
 /** @param {{query: URLSearchParams}} props */
@@ -79,7 +70,7 @@ function Groups({query}) {
           options.map(([value, text]) => html`<option value=${value} selected=${value === (filter[name] ?? '')}>${text}</option>`)}</select>`)}
       <span class="quiet" role="status">${found.loading && page && 'Searching…'}</span></div>
     <${Loaded} of=${found}>${page && html`<${Incomplete} page=${page} path=${['failures']} query=${query} />
-      <${GroupTable} key=${page.query} groups=${page.groups} columns=${columns} none=${none} />
+      <${Table} label="Failure groups" key=${page.query} rows=${page.groups} columns=${columns} none=${none} />
       ${page.total_groups > page.groups.length && html`<p class="quiet">The ${page.groups.length} largest groups are shown. Search or filter to see others.</p>`}`}</${Loaded}>`;
 }
 

@@ -1,9 +1,9 @@
 // Forms: each field is read according to its type, and the node's validation errors appear at their fields.
-import {fieldTitle, parseJson, plainMessage} from '../core/api.js';
+import {aboutField, parseJson, plainMessage} from '../core/api.js';
 import {Field, html, useEffect, useRef, useState} from '../core/ui.js';
 import {apiDuration, fieldError, readLines, readNumber} from './inputs.js';
 
-const errorText = (pointer, message) => [fieldTitle(pointer), plainMessage(message)].filter(Boolean).join(': ');
+const errorText = (pointer, message) => aboutField(pointer, plainMessage(message));
 
 /**
  * `send(fields, button)` gets the form's text by field name, and the value of the button. Returns {submit, busy, wrong(name), problem}.

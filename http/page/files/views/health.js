@@ -14,7 +14,7 @@ import {linkWith, NotFound, Parts} from './parts.js';
 import {Range, rangeOf, Series} from './series.js';
 import {SilenceEditor, Silences} from './silences.js';
 import {List} from './tasks.js';
-import {amount, isOfVehicle, rank, ReadingMeter, resourcesOf, unitOf, useStill, word, worst, worstFirst} from './values.js';
+import {amount, isOfVehicle, rank, ReadingMeter, resourcesOf, unitOf, word, worst, worstFirst} from './values.js';
 
 const chart = (type, id) => link(['health', 'metrics'], {of: `${type}/${id}`});
 const shownMachines = 7;
@@ -44,17 +44,17 @@ const nameOf = (x) => `${x.resource_type} ${x.resource_id}`;
 
 function Services({all}) {
   const withCodes = all.map((x) => (x.resource_type === 'vehicle' ? {...x, status: worst(all.filter(isOfVehicle(x.resource_id)))} : x));
-  const {rows, hold} = useStill(worstFirst(withCodes, nameOf).map((x) => ({...x, id: `${x.monitor} ${nameOf(x)}`})));
+  const rows = worstFirst(withCodes, nameOf).map((x) => ({...x, id: `${x.monitor} ${nameOf(x)}`}));
   const values = (x) => worstFirst(x.readings, () => '').slice(0, 4).map((r) => html`
     <span title=${r.note || r.name}><span class="quiet">${word(r.name)}</span> ${readingText(r)}</span>`);
-  return html`<div ...${hold}><${Table} label="Services" rows=${rows} limit=${50} columns=${[
+  return html`<${Table} label="Services" still rows=${rows} limit=${50} columns=${[
     {name: 'Resource', sort: (x) => x.resource_id, of: (x) => html`<div class="named"><a href=${chart(x.resource_type, x.resource_id)}>${x.resource_id}</a>
       ${' '}<span class="tag">${x.resource_type}</span></div>`},
     {name: 'Status', class: 'bare', sort: rank, of: (x) => html`<${Status} value=${x.status} />`},
     {name: 'Readings', class: 'wide bare', of: (x) => html`${x.problem && html`<div class="problem">${x.problem}</div>`}<span class="readings small">${values(x)}</span>`},
     {name: 'Monitor', class: 'tight', of: (x) => html`<a href=${link(['health', 'monitors', x.monitor])}>${x.monitor}</a>`},
     {name: 'Checked', class: 'tight', of: (x) => html`<${Time} value=${x.checked_at} />`},
-  ]} none=${html`<${Empty} title="Only the machines are monitored"><a href=${link(['health', 'new-monitor'])}>Add a monitor</a></${Empty}>`} /></div>`;
+  ]} none=${html`<${Empty} title="Only the machines are monitored"><a href=${link(['health', 'new-monitor'])}>Add a monitor</a></${Empty}>`} />`;
 }
 
 function TaskNumbers({stats, running, requests}) {

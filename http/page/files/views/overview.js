@@ -13,7 +13,7 @@ import {Attention} from './overview_attention.js';
 import {QueueCharts} from './overview_charts.js';
 import {StatusBoard, useStatuses} from './overview_status.js';
 import {ReceiverNotice} from './receiver_notice.js';
-import {amount, useStill} from './values.js';
+import {amount} from './values.js';
 
 /** @import {Column} from '../core/table.js' */
 /** @import {Data, FailurePage, Monitor, Resource, Stats, ViewProps} from '../core/types.js' */
@@ -105,9 +105,8 @@ function TaskTypes({types, reload}) {
   ];
   if (may) columns.push({name: 'Actions', class: 'actions', of: (type) => type.known && html`<${Action} act=${toggle(type)}
     aria-label="${type.paused ? 'Resume' : 'Pause'} ${type.id}">${type.paused ? 'Resume' : 'Pause'}</${Action}>`});
-  const still = useStill(types);
   return html`<${Panel} title="Task types" flush actions=${html`<a href=${link(['nodes', 'pools'])}>Pools</a>`}>
-    <div ...${still.hold}><${Table} label="Task types" columns=${columns} rows=${still.rows} limit=${20} none="No task types are in use." /></div></${Panel}>`;
+    <${Table} label="Task types" still columns=${columns} rows=${types} limit=${20} none="No task types are in use." /></${Panel}>`;
 }
 
 /**

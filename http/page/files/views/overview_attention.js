@@ -5,13 +5,13 @@ import {alertTitle, count, failureTitle, plural} from '../core/format.js';
 import {Loading, Panel} from '../core/layout.js';
 import {useMay} from '../core/me.js';
 import {link} from '../core/route.js';
+import {useStill} from '../core/still.js';
 import {Action, html, Status, Time, useData, useEffect, useRef} from '../core/ui.js';
 import {exactDuration} from './inputs.js';
 import {ResumeLimit} from './limits.js';
 import {ResumeWorkflow} from './task_actions.js';
 import {RetryGroup} from './task_bulk.js';
 import {loadPausedTenants, ResumeTenant} from './tenants.js';
-import {useStill} from './values.js';
 
 /** @import {Child} from '../lib/preact.js' */
 /** @import {Data, Edge, FailurePage, Task, Workflow} from '../core/types.js' */

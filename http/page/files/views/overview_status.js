@@ -4,10 +4,10 @@ import {get} from '../core/api.js';
 import {count, plural} from '../core/format.js';
 import {Panel} from '../core/layout.js';
 import {link} from '../core/route.js';
+import {useStill} from '../core/still.js';
 import {html, Loaded, Status, useData} from '../core/ui.js';
 import {loadSchedules, Runs} from './schedule_runs.js';
 import {HeartbeatBar} from './uptime.js';
-import {useStill} from './values.js';
 
 /** @import {Data, Monitor, Schedule} from '../core/types.js' */
 /** @typedef {{status: string, word: string, href: string}} State `href` lists those that have it. */

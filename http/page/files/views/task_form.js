@@ -1,5 +1,5 @@
 // The form for a new task, blank or copied from another. Its fields come from the OpenAPI document, so it has all of them.
-import {get, parseJson, plainMessage, submit as submitOnce} from '../core/api.js';
+import {aboutField, get, parseJson, plainMessage, submit as submitOnce} from '../core/api.js';
 import {PageHeader, Panel} from '../core/layout.js';
 import {useMayChange} from '../core/me.js';
 import {go, link} from '../core/route.js';
@@ -141,7 +141,7 @@ function Form({api, config, types, old, query}) {
         const field = x.field.replace(/^\//, '').replace(/\/\d+$/, '').replaceAll('/', '.');
         const input = form.elements.namedItem(field);
         if (!input) continue;
-        told[field] = plainMessage(x.message.replace(/^\/\S+: /, ''));
+        told[field] = aboutField(x.field.slice(field.length + 1), plainMessage(x.message.replace(/^\/\S+: /, '')));
         fields.push(input);
         if (input.closest('details')) input.closest('details').open = true;
       }

@@ -175,18 +175,19 @@ function Filters({filter, set, stats, rows}) {
         onKeyDown=${(e) => e.key === 'ArrowDown' && document.querySelector('.tasks td a')?.focus()} />
       <button aria-expanded=${more} onClick=${() => setMore(!more)}>More filters</button>
       ${others.map(([name, value]) => html`<button class="chip on" title="Remove this filter" onClick=${() => toggle(name, value)}>
-        ${names[name] || name.replace('context.', '')}: ${value} <span aria-hidden="true">✕</span></button>`)}</div>
+        ${names[name] || name.replace('context.', '')}: ${value} <span aria-hidden="true">✕</span></button>`)}
+      <div class="chips end" role="group" aria-label="Created"><span class="quiet small">Created</span>${['-1h', '-1d'].map((x) => html`
+        <button class="chip" aria-pressed=${String(filter.created_from?.[0] === x)}
+          onClick=${() => set({...filter, created_from: filter.created_from?.[0] === x ? [] : [x]})}>${x === '-1h' ? 'Last hour' : 'Last day'}</button>`)}</div></div>
     ${more && html`<form class="toolbar" onSubmit=${add}>
       <select aria-label="Filter by" value=${by} onChange=${(e) => setBy(e.target.value)}>${Object.keys(values).map((x) => html`<option value=${x}>${names[x]}</option>`)}</select>
       <input name="value" aria-label="Value" placeholder="Value" list="filter-values" autocomplete="off" required />
       <datalist id="filter-values">${[...new Set(values[by])].filter(Boolean).slice(0, 100).map((x) => html`<option value=${x} />`)}</datalist>
       <button>Add filter</button></form>`}
-    <div class="chips status-filter" ref=${chips} role="group" aria-label="Status and age">${statuses.map((x) => html`
+    <div class="chips status-filter" ref=${chips} role="group" aria-label="Status">${statuses.map((x) => html`
       <button class="chip" aria-pressed=${String(!!filter.status?.includes(x))} onClick=${() => toggle('status', x)}><${Status} plain value=${x} /> ${
         counts && html`<b>${count(counts[x])}</b>`}</button>`)}
-      <button class="chip" aria-pressed=${String(!!filter.held)} onClick=${() => toggle('held', 'true')}><${Status} plain value="degraded" word="held" /></button>
-      <span class="quiet small end">Created</span>${['-1h', '-1d'].map((x) => html`<button class="chip" aria-pressed=${String(filter.created_from?.[0] === x)}
-        onClick=${() => set({...filter, created_from: filter.created_from?.[0] === x ? [] : [x]})}>${x === '-1h' ? 'Last hour' : 'Last day'}</button>`)}</div>`;
+      <button class="chip" aria-pressed=${String(!!filter.held)} onClick=${() => toggle('held', 'true')}><${Status} plain value="degraded" word="held" /></button></div>`;
 }
 
 /** What distinguishes tasks of one name: the unique key, or else the first arguments. */

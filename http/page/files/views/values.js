@@ -2,7 +2,7 @@
 import {Meter} from '../core/charts.js';
 import {loadStyle} from '../core/layout.js';
 import {toneOf} from '../core/status.js';
-import {html, Status, useMemo, useRef, useState} from '../core/ui.js';
+import {html, Status} from '../core/ui.js';
 import {length} from '../core/time.js';
 
 await loadStyle(new URL('health.css', import.meta.url));
@@ -62,37 +62,3 @@ export const tagsOf = (x) => x.options?.tags?.match(/[^, \t]+/g) ?? [];
 
 /** The resources of these monitors. Those of a paused monitor have the status `paused`, because their last one is stale. */
 export const resourcesOf = (monitors) => monitors.flatMap((x) => (x.paused ? x.resources.map((y) => ({...y, status: 'paused'})) : x.resources));
-
-/**
- * Rows stay where they are while a pointer or the keyboard is among them: new ones go to the end, and of those that are gone
- * `gone(row)` stays. A row can leave a list for many reasons, so that says nothing about its state. `hold` belongs to the element around them.
- */
-export function useStill(rows, gone = (x) => ({...x, isGone: true})) {
-  const held = useRef(null);
-  const shown = useRef(rows);
-  const [, draw] = useState(0);
-  const hold = useMemo(() => {
-    const holders = new Set();
-    const begin = (holder) => (event) => {
-      if (holder === 'focus' && !event.target.matches(':focus-visible')) return;
-      holders.add(holder);
-      held.current ||= shown.current;
-    };
-    const end = (holder) => (event) => {
-      if (event.currentTarget.contains(event.relatedTarget)) return;
-      holders.delete(holder);
-      if (!event.currentTarget.contains(document.activeElement)) holders.delete('focus'); // its element was removed
-      if (holders.size > 0) return;
-      held.current = null;
-      draw((n) => n + 1);
-    };
-    return {onPointerEnter: begin('pointer'), onPointerLeave: end('pointer'), onFocusIn: begin('focus'), onFocusOut: end('focus')};
-  }, []);
-  if (held.current) {
-    const now = new Map(rows.map((x) => [x.id, x]));
-    const before = new Set(held.current.map((x) => x.id));
-    held.current = [...held.current.map((x) => now.get(x.id) ?? gone(x)), ...rows.filter((x) => !before.has(x.id))];
-  }
-  shown.current = held.current ?? rows;
-  return {rows: shown.current, hold};
-}
