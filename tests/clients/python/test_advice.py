@@ -81,7 +81,8 @@ class AdviceTest(NodeTestCase):
             ctx.map("pay", [self.pay.spec(to=x, **added) for x in ("ann", "bob")])
             ctx.wait_for_signal("go")
 
-        self.handler, self.handle = payroll, self.task.submit()
+        self.handler = payroll
+        self.handle = self.task.submit()
         eventually(lambda: self.handle.info()["waits_for"] == "signal:go")
         self.handler = lambda ctx: payroll(ctx, timeout=5)
         self.handle.signal("go")
@@ -117,7 +118,8 @@ class AdviceTest(NodeTestCase):
         ctx.wait_for_signal("end")
 
     def hold_for_signals(self, *signals: object) -> None:
-        self.handler, self.handle = self.approve, self.task.submit()
+        self.handler = self.approve
+        self.handle = self.task.submit()
         self.handle.signal("end")
         for number, data in enumerate(signals):
             self.handle.signal("approval", data, message_id=f"event-{number}")
@@ -148,7 +150,8 @@ class AdviceTest(NodeTestCase):
         self.assertEqual(self.effects, ["scan", "7"])
 
     def test_force_keeps_a_signal_that_an_earlier_attempt_has_accepted(self) -> None:
-        self.handler, self.handle = (lambda ctx: self.approve(ctx, int)), self.task.submit()
+        self.handler = lambda ctx: self.approve(ctx, int)
+        self.handle = self.task.submit()
         self.handle.signal("approval", 7)
         eventually(lambda: self.handle.info()["waits_for"] == "signal:end")
         self.handler = self.approve
