@@ -226,10 +226,10 @@ test("steps: published values and unsettled work are shown, and a cleanup leaves
   strictEqual(await left.getByText("cleanup").count(), 0);
 });
 
-test("steps: an equal signal is sent again only after a confirmation, and an interrupted step is in doubt", async () => {
+test("steps: a wait is answered again only after a confirmation, and an interrupted step is in doubt", async () => {
   const first = await start({ name: "Order 8", task_type: "order", retry: { max_attempts: 1 } });
   const wait = (name, position) => ({ kind: "wait", name, signal: "approved", position });
-  await site.call("POST", `tasks/${first.id}/signals/approved`, { ok: true });
+  await site.call("POST", `tasks/${first.id}/signals/approved?message_id=web-ui-${first.id}-1`, { ok: true });
   await worker.steps(first, wait("first approval", 1), wait("second approval", 2));
   await worker.finish(first, { status: "suspended" });
   await look(page, site, `#/tasks/${first.id}`);

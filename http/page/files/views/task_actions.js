@@ -140,8 +140,8 @@ export function SendSignal({task, signal, done, isNamed, class: look}) {
     const send = async ({data = null}) => {
       /** @type {(query?: object) => Promise<{existing: boolean}>} */
       const deliver = (query) => post(`tasks/${task.id}/signals/${encodeURIComponent(signal)}`, /** @type {object} */ (data), query);
-      const {existing} = await deliver();
-      const again = {text: `Send ${signal} again?`, yes: 'Send again', detail: 'The task has already received this signal with the same data, perhaps from someone else.'};
+      const {existing} = await deliver({message_id: `web-ui-${task.id}-${task.attempt}`}); // two people may answer one wait
+      const again = {text: `Send ${signal} again?`, yes: 'Send again', detail: 'This wait has already been answered in the web UI, perhaps by someone else.'};
       if (!existing || await confirm(again)) {
         if (existing) await deliver({message_id: repetition});
         say(`Sent signal ${signal}.`);
