@@ -27,7 +27,7 @@ inline bool restores_files(undo_outcome x) {
 
 struct undo_verdict {
   undo_outcome outcome = undo_outcome::restored;
-  std::string reason{};               ///< names the task or the path; empty for `restored`
+  std::string reason{};               ///< names the task or the path of a conflict; then the restore's remark
   std::vector<task_id> later_tasks{}; ///< of `superseded`: some of the tasks that have rewritten its paths
 };
 template <class Inspector>

@@ -454,7 +454,7 @@ typename Inspector::result_type inspect(Inspector& f, restore_request& x) {
 }
 
 struct restore_reply {
-  failure error;
+  failure error;      ///< may have a message without a code; see `restore_remark.hpp`
   bool found = false; ///< false without an error: nothing was captured
   restore_counts counts;
 };

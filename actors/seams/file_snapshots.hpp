@@ -61,7 +61,7 @@ typename Inspector::result_type inspect(Inspector& f, restore_counts& x) {
 }
 
 struct restore_result {
-  failure error;
+  failure error; ///< may have a message without a code; see `restore_remark.hpp`
   bool found = false;
   restore_counts counts;
   std::optional<std::string> hook_state;
@@ -166,7 +166,8 @@ public:
   /// its capture may have been lost with an earlier disk or directory.
   virtual timestamp exists_since(timestamp /*now*/) { return {}; }
 
-  /// Removes what crashes have left: parts of captures and of drops.
+  /// Removes the parts of captures and of drops that crashes have left, and the files that restores have kept if they
+  /// have expired or the disk is low.
   virtual failure remove_leftovers() = 0;
 };
 
