@@ -303,8 +303,8 @@ Inspector::result_type inspect(Inspector& f, step_page& x) {
   return f(x.steps, x.total, x.scope, x.rollback_task, x.payload);
 }
 
-/// Appends a signal to the task's queue for its name, and wakes the task if it waits for it. Idempotent: a signal with
-/// the `message_id` of an earlier one, or without an id but with the data of an earlier one, is not stored again.
+/// Appends a signal to the task's queue for its name, and wakes the task if it waits for it. A signal with the name and
+/// the `message_id` of an earlier one is not stored again. Without an id, every request is a new signal.
 /// A task that failed or was cancelled passes the signal to its newest retry. `conflict`: the task ended without it.
 struct signal_request {
   task_id id;

@@ -40,8 +40,8 @@ inline constexpr uint32_t prefetch = 1'000;       ///< attempts of one task type
 inline constexpr milliseconds prefetch_wait{2'000}; ///< a prefetched attempt begins within this time, or is released
 } // namespace worker_limits
 
-/// Whether two concurrent attempts would do harm: the task has an exclusive name, a concurrency key or a snapshot
-/// scope.
+/// Whether two concurrent attempts would do harm: the task has an exclusive name other than that of its schedule, a
+/// concurrency key or a snapshot scope.
 bool must_not_run_twice(const task_spec& x);
 
 /// Whether a worker may claim this attempt before it has a free slot. That holds only for the first attempt of a task

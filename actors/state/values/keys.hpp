@@ -34,6 +34,7 @@
 /// | state | partition `o` setting | value | partition_state | the same at start |
 /// | state | partition `b` reason NUL rank id | - | task_table | task_reader (parked tasks) |
 /// | state | partition `B` reason | number of parked tasks | parked_counts | the same at start |
+/// | state | partition `G` gate line | number of parked tasks | gate_backlogs | the same |
 /// | state | partition `d` parent child | - | dependency_graph | the same at start |
 /// | state | partition `Z` parent | its outcome, while `d` keys remain | dependency_graph | the same at start |
 /// | state | partition `h` child parent | status, result (the parent is elsewhere) | dependency_graph | the same |
