@@ -26,7 +26,7 @@ function Toggle({rule: x, done, look}) {
   }}>${verb}</${Action}>`;
 }
 
-// A test has no event, so it says little about a rule that events trigger.
+// A test uses at most one event, so another one may still fire the rule.
 function TestResult({of: x}) {
   const isOpen = x.hasEvents && !x.would_fire;
   const place = useRef();
@@ -34,7 +34,7 @@ function TestResult({of: x}) {
     place.current.scrollIntoView({block: 'nearest'});
   }, [x]);
   return html`<div role="status" ref=${place}><${Panel} title="Test result"><p>${isOpen
-      ? html`<${Status} value="no_data" word="not conclusive" /> A test has no event, so it cannot show whether an event would fire this rule. Without one: `
+      ? html`<${Status} value="no_data" word="not conclusive" /> A test uses at most one event, and another one may fire this rule. This test: `
       : html`<${Status} value=${x.error ? 'failed' : x.would_fire ? 'completed' : 'skipped'} word=${x.error ? 'error' : x.would_fire ? 'would fire' : 'would not fire'} /> `}${x.why}</p>
     ${x.error && html`<pre class="problem">${x.error}</pre>`}
     ${x.printed.length > 0 && html`<h3>Output</h3><pre tabindex="0">${x.printed.join('\n')}</pre>`}
