@@ -144,6 +144,9 @@ async function request(method, path, {query, body, signal, limit = 35000, whole,
 }
 
 export const get = (path, query, signal) => request('GET', path, {query, signal});
+/** The resources at these paths, without those that were deleted. */
+export const getExisting = async (paths, signal) => (await Promise.all(paths.map((path) => get(path, {}, signal)
+  .catch((error) => (error.status === 404 ? [] : Promise.reject(error)))))).flat();
 
 /** A part of a list whose cursor is in the headers: {rows, next: the cursor of the next part or null, cut: more match than were looked at}. */
 export async function page(path, query, signal) {

@@ -12,7 +12,7 @@ import {useReason} from './gates.js';
 import {exactDuration} from './inputs.js';
 import {Log} from './logs.js';
 import {awaited, cancelTask, deleteTask, isSuspended, retryTask, retryVerb} from './task_actions.js';
-import {after, ended, isChange, priorities, Progress} from './task_parts.js';
+import {after, awaitedSignals, ended, isChange, isRetried, priorities, Progress} from './task_parts.js';
 import {failedStep, TaskTimeline, useHistory} from './task_timeline.js';
 import {Remedy, WaitReason} from './waits.js';
 
@@ -80,7 +80,7 @@ function Actions({task: x, steps, reload}) {
   const over = ended(x);
   const succeeded = x.status === 'completed';
   const hasSteps = steps.some((y) => y.status === 'completed');
-  const covered = !succeeded && ['unfinished', 'completed'].includes(x.retried_by?.status);
+  const covered = !succeeded && isRetried(x);
   const verb = retryVerb(x, steps);
   const mayRetry = x.held || (over && !covered);
   const retry = () => retryTask(x.id, reload);
@@ -213,7 +213,7 @@ export function Task({id, line, search}) {
   const parent = x?.workflow ? {href: link(['workflows', x.workflow]), title: 'Workflow'} : {href: '#/tasks', title: 'Tasks'};
   if (x?.deleted) return html`<${PageHeader} title=${x.name} parent=${parent} /><${Empty} title="This task was deleted." />`;
   if (!x) return html`${found.error && html`<${PageHeader} title="Task" parent=${parent} />`}<${Loaded} of=${found} />`;
-  const signals = new Set(steps.flatMap((y) => (y.status === 'waiting' && y.signal) || []));
+  const signals = new Set(awaitedSignals(steps));
   const badge = x.held ? html`<${Status} value="degraded" word="held" />` : isSuspended(x) ? html`<${Status} value="pending" word="waiting for ${signals.size > 1 ? `signals ${[...signals].join(', ')}` : awaited(x)}" />`
     : html`<${Status} value=${x.status} word=${x.cancel_requested && !ended(x) ? 'cancelling' : undefined} /><${Progress} task=${x} />`;
   return html`<${PageHeader} title=${x.name} parent=${parent} badge=${badge} meta=${x.description}>${may && html`<${Actions} task=${x} steps=${steps} reload=${reload} />`}</${PageHeader}>

@@ -7,7 +7,7 @@ import {Action, confirm, html, say, Status, useData} from '../core/ui.js';
 import {askFor} from './parts.js';
 import {choiceAmong, chooseRetry, retryWithChoice} from './retry_choice.js';
 import {cancelEffects, compensationEffects, deleteEffects, loadSteps, namesOf, repeatEffects, resumeEffects, retryEffects, undoEffects} from './task_effects.js';
-import {ended} from './task_parts.js';
+import {awaitedSignals, ended} from './task_parts.js';
 
 /** @import {Step, Task, Workflow} from '../core/types.js' */
 /** @import {RetryOptions} from './retry_choice.js' */
@@ -118,7 +118,7 @@ export function RunProgress({task}) {
 export function useAwaitedSignals(task) {
   const named = task?.waits_for?.match(/^signal:(.+)/s)?.[1];
   const steps = useData((signal) => (task && named ? loadSteps(task.id, signal) : []), [task?.id, task?.attempt, named]).data ?? [];
-  return named ? [...new Set([...steps.flatMap((x) => (x.status === 'waiting' && x.signal) || []), named])] : [];
+  return named ? [...new Set([...awaitedSignals(steps), named])] : [];
 }
 
 /** @type {(task?: Task) => boolean} */

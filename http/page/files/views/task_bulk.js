@@ -1,6 +1,6 @@
 // @ts-check
 // The actions on many tasks: on selected ones, on all that match, or on a failure group. The node's dry run counts them first.
-import {get, nodeTime, plainMessage, post} from '../core/api.js';
+import {get, getExisting, nodeTime, plainMessage, post} from '../core/api.js';
 import {count, plural} from '../core/format.js';
 import {useMayChange} from '../core/me.js';
 import {link} from '../core/route.js';
@@ -9,7 +9,7 @@ import {show} from './parts.js';
 import {choiceAmong, chooseRetry} from './retry_choice.js';
 import {paragraphs} from './task_actions.js';
 import {cancelEffects, deleteEffects, repeatEffects, retryEffects} from './task_effects.js';
-import {ended} from './task_parts.js';
+import {ended, isRetried} from './task_parts.js';
 
 /** @import {FailureGroup, Task} from '../core/types.js' */
 /** @import {FieldError} from './retry_choice.js' */
@@ -90,8 +90,6 @@ function report(text, result) {
       {name: 'Task', of: (/** @type {Rejection} */ row) => row.id}, {name: 'Reason', of: (/** @type {Rejection} */ row) => plainMessage(row.error.message)}]} />`);
 }
 
-/** @param {Task} x */
-const isRetried = (x) => ['unfinished', 'completed'].includes(x.retried_by?.status ?? '');
 
 const unreadRetries = 'Any other task of a workflow resumes that workflow, which repeats its steps that were undone.';
 
@@ -145,8 +143,7 @@ export async function changeMany(action, selected, more) {
 }
 
 /** The newest tasks of a failure group, unless they were deleted. @type {(group: FailureGroup, signal?: AbortSignal) => Promise<Task[]>} */
-export const tasksOfGroup = async (group, signal) => (await Promise.all(group.task_ids.map((id) => get(`tasks/${id}`, {}, signal)
-  .catch((error) => (error.status === 404 ? [] : Promise.reject(error)))))).flat();
+export const tasksOfGroup = (group, signal) => getExisting(group.task_ids.map((id) => `tasks/${id}`), signal);
 
 /**
  * Retries the tasks of a failure group that match `filter`.

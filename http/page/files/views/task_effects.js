@@ -1,6 +1,6 @@
 // @ts-check
 // What a retry, a cancel or a deletion will do, as sentences for its confirmation. They follow docs/steps.md and docs/workflows.md.
-import {get} from '../core/api.js';
+import {get, getExisting} from '../core/api.js';
 import {count, plural} from '../core/format.js';
 import {ended} from './task_parts.js';
 
@@ -22,8 +22,7 @@ export async function loadSteps(id, signal) {
 }
 
 /** The first workflows of these tasks, unless they were deleted. @type {(tasks: Task[]) => Promise<WholeWorkflow[]>} */
-const workflowsOf = async (tasks) => (await Promise.all([...new Set(tasks.flatMap((x) => x.workflow ?? []))].slice(0, mostRead)
-  .map((id) => get(`workflows/${id}`).catch((error) => (error.status === 404 ? [] : Promise.reject(error)))))).flat();
+const workflowsOf = (tasks) => getExisting([...new Set(tasks.flatMap((x) => x.workflow ?? []))].slice(0, mostRead).map((id) => `workflows/${id}`));
 
 /** @param {Task[]} tasks */
 function otherWorkflows(tasks) {

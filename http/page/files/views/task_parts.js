@@ -5,6 +5,10 @@ export const statuses = ['pending', 'queued', 'running', 'retrying', 'completed'
 export const priorities = ['critical', 'high', 'normal', 'low', 'background'];
 
 export const ended = (x) => x.status === 'completed' || x.status === 'failed' || x.status === 'cancelled';
+/** Whether its retry is under way or has succeeded. */
+export const isRetried = (x) => ['unfinished', 'completed'].includes(x.retried_by?.status);
+/** The signals that these steps wait for. */
+export const awaitedSignals = (steps) => steps.flatMap((x) => (x.status === 'waiting' && x.signal) || []);
 
 /** Whether an event says more than how far a task is. */
 export const isChange = (x) => x.kind !== 'task_log' && x.kind !== 'task_progress';

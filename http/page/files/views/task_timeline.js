@@ -1,6 +1,6 @@
 // @ts-check
 // The timeline of one task: waits, attempts, durable steps, signals, child tasks and rollback.
-import {get} from '../core/api.js';
+import {get, getExisting} from '../core/api.js';
 import {count, plural} from '../core/format.js';
 import {Notice, Panel} from '../core/layout.js';
 import {link} from '../core/route.js';
@@ -44,7 +44,7 @@ async function loadHistory(id, pages, signal) {
   const spawned = await get('tasks', {origin: 'task', origin_id: id, limit: spawnedLimit, status: steps.length < total ? 'failed' : undefined}, signal);
   const undoing = page.rollback_task;
   if (undoing && undoing !== id && !spawned.some((task) => task.id === undoing))
-    spawned.push(...await get(`tasks/${undoing}`, {}, signal).then((task) => [task], (error) => (error.status === 404 ? [] : Promise.reject(error))));
+    spawned.push(...await getExisting([`tasks/${undoing}`], signal));
   return {steps, total, spawned};
 }
 
