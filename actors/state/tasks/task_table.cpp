@@ -271,21 +271,34 @@ std::shared_ptr<const task_history> task_table::history_of(const task_entry& x) 
   return stored ? std::make_shared<const task_history>(std::move(*stored)) : nullptr;
 }
 
-task_statuses_reply task_table::statuses_of(const std::vector<task_id>& ids) const {
+task_statuses_reply task_table::statuses_of(const std::vector<task_id>& ids, uint32_t result_bytes) const {
   task_statuses_reply reply;
-  auto add = [&](const task_id& id, const task_state& state) {
+  size_t room = std::min(result_bytes, max_status_result_bytes);
+  auto add = [&](const task_id& id, const task_state& state, const auto& read_result) {
     reply.tasks.push_back({id, state.status, true, {}});
     if (wait_of(state).cause == wait_cause::held)
       reply.held.push_back(id);
+    if (room == 0 || state.status != task_status::completed)
+      return;
+    std::string result = read_result();
+    const auto bytes = result.size();
+    if (bytes <= room)
+      reply.results.emplace(id, std::move(result));
+    room -= std::min(bytes, room);
   };
   for (const auto& id : ids) {
     if (auto known = entries_.find(id); known != entries_.end()) {
       if (!known->second.removed)
-        add(id, known->second.state);
+        add(id, known->second.state, [&] {
+          const auto result = result_of(known->second);
+          return result ? *result : std::string{};
+        });
     } else if (auto record = context_.base.get(key_space::state, keys::state(context_.partition, id))) {
       task_state state;
       decode_state(*record, state);
-      add(id, state);
+      add(id, state, [&] {
+        return context_.base.get(key_space::state, keys::result(context_.partition, id)).value_or(std::string{});
+      });
     }
   }
   return reply;

@@ -124,7 +124,7 @@ public:
   std::shared_ptr<const std::string> payload_of(const task_entry& x) const;
   std::shared_ptr<const std::string> result_of(const task_entry& x) const;
   std::shared_ptr<const task_history> history_of(const task_entry& x) const; ///< null: none
-  task_statuses_reply statuses_of(const std::vector<task_id>& ids) const;
+  task_statuses_reply statuses_of(const std::vector<task_id>& ids, uint32_t result_bytes = 0) const;
   statuses_reply statuses(const std::vector<task_id>& ids) const; ///< of a replaced task: those of `continuation_of`
   std::vector<const task_spec*> running() const;
   std::vector<task_count> counts() const;
