@@ -21,10 +21,11 @@ struct type_health_request {
   consistency level = consistency::current;
   /// Asks for `type_health_reply::owed` too: of this workflow, or of all tasks if the id is nil. Since 0.8.0.
   std::optional<task_id> owed_by{};
+  bool with_stalls = false; ///< asks for `type_health_reply::stalled` too, which only a leader knows
 };
 template <class Inspector>
 Inspector::result_type inspect(Inspector& f, type_health_request& x) {
-  return in_envelope(f, {2, 1}, x.level, x.owed_by);
+  return in_envelope(f, {3, 1}, x.level, x.owed_by, x.with_stalls);
 }
 
 struct type_health {
@@ -86,6 +87,18 @@ Inspector::result_type inspect(Inspector& f, unsettled_workflow& x) {
   return in_envelope(f, {}, x.first, x.owed, x.nodes);
 }
 
+/// Runnable tasks of one type and placement that no worker fits.
+struct stalled_tasks {
+  std::string task_type;
+  std::map<std::string, std::string> labels{}; ///< of their placement
+  task_id task{};                              ///< the one that has been without a worker for the longest time
+  milliseconds duration{0};                    ///< that time
+};
+template <class Inspector>
+Inspector::result_type inspect(Inspector& f, stalled_tasks& x) {
+  return in_envelope(f, {}, x.task_type, x.labels, x.task, x.duration);
+}
+
 struct type_health_reply {
   std::vector<type_health> types;                    ///< by name
   std::map<std::string, unsettled_task> unsettled{}; ///< by type, each of which is in `types`
@@ -93,10 +106,13 @@ struct type_health_reply {
   uint64_t more_workflows = 0;                       ///< that are not in `workflows`
   std::vector<open_undo> owed{};                     ///< if requested; at most `max_listed_undos` of each partition
   uint64_t more_owed = 0;                            ///< that are not in `owed`
+  std::vector<stalled_tasks> stalled{};              ///< if requested
+  uint64_t awaiting_approval = 0;                    ///< tasks that wait at an approval gate
 };
 template <class Inspector>
 Inspector::result_type inspect(Inspector& f, type_health_reply& x) {
-  return in_envelope(f, {3, 1}, x.types, x.unsettled, x.workflows, x.more_workflows, x.owed, x.more_owed);
+  return in_envelope(f, {4, 1}, x.types, x.unsettled, x.workflows, x.more_workflows, x.owed, x.more_owed, x.stalled,
+                     x.awaiting_approval);
 }
 
 /// Adds the types of another partition.

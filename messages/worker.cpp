@@ -71,4 +71,28 @@ bool permits_task(const access_limits& limits, const task_spec& x) {
          (limits.subsystem.empty() || limits.subsystem == x.subsystem);
 }
 
+std::vector<attempt_beat> beats_with_last_progress(const sync_request& x) {
+  auto result = x.running;
+  for (const auto& outcome : x.outcomes)
+    if (outcome.percent && result.size() < worker_limits::attempts)
+      result.push_back({outcome.how.id, outcome.how.fence, outcome.percent, outcome.progress_message, {}});
+  return result;
+}
+
+void move_last_progress_to_outcomes(sync_request& x) {
+  if (x.running.empty())
+    return;
+  std::map<task_id, worker_outcome*> ended;
+  for (auto& outcome : x.outcomes)
+    ended[outcome.how.id] = &outcome;
+  std::erase_if(x.running, [&](const attempt_beat& beat) {
+    const auto found = ended.find(beat.id);
+    if (found == ended.end() || found->second->how.fence != beat.fence || !beat.percent)
+      return false;
+    found->second->percent = beat.percent;
+    found->second->progress_message = beat.message;
+    return beat.lines.empty();
+  });
+}
+
 } // namespace overwatch

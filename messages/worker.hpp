@@ -301,6 +301,9 @@ struct worker_outcome {
   finished_attempt how;
   bool released = false; ///< the task returns to the queue, and the attempt counts as neither failure nor loss
   std::optional<milliseconds> retry_after{}; ///< of a failure: replaces the backoff; clamped to 0 to 30 days
+  /// The handler's last progress, as in `attempt_beat`. Between processes it travels in `sync_request::running`.
+  std::optional<double> percent{};
+  std::string progress_message{};
 };
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, worker_outcome& x) {
@@ -322,9 +325,21 @@ struct sync_request {
   access_limits limits{};                   ///< of the caller; attempts outside them count as someone else's
   bool takes_poisoned = false; ///< asks for `sync_reply::poisoned`; not serialized, so it stays within the node
 };
+
+/// The released layout of an outcome has no progress, so that is sent as a heartbeat of the same attempt.
+std::vector<attempt_beat> beats_with_last_progress(const sync_request& x);
+void move_last_progress_to_outcomes(sync_request& x);
+
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, sync_request& x) {
-  return f(x.worker, x.outcomes, x.running, x.claims, x.wait, x.withdraw, x.limits);
+  if constexpr (Inspector::writes_state) {
+    auto result = f(x.worker, x.outcomes, x.running, x.claims, x.wait, x.withdraw, x.limits);
+    move_last_progress_to_outcomes(x);
+    return result;
+  } else {
+    auto running = beats_with_last_progress(x);
+    return f(x.worker, x.outcomes, running, x.claims, x.wait, x.withdraw, x.limits);
+  }
 }
 
 /// A task that has failed or is held as `poison`. Its worker did not live to log that.

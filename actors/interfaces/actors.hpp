@@ -73,6 +73,9 @@ struct scheduler_status {
   std::vector<std::string> behind;             ///< nodes that do not know the newest format
 };
 
+/// Finds the runnable tasks that no worker fits. The reply has only `type_health_reply::stalled`.
+struct stalls_request {};
+
 /// What `retention` goes by: it asks before each look.
 struct retention_request {};
 
@@ -88,6 +91,7 @@ using scheduler_actor = caf::typed_actor<
   caf::replies_to<propose_request>::with<propose_reply>, caf::replies_to<why_request>::with<why_reply>,
   caf::replies_to<scheduler_status_request>::with<scheduler_status>,
   caf::replies_to<settle_request>::with<scheduler_status>, caf::replies_to<retention_request>::with<retention_terms>,
+  caf::replies_to<stalls_request>::with<type_health_reply>,
   // Undoes a completed task.
   caf::replies_to<rollback_request>::with<task_record>, caf::replies_to<resources_request>::with<resources_reply>,
   caf::reacts_to<snapshotter_offer>, caf::reacts_to<role_report>, caf::reacts_to<format_report>,
@@ -357,6 +361,7 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::propose_request)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::propose_reply)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::scheduler_status_request)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::settle_request)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::stalls_request)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::retention_request)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::retention_terms)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::scheduler_status)

@@ -1276,6 +1276,7 @@ scheduler_state::interface::behavior_type scheduler(scheduler_state::pointer sel
     [=](const why_request& x) { return self->state.why(x); },
     [=](const scheduler_status_request& x) { return self->state.status(x); },
     [=](const settle_request&) { return self->state.settle(); },
+    [=](const stalls_request&) { return type_health_reply{}; },
     [=](const retention_request&) { return self->state.terms_of_retention(); },
     [=](const rollback_request& x) { return self->state.roll_back(x); },
     [=](const resources_request&) { return self->state.resources(); },
