@@ -18,6 +18,7 @@ inline constexpr size_t key_bytes = 512;
 inline constexpr size_t value_bytes = 1024 * 1024;
 inline constexpr size_t total_bytes = 256ULL << 20; ///< of all keys and values; they are held in memory
 inline constexpr size_t captured_keys = 10'000;     ///< of one snapshot
+inline constexpr size_t page_bytes = 4ULL << 20;    ///< of the keys and values in one page of a list
 } // namespace key_limits
 
 struct key_record {
@@ -63,7 +64,7 @@ typename Inspector::result_type inspect(Inspector& f, remove_key_request& x) {
   return f(x.key, x.expected);
 }
 
-/// Keys that begin with `prefix`, in order, after `after`.
+/// Keys that begin with `prefix`, in order, after `after`. A page also ends at `key_limits::page_bytes`.
 struct list_keys_request {
   std::string prefix;
   std::string after;

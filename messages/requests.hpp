@@ -32,6 +32,9 @@ typename Inspector::result_type inspect(Inspector& f, submission& x) {
 /// 1 to 10,000 tasks. Each is accepted or refused by itself; the answer comes when all accepted ones are durable.
 struct submit_request {
   std::vector<submission> tasks;
+  /// Submits with the same number are stored in the order of their arrival, and 0 asks for no order. It is not sent
+  /// between programs. Unless it is set, the router derives it from the sender.
+  std::optional<uint64_t> client{};
 };
 
 template <class Inspector>

@@ -54,6 +54,8 @@ struct propose_request {
   std::vector<command> commands;
   bool together = false;   ///< all in one log entry: all or none of them survive a crash
   bool background = false; ///< small commands of mass work, which other requests may overtake
+  bool is_batch = false;   ///< many submits, which requests that are no batch may overtake
+  uint64_t client = 0;     ///< of submits: they overtake no batch of the same client; 0: none
 };
 
 struct propose_reply {
@@ -103,7 +105,7 @@ using scheduler_actor = caf::typed_actor<
   // From pools. Answered with a `lease_grant` for those that may, a `stop_attempt` for those that may not, or not at
   // all.
   caf::reacts_to<lease_request>, caf::reacts_to<start_request>, caf::reacts_to<outcome_batch>,
-  caf::replies_to<departure_request>::with<bool>,
+  caf::replies_to<departure_request>::with<bool>, caf::reacts_to<custody_report>,
   // Answered when the output is in the Raft log.
   caf::replies_to<output_batch>::with<output_reply>, caf::reacts_to<progress_batch>, caf::reacts_to<disk_report>,
   // From the sessions of attached workers that have failed over.
@@ -154,7 +156,7 @@ struct leader_in_sight {
 /// The workers of one task type on one node.
 using pool_actor = caf::typed_actor<
   caf::reacts_to<assignment_batch>, caf::reacts_to<stop_attempt>, caf::reacts_to<deadline_change>,
-  caf::reacts_to<attempts_done>,
+  caf::reacts_to<attempts_done>, caf::reacts_to<custody_notice>,
   // Changes the number of slots; 0: to the configured one.
   caf::reacts_to<caf::update_atom, uint32_t>, caf::reacts_to<lease_grant>, caf::reacts_to<leader_in_sight>,
   // The keeper of the node's slots, when several partitions share them. Said before the first scheduler is.

@@ -111,6 +111,17 @@ typename Inspector::result_type inspect(Inspector& f, departure_request& /*x*/) 
   return in_envelope(f, {});
 }
 
+/// Sent right before an offer that answers a leader's question, by a pool that has had a `custody_notice`. An attempt
+/// of one of these epochs that the offer does not name has never reached this pool or a predecessor. Since protocol 15.
+struct custody_report {
+  uint64_t offer = 0; ///< the number of that offer
+  std::vector<uint64_t> epochs;
+};
+template <class Inspector>
+typename Inspector::result_type inspect(Inspector& f, custody_report& x) {
+  return in_envelope(f, {}, x.offer, x.epochs);
+}
+
 /// How an attempt ended, from its pool.
 struct attempt_outcome {
   task_id id;
@@ -420,6 +431,17 @@ struct deadline_change {
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, deadline_change& x) {
   return f(x.id, x.fence, x.deadline);
+}
+
+/// From the leader of `epoch`: no unfinished attempt of that epoch was assigned to a predecessor of the receiving pool,
+/// which is a pool of the same name on the same node. Since protocol 15.
+struct custody_notice {
+  partition_id partition = 0;
+  uint64_t epoch = 0;
+};
+template <class Inspector>
+typename Inspector::result_type inspect(Inspector& f, custody_notice& x) {
+  return in_envelope(f, {}, x.partition, x.epoch);
 }
 
 // -- stopping a node -----------------------------------------------------------

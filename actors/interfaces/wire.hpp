@@ -274,6 +274,8 @@ OVERWATCH_MESSAGE(overwatch_nodes, overwatch::later_changes_reply)
 OVERWATCH_MESSAGE(overwatch_nodes, overwatch::departure_request)
 OVERWATCH_MESSAGE(overwatch_nodes, overwatch::undo_request)
 OVERWATCH_MESSAGE(overwatch_nodes, overwatch::undo_reply)
+OVERWATCH_MESSAGE(overwatch_nodes, overwatch::custody_notice)
+OVERWATCH_MESSAGE(overwatch_nodes, overwatch::custody_report)
 CAF_END_TYPE_ID_BLOCK(overwatch_nodes)
 
 namespace overwatch {

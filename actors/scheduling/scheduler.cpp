@@ -1304,6 +1304,7 @@ scheduler_state::interface::behavior_type scheduler(scheduler_state::pointer sel
     [=](start_request& x) { self->state.lease(x.asked, self->current_sender(), true); },
     [=](outcome_batch& x) { self->state.finish(x, self->current_sender()); },
     [=](const departure_request&) { return self->state.confirm_departure(self->current_sender()); },
+    [](const custody_report&) {},
     [=](output_batch& x) { return self->state.take_output(x, self->current_sender()); },
     [=](progress_batch& x) { self->state.progress(x); },
     [=](const disk_report& x) { self->state.set_disk(x); },

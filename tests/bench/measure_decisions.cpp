@@ -58,6 +58,7 @@ pool_actor::behavior_type instant_pool(pool_actor::pointer self, scheduler_actor
     },
     [=](const stop_attempt&) {},
     [=](const deadline_change&) {},
+    [=](const custody_notice&) {},
     [=](const attempts_done&) {},
     [=](caf::update_atom, uint32_t) {},
     [=](const lease_grant&) {},

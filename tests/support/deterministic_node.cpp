@@ -47,6 +47,7 @@ pool_actor::behavior_type played_pool(pool_actor::stateful_pointer<played_pool_s
     },
     [=](const stop_attempt& x) { self->state.stops.push_back(x); },
     [=](const deadline_change& x) { self->state.deadlines.push_back(x); },
+    [=](const custody_notice&) {},
     [=](const attempts_done&) {},
     [=](caf::update_atom, uint32_t slots) { self->state.resized.push_back(slots); },
     [=](const lease_grant& x) { self->state.granted.push_back(x); },
