@@ -178,7 +178,8 @@ typename Inspector::result_type inspect(Inspector& f, set_gate_request& x) {
   return f(x.name, x.definition, x.open, x.by, x.reason);
 }
 
-/// Forgets a gate: it counts as open. Answers with what it was, or `not_found`.
+/// Deletes a gate and returns it. Fails with `not_found`, or with `conflict` while an unfinished task or a stored
+/// definition requires the gate.
 struct remove_gate_request {
   std::string name;
 };

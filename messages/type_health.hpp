@@ -99,6 +99,22 @@ Inspector::result_type inspect(Inspector& f, stalled_tasks& x) {
   return in_envelope(f, {}, x.task_type, x.labels, x.task, x.duration);
 }
 
+/// For how long a handler may run on after a timeout or a cancel before its attempt is an `overdue_attempt`.
+inline constexpr std::chrono::minutes overdue_after{1};
+inline constexpr size_t max_overdue_attempts = 100;
+
+/// An attempt that keeps exclusive names only because its worker's handler has not stopped.
+struct overdue_attempt {
+  task_id task;
+  std::string task_type{};
+  std::string worker{}; ///< its id
+  std::string lock{};   ///< the first of the names
+};
+template <class Inspector>
+Inspector::result_type inspect(Inspector& f, overdue_attempt& x) {
+  return in_envelope(f, {}, x.task, x.task_type, x.worker, x.lock);
+}
+
 struct type_health_reply {
   std::vector<type_health> types;                    ///< by name
   std::map<std::string, unsettled_task> unsettled{}; ///< by type, each of which is in `types`
@@ -108,11 +124,12 @@ struct type_health_reply {
   uint64_t more_owed = 0;                            ///< that are not in `owed`
   std::vector<stalled_tasks> stalled{};              ///< if requested
   uint64_t awaiting_approval = 0;                    ///< tasks that wait at an approval gate
+  std::vector<overdue_attempt> overdue{};            ///< at most `max_overdue_attempts` of each partition
 };
 template <class Inspector>
 Inspector::result_type inspect(Inspector& f, type_health_reply& x) {
   return in_envelope(f, {4, 1}, x.types, x.unsettled, x.workflows, x.more_workflows, x.owed, x.more_owed, x.stalled,
-                     x.awaiting_approval);
+                     x.awaiting_approval, x.overdue);
 }
 
 /// Adds the types of another partition.

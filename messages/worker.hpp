@@ -196,7 +196,8 @@ inline constexpr std::array<std::string_view, 5> stop_reason_names{"cancelled", 
                                                                    "stale"};
 inline std::string_view name_of(stop_reason x) { return stop_reason_names[static_cast<size_t>(x)]; }
 
-/// This attempt must stop. It is said again until the attempt is finished; after 10 s it is fenced off.
+/// This attempt must stop. It is said again until the attempt is finished. After 10 s it is fenced off, unless it has
+/// an exclusive name, its stop is a cancel or a time limit, and heartbeats still list it.
 struct attempt_stop {
   task_id id;
   fencing_token fence;

@@ -108,6 +108,7 @@ gateway_options make_gateway_options(const settings& config, const handler_regis
   // Before HTTP's own: the gateway knows why something takes long (a full disk), the edge does not.
   x.request_timeout = milliseconds{config.http.request_timeout} * 9 / 10;
   x.declaration_patience = milliseconds{500};
+  x.parse_task = task_of_json;
   x.seed = random_seed();
   x.settings = make_gateway_settings(config);
   for (const auto& [task_type, subsystems] : pool_subsystems(config))

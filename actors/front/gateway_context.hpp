@@ -28,6 +28,8 @@ struct gateway_options {
   milliseconds keep_for_compensation{std::chrono::hours{24}}; ///< snapshots of a workflow's tasks
   milliseconds declaration_patience{0}; ///< for a type that nobody knows: whoever brings it may just be starting, too
   std::function<timestamp()> clock = now;
+  /// Reads the task of a rule, for its gates. Without it, rules are not checked for them.
+  std::function<caf::expected<submission>(const std::string& json)> parse_task = nullptr;
 };
 
 /// What a gateway uses of the replica host, apart from its own partition.

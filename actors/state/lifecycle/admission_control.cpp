@@ -175,7 +175,7 @@ void admission_control::renumber_gated(applied_entry& out) {
 }
 
 void admission_control::change_queue(task_entry& x) {
-  if (context_.format < way_on_format || has_older_number(x.state))
+  if (context_.format < gate_order_format || has_older_number(x.state))
     x.state.order = 0;
   if (x.state.status != task_status::queued)
     return;
@@ -292,7 +292,7 @@ void admission_control::change_rank(task_entry& x, priority old_importance, uint
 void admission_control::park(task_entry& x, wait_reason reason, applied_entry& out) {
   const auto before = standing_of(x);
   if (reason.cause == wait_cause::gate) {
-    if (context_.format >= way_on_format) {
+    if (context_.format >= gate_order_format) {
       // A task that an earlier format has parked at a gate keeps its rank, by which its keys are found.
       if (!x.spec->further.get(gate_place) && wait_of(x.state).cause != wait_cause::gate && !has_older_number(x.state))
         tasks_.edit_spec(x).further.set(gate_place,
@@ -362,7 +362,7 @@ const std::string* admission_control::closed_gate(const task_entry& x) const {
 // them.
 wait_reason admission_control::blocked_by_backlog(const task_entry& x) {
   const auto& spec = *x.spec;
-  if (spec.required_gates.empty() || context_.format < way_on_format || has_older_number(x.state))
+  if (spec.required_gates.empty() || context_.format < gate_order_format || has_older_number(x.state))
     return {};
   auto place = spec.further.get(gate_place);
   if (!place && wait_of(x.state).cause == wait_cause::gate) // it is older than all that are counted

@@ -35,7 +35,7 @@ public:
   /// After a change of priority or times. The caller calls `recheck`, too.
   void change_rank(task_entry& x, priority old_importance, uint64_t old_rank);
 
-  /// After a change of priority. The task keeps its arrival; before `way_on_format`, it went to the back.
+  /// After a change of priority. The task keeps its arrival; before `gate_order_format`, it went to the back.
   void change_queue(task_entry& x);
 
   /// The task is about to be replaced by `next`. Returns the initial state of that one, with the task's arrival.

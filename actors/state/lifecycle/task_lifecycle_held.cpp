@@ -73,7 +73,7 @@ command_result task_lifecycle::resume(task_entry& x, const retry_command& how, a
                             "task " + to_string(how.id) +
                               " is held and keeps its steps: retry it without `fresh`, or cancel it first"});
   end_hold(x);
-  if (context_.format >= way_on_format)
+  if (context_.format >= hold_choices_format)
     tasks_.edit_spec(x).further.set(last_held_attempt, state.fence.attempt);
   state.failures = 0;
   state.lost_in_a_row = 0;

@@ -251,7 +251,7 @@ command_result step_commands::run(const submit_command& x, applied_entry& out) {
   auto spec = std::make_shared<task_spec>(*x.task.spec);
   spec->further.take(earlier_children);
   const auto keeps = context_.format >= child_keys_format ? spec->further.take(strict_parent) : std::nullopt;
-  const auto restarts = context_.format >= way_on_format && spec->further.take(restarts_children);
+  const auto restarts = context_.format >= hold_choices_format && spec->further.take(restarts_children);
   return resumption_.add_child({std::move(spec), x.task.payload},
                                {*earlier, keeps.has_value(), keeps == true, restarts}, out);
 }

@@ -22,7 +22,7 @@ uint32_t dropped_number(const step_write& x) {
 void task_resumption::request_hold(task_entry& task, uint32_t attempt, const step_write& x) {
   const auto id = task.spec->id;
   steps_.request_task_hold(id, attempt);
-  if (context_.format < way_on_format)
+  if (context_.format < hold_choices_format)
     return;
   if (x.name == child_marks::remote_hold && !task.spec->further.get(restarts_children))
     tasks_.edit_spec(task).further.set(restarts_children, false);
@@ -43,7 +43,7 @@ std::string task_resumption::hold_for_choice(task_entry& task, std::span<const s
   const auto id = task.spec->id;
   steps_.request_task_hold(id, task.state.fence.attempt); // also for a library that does not ask for it
   if (dropped_number(rest.front()) == 0) {
-    if (context_.format >= way_on_format && !task.spec->further.get(restarts_children))
+    if (context_.format >= hold_choices_format && !task.spec->further.get(restarts_children))
       tasks_.edit_spec(task).further.set(restarts_children, false);
     return problem;
   }
@@ -101,7 +101,7 @@ command_result task_resumption::resume_held(task_entry& x, const retry_command& 
 void task_resumption::drop_children(const task_entry& task, std::span<const step_write> stored) {
   const auto& id = task.spec->id;
   const auto has_completed = task.state.status == task_status::completed;
-  if (context_.format < way_on_format || !task.spec->further.get(strict_retry) ||
+  if (context_.format < hold_choices_format || !task.spec->further.get(strict_retry) ||
       !(has_completed || std::ranges::any_of(stored, dropped_number)))
     return;
   const auto* all = steps_.summary(id);

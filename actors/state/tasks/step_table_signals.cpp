@@ -69,9 +69,9 @@ const stored_step* step_table::find_signal(const task_id& id, const std::string&
   return &at(id, queue->values[position - 1]);
 }
 
-// Before `way_on_format`, a signal without an id repeats one with the same data.
+// Before `signal_ids_format`, a signal without an id repeats one with the same data.
 bool step_table::has_signal(const signal_request& x) {
-  if (x.message_id.empty() && context_.format >= way_on_format)
+  if (x.message_id.empty() && context_.format >= signal_ids_format)
     return false;
   if (!x.message_id.empty() && indexes_.find(delivered_message_key(x.id, {x.name, x.message_id})) != nullptr)
     return true;
@@ -238,7 +238,7 @@ void step_table::index_signals(const task_id& id, const step_record& x) {
     count_taken_signals(id, x);
   if (x.kind != step_kind::signal)
     return;
-  if (context_.format < way_on_format)
+  if (context_.format < signal_ids_format)
     indexes_.edit(signal_content_key(id, x.name, x.result)).values.push_back(x.number);
   if (!x.message_id.empty())
     indexes_.edit(signal_content_key(id, x.name, x.message_id)).values.push_back(x.number);

@@ -68,7 +68,11 @@ inline constexpr uint32_t child_keys_format = 16;    ///< a retry keeps the keys
 inline constexpr uint32_t run_retries_format = 16;   ///< the retries of a schedule's runs start one at a time
 inline constexpr uint32_t shared_offers_format = 16; ///< the groups under one limit share its surplus offers
 inline constexpr uint32_t gated_order_format = 16;   ///< tasks of earlier formats keep their order when a gate opens
-inline constexpr uint32_t way_on_format = 17;        ///< held tasks have further choices; gates release in order
+inline constexpr uint32_t hold_choices_format = 17;  ///< held tasks have further choices
+inline constexpr uint32_t signal_ids_format = 17;    ///< only a message id makes a signal a repeat
+inline constexpr uint32_t gate_order_format = 17;    ///< a gate releases its tasks in order
+inline constexpr uint32_t known_gates_format = 17;   ///< a submit names only declared gates
+inline constexpr uint32_t backoff_locks_format = 17; ///< a task keeps its exclusive names through a backoff
 inline constexpr uint32_t descendants_format = 17;   ///< a task's descendants do the work of its workflow
 inline constexpr uint32_t newest_format = 17;
 

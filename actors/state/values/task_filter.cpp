@@ -41,6 +41,7 @@ bool matches(const task_filter& filter, const task_spec& spec, task_status statu
          (filter.tags.empty() || std::any_of(spec.tags.begin(), spec.tags.end(), tag_matches)) &&
          std::all_of(filter.context.begin(), filter.context.end(), context_matches) &&
          (filter.text.empty() || contains(spec.name, filter.text)) &&
+         (filter.required_gate.empty() || std::ranges::contains(spec.required_gates, filter.required_gate)) &&
          (filter.unique_key.empty() || filter.unique_key == spec.unique_key) &&
          (filter.fairness_key.empty() || filter.fairness_key == spec.fairness_key);
 }

@@ -155,7 +155,7 @@ public:
 
 class HeldChoicesTest : public ChildKeysTest {
 public:
-  HeldChoicesTest() { set_format(way_on_format); }
+  HeldChoicesTest() { set_format(hold_choices_format); }
 
   void restart_after(const step_write& x) {
     EXPECT_THAT(write({x}, id_of(2)).error.message, HasSubstr("or with `fresh`"));
