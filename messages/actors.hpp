@@ -36,6 +36,8 @@ using front_requests = caf::typed_actor<
   caf::replies_to<retry_task_request>::with<submit_receipt>,
   // Task types whose work fails.
   caf::replies_to<type_health_request>::with<type_health_reply>,
+  // The versions of attached workers, with their work.
+  caf::replies_to<worker_versions_request>::with<worker_versions_reply>,
   // Counters.
   caf::replies_to<stats_request>::with<stats_reply>,
   // The node's own state, and what all nodes have.
@@ -76,6 +78,8 @@ using task_requests = caf::typed_actor<
   caf::replies_to<give_up_undo_request>::with<task_record>,
   // Ends its delay or backoff.
   caf::replies_to<run_now_request>::with<task_record>,
+  // Frees it from the version of its worker.
+  caf::replies_to<unpin_request>::with<task_record>,
   // Says how a task goes on that no worker runs.
   caf::replies_to<drive_request>::with<task_record>,
   // Durable steps and signals.
@@ -99,6 +103,9 @@ using cluster_requests = caf::typed_actor<
   // Paused tenants.
   caf::replies_to<pause_tenant_request>::with<paused_tenants_reply>,
   caf::replies_to<paused_tenants_request>::with<paused_tenants_reply>,
+  // Attached workers that get less work.
+  caf::replies_to<retire_version_request>::with<retire_version_reply>,
+  caf::replies_to<drain_worker_request>::with<drain_worker_reply>,
   // Reads and changes live settings.
   caf::replies_to<settings_request>::with<settings_reply>,
   // Creates the periodic tasks now.

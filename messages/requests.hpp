@@ -214,7 +214,8 @@ struct task_filter {
   /// Part of the name, a key, a tag, a context entry or the first `searched_payload_bytes` of the payload, ignoring
   /// ASCII case. At most `max_search_text_bytes`.
   std::string search{};
-  std::string required_gate{}; ///< since protocol 15; an earlier node ignores it
+  std::string required_gate{};  ///< since protocol 15; an earlier node ignores it
+  std::string pinned_version{}; ///< since protocol 15; a leader of an earlier one is not asked
 };
 
 inline constexpr size_t searched_payload_bytes = 2048;
@@ -222,7 +223,8 @@ inline constexpr size_t max_search_text_bytes = 256;
 
 /// Whether the filter has a condition that its released layout lacks.
 inline bool needs_search(const task_filter& x) {
-  return !x.unique_key.empty() || !x.fairness_key.empty() || !x.search.empty() || !x.required_gate.empty();
+  return !x.unique_key.empty() || !x.fairness_key.empty() || !x.search.empty() || !x.required_gate.empty() ||
+         !x.pinned_version.empty();
 }
 
 /// The body of `inspect` for a released request with a filter. It fails to serialize rather than drop a condition.

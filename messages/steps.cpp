@@ -49,7 +49,10 @@ bool code_write_extensions(Coder coder, Write& x) {
   if (!coder(x.kind, x.signal, x.operation, x.note, x.is_final, x.in_doubt, x.position, x.group))
     return false;
   if constexpr (Coder::writes_state)
-    return coder.rest().empty() || (coder(x.deferred, x.keep_locks) && code_key_details(coder, x));
+    return coder.rest().empty() ||
+           (coder(x.deferred, x.keep_locks) && code_key_details(coder, x) && (coder.rest().empty() || coder(x.pins)));
+  else if (x.pins)
+    return coder(x.deferred, x.keep_locks, x.scope, x.refused, x.pins);
   else
     return (!x.deferred && !x.keep_locks && !has_key_details(x)) ||
            (coder(x.deferred, x.keep_locks) && code_key_details(coder, x));
@@ -76,7 +79,7 @@ void unpack_extensions(step_record& x) {
 
 bool is_extended(const step_write& x) {
   return x.kind > step_kind::undo || x.operation != step_operation::put || !x.note.empty() || x.is_final.has_value() ||
-         x.in_doubt || x.position != 0 || x.group != 0 || x.deferred || x.keep_locks || has_key_details(x);
+         x.in_doubt || x.position != 0 || x.group != 0 || x.deferred || x.keep_locks || has_key_details(x) || x.pins;
 }
 
 std::pair<step_kind, std::string> packed_kind_and_signal(const step_write& x) {

@@ -228,6 +228,7 @@ struct step_write {
   bool keep_locks = false; ///< extension, sleep: the task keeps its exclusive names and keys with a limit of 1
   task_id scope{};         ///< extension, run: of the idempotency key that it ran with; nil: that of the page
   bool refused = false;    ///< extension, with `error`: this try certainly had no effect
+  bool pins = false;       ///< extension: the end of the attempt pins the task; see `worker_versions.hpp`
 };
 
 /// Whether the write has an extension or a kind that its released layout lacks.

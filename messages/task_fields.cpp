@@ -17,6 +17,7 @@
 #include "messages/task_history.hpp"
 #include "messages/task_rank.hpp"
 #include "messages/undo_start.hpp"
+#include "messages/worker_versions.hpp"
 #include "messages/workflow_ancestor.hpp"
 
 #include <algorithm>
@@ -299,6 +300,9 @@ std::vector<task_row> make_task_rows() {
     internal("outdated_attempt", outdated_attempt.number),
     internal("last_held_attempt", last_held_attempt.number),
     internal("dropped_by", dropped_by.number),
+    internal("pinned_version", pinned_version.number),
+    internal("pin_is_due", pin_is_due.number),
+    internal("accepts_pins", accepts_pins.number),
 
     // The state machine removes these itself, from storage format 13 on.
     internal("replaced_by", replaced_by.number, carried),

@@ -21,10 +21,11 @@ struct task_statuses_request {
   static constexpr bool only_reads = true;
   std::vector<task_id> ids;
   uint32_t result_bytes = 0; ///< room for results, of which at most `max_status_result_bytes` is used
+  bool with_workers = false;
 };
 template <class Inspector>
 Inspector::result_type inspect(Inspector& f, task_statuses_request& x) {
-  return in_envelope(f, {2, 1}, x.ids, x.result_bytes);
+  return in_envelope(f, {2, 1}, x.ids, x.result_bytes, x.with_workers);
 }
 
 struct task_statuses_reply {
@@ -32,10 +33,11 @@ struct task_statuses_reply {
   std::vector<task_id> held;         ///< those of them that wait for a retry or a cancel
   /// Of completed tasks, until one exceeds `result_bytes`. Each is JSON, or empty if the task has no result.
   std::map<task_id, std::string> results;
+  std::map<task_id, std::string> workers{}; ///< on request: the id of the worker of each task's newest attempt
 };
 template <class Inspector>
 Inspector::result_type inspect(Inspector& f, task_statuses_reply& x) {
-  return in_envelope(f, {2, 1}, x.tasks, x.held, x.results);
+  return in_envelope(f, {2, 1}, x.tasks, x.held, x.results, x.workers);
 }
 
 } // namespace overwatch

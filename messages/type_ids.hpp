@@ -37,6 +37,7 @@
 #include "messages/task_statuses.hpp"
 #include "messages/type_health.hpp"
 #include "messages/worker.hpp"
+#include "messages/worker_versions.hpp"
 #include "messages/workflow.hpp"
 
 /// The types that may cross between programs and nodes. CAF sends a type's name, so a released name never changes. The
@@ -250,6 +251,13 @@ OVERWATCH_MESSAGE(overwatch_second, overwatch::give_up_undo_request)
 OVERWATCH_MESSAGE(overwatch_second, overwatch::gate_readings_request)
 OVERWATCH_MESSAGE(overwatch_second, overwatch::gate_readings_reply)
 OVERWATCH_MESSAGE(overwatch_second, overwatch::run_schedule_on_node_request)
+OVERWATCH_MESSAGE(overwatch_second, overwatch::unpin_request)
+OVERWATCH_MESSAGE(overwatch_second, overwatch::worker_versions_request)
+OVERWATCH_MESSAGE(overwatch_second, overwatch::worker_versions_reply)
+OVERWATCH_MESSAGE(overwatch_second, overwatch::retire_version_request)
+OVERWATCH_MESSAGE(overwatch_second, overwatch::retire_version_reply)
+OVERWATCH_MESSAGE(overwatch_second, overwatch::drain_worker_request)
+OVERWATCH_MESSAGE(overwatch_second, overwatch::drain_worker_reply)
 CAF_END_TYPE_ID_BLOCK(overwatch_second)
 
 namespace caf {

@@ -25,6 +25,9 @@ namespace overwatch {
 namespace worker_limits {
 inline constexpr size_t name_bytes = 128;
 inline constexpr size_t address_bytes = 256;
+inline constexpr size_t host_bytes = 128;
+inline constexpr size_t version_bytes = 64;
+inline constexpr size_t id_bytes = 1'536; ///< with name, host and version, and the proof of its access key
 inline constexpr size_t task_types = 1'000;
 inline constexpr size_t subsystems = 64;
 inline constexpr uint32_t slots = 10'000;   ///< of one task type, and the maximum concurrency
@@ -105,6 +108,8 @@ struct attach_request {
   worker_capacity capacity{};
   uint32_t prefetch = 0; ///< 0 to 1,000. Only for HTTP workers: it is not serialized, so it stays within the node.
   std::string key_tag{}; ///< identifies the access key of an HTTP worker, in hexadecimal digits; not serialized either
+  std::string host{};    ///< of an HTTP worker, at most 128 bytes; not serialized. See `worker_identity.hpp`.
+  std::string version{}; ///< likewise; empty: it has none
 };
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, attach_request& x) {

@@ -21,6 +21,7 @@ overwatch_library(actors_front
     task_import.cpp
     task_intake.cpp
     tenant_answers.cpp
+    version_answers.cpp
     workflow_answers.cpp
     router_series.cpp
     step_answers.cpp

@@ -5,6 +5,7 @@
 #include "actors/front/gateway_requests.hpp"
 #include "actors/front/request_handlers.hpp"
 #include "actors/front/tenant_answers.hpp"
+#include "actors/front/version_answers.hpp"
 #include "actors/state/values/shared_limit.hpp"
 #include "actors/state/values/submission_rules.hpp"
 
@@ -104,6 +105,7 @@ gateway_state::interface::behavior_type gateway(gateway_state::pointer self, gat
       [&context](const type_health_request& x) {
         return context.read<type_health_reply>(context.links.replica, x, x.level);
       },
+      [&context](const worker_versions_request& x) { return list_worker_versions(context, x); },
       [&context](const stats_request& x) { return context.read<stats_reply>(context.links.replica, x, x.level); },
       [&state](const status_request&) { return state.node.status(); },
       [&state](const pools_request&) { return state.node.pools(); },
@@ -141,6 +143,7 @@ gateway_state::interface::behavior_type gateway(gateway_state::pointer self, gat
       [&state](const rollback_request& x) { return state.partition.roll_back(x); },
       [&state](const give_up_undo_request& x) { return state.partition.change(x, x.id); },
       [&state](const run_now_request& x) { return state.partition.change(x, x.id); },
+      [&state](const unpin_request& x) { return state.partition.change(x, x.id); },
       [&state](drive_request& x) { return state.driving.drive(x); },
       [&state](write_steps_request& x) { return state.steps.write(x); },
       [&context](const steps_request& x) { return context.read<step_page>(context.links.replica, x); },
@@ -164,6 +167,8 @@ gateway_state::interface::behavior_type gateway(gateway_state::pointer self, gat
       [&state](const change_limit_request& x) { return change_limit(state, x); },
       [&context](const pause_tenant_request& x) { return pause_tenant(context, x); },
       [&context](const paused_tenants_request& x) { return list_paused_tenants(context, x); },
+      [&context](const retire_version_request& x) { return retire_version(context, x); },
+      [&context](const drain_worker_request& x) { return drain_worker(context, x); },
       [&state](const settings_request& x) { return state.settings.settings(x); },
       [&state](const generate_request& x) { return state.generate(x); },
       [&context](const resources_request& x) { return context.forward<resources_reply>(context.links.scheduler, x); },

@@ -40,6 +40,20 @@ void add_workers(workers_reply& all, workers_reply&& one) {
                    [](const auto& a, const auto& b) { return a.busy > b.busy; });
 }
 
+// Only the control partition reports workers.
+void add_versions(worker_versions_reply& all, worker_versions_reply&& one) {
+  for (auto& [version, part] : one.versions) {
+    auto& sum = all.versions[version];
+    sum.workers += part.workers;
+    sum.running += part.running;
+    sum.pinned += part.pinned;
+    sum.task_types.merge(part.task_types);
+    sum.retired_types.merge(part.retired_types);
+    sum.retired_at = std::max(sum.retired_at, part.retired_at);
+  }
+  all.drained_workers.merge(one.drained_workers);
+}
+
 void add_lines(log_page& all, log_page&& one) {
   std::move(one.entries.begin(), one.entries.end(), std::back_inserter(all.entries));
   std::stable_sort(all.entries.begin(), all.entries.end(), [](const auto& a, const auto& b) {

@@ -7,6 +7,7 @@ namespace overwatch {
 
 void add_pools(pools_reply& all, pools_reply&& one);
 void add_workers(workers_reply& all, workers_reply&& one);
+void add_versions(worker_versions_reply& all, worker_versions_reply&& one);
 void add_lines(log_page& all, log_page&& one);
 
 /// Adds the lines that single nodes have to a page of replicated ones, as far as `x` asks for them.

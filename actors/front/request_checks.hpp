@@ -21,6 +21,9 @@ failure check_request(const list_request& x);
 failure check_request(const failures_request& x);
 failure check_request(const retry_task_request& x);
 failure check_request(const type_health_request& x);
+failure check_request(const worker_versions_request& x);
+failure check_request(const retire_version_request& x);
+failure check_request(const drain_worker_request& x);
 failure check_request(const stats_request& x);
 failure check_request(const series_request& x);
 failure check_request(const wait_request& x);
@@ -91,9 +94,9 @@ inline constexpr bool has_only_lookups =
             schedule_nodes_request, rules_request, rule_request, remove_rule_request, monitors_request, pings_request,
             alert_request, silences_request, access_request, edges_request, join_tokens_request, rollout_request,
             rollouts_request, leave_request, metrics_request, try_receiver_request, receivers_request,
-            remove_receiver_request, receiver_files_request, lag_request, run_now_request, paused_tenants_request,
-            rule_backlogs_request, command_servers_request, actors_request, gate_readings_request,
-            run_schedule_on_node_request>;
+            remove_receiver_request, receiver_files_request, lag_request, run_now_request, unpin_request,
+            paused_tenants_request, rule_backlogs_request, command_servers_request, actors_request,
+            gate_readings_request, run_schedule_on_node_request>;
 
 /// Requests without enums, times or JSON, whose handler compares them with limits that it owns. A `finish_request` is
 /// never refused for its content, because the work has been done and the worker would send it again for ever.

@@ -5,6 +5,7 @@
 #include "actors/state/values/submission_rules.hpp"
 #include "messages/fields/tables.hpp"
 #include "messages/heartbeat.hpp"
+#include "messages/worker_identity.hpp"
 
 /// The checks of requests about limits, gates, schedules, rules, monitors, alerts, access keys and nodes. The owners of
 /// these definitions evaluate their meaning, such as a cron expression.
@@ -63,6 +64,17 @@ failure check_request(const pause_tenant_request& x) {
   return field_checker{}
     .require(!x.fairness_key.empty(), "/fairness_key", "is empty: name the fairness key of the tenant's tasks")
     .text("/fairness_key", x.fairness_key, task_limits::label_bytes);
+}
+
+failure check_request(const retire_version_request& x) {
+  return field_checker{}.require(is_worker_version(x.version), "/version",
+                                 "is not a valid version: use " + std::string{worker_version_rule});
+}
+
+failure check_request(const drain_worker_request& x) {
+  return field_checker{}
+    .require(!x.name.empty(), "/name", "is empty: specify a name that `overwatch workers` lists")
+    .text("/name", x.name, worker_limits::name_bytes);
 }
 
 // CAF cannot forward an infinity, not even in a condition that is not in use.

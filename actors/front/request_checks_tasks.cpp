@@ -179,6 +179,7 @@ failure check_request(const submit_workflow_request& x) {
 failure check_request(const get_request& x) { return read_at(x.level); }
 failure check_request(const stats_request& x) { return read_at(x.level); }
 failure check_request(const type_health_request& x) { return read_at(x.level); }
+failure check_request(const worker_versions_request& x) { return read_at(x.level); }
 failure check_request(const get_workflow_request& x) { return read_at(x.level); }
 failure check_request(const get_key_request& x) { return read_at(x.level); }
 

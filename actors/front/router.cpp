@@ -23,6 +23,9 @@ effect effect_of(const settings_request& x) { return x.set.empty() ? effect::non
 effect effect_of(const write_steps_request&) { return effect::repeatable; }
 effect effect_of(const signal_request&) { return effect::repeatable; }
 effect effect_of(const pause_tenant_request&) { return effect::repeatable; }
+effect effect_of(const unpin_request&) { return effect::repeatable; }
+effect effect_of(const retire_version_request&) { return effect::repeatable; }
+effect effect_of(const drain_worker_request&) { return effect::repeatable; }
 effect effect_of(const add_node_request&) { return effect::repeatable; }
 effect effect_of(const remove_node_request&) { return effect::repeatable; }
 effect effect_of(const drain_node_request&) { return effect::repeatable; }
@@ -88,6 +91,7 @@ router_state::interface::behavior_type router(router_state::pointer self, router
       [&state](search_failures_request& x) { return state.failures(x); },
       [&state](retry_task_request& x) { return state.to_task<submit_receipt>(x, effect::once); },
       [&state](type_health_request& x) { return state.from_partitions<type_health_reply>(x, add_type_health); },
+      [&state](worker_versions_request& x) { return state.from_partitions<worker_versions_reply>(x, add_versions); },
       [&state](stats_request& x) { return state.from_partitions<stats_reply>(x, add_stats); },
       [&state](status_request& x) { return state.status(x); },
       [&state](pools_request& x) { return state.from_all<pools_reply>(x, add_pools); },

@@ -14,6 +14,7 @@
 #include "actors/state/documents/rename_setting.hpp"
 #include "actors/state/documents/restore_setting.hpp"
 #include "actors/state/values/tenant_setting.hpp"
+#include "actors/state/values/worker_exclusions.hpp"
 #include "config/log/log.hpp"
 #include "messages/guarded_name.hpp"
 #include "messages/restore_pause.hpp"
@@ -119,7 +120,7 @@ settings_reply setting_answers::in_force(const scheduler_status& status) const {
   for (const auto& [key, value] : status.settings)
     if (key != "dispatch" && key != cancel_running_setting && key != format_setting && key != access_setting &&
         !gate_of_setting(key) && !removed_edge(key) && !tenant_of_setting(key) && !is_rename_setting(key) &&
-        !restoring_node(key) && !awaited_class(key))
+        !restoring_node(key) && !awaited_class(key) && !is_exclusion_setting(key))
       reply.values[key] = value;
   return reply;
 }

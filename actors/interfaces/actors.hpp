@@ -64,6 +64,7 @@ struct propose_reply {
 
 struct scheduler_status_request {
   std::vector<std::string> only_settings{}; ///< if it has any, the status has only these, and no `ready_in_memory`
+  bool with_pools = false;
 };
 
 struct scheduler_status {
@@ -73,6 +74,8 @@ struct scheduler_status {
   uint64_t ready_in_memory = 0;
   std::map<std::string, std::string> settings; ///< durable ones
   std::vector<std::string> behind;             ///< nodes that do not know the newest format
+  /// On request: the task types of each pool on a server, by its name, which is the id of an attached worker.
+  std::map<std::string, std::set<std::string>> pools{};
 };
 
 /// Finds the runnable tasks that no worker fits. The reply has only `type_health_reply::stalled`.

@@ -327,6 +327,7 @@ using replica_actor = caf::typed_actor<
   caf::replies_to<get_fields_request>::with<task_record>,
   caf::replies_to<task_statuses_request>::with<task_statuses_reply>,
   caf::replies_to<type_health_request>::with<type_health_reply>,
+  caf::replies_to<worker_versions_request>::with<worker_versions_reply>,
   // Leaves out paused types. It does not flush, so that it also works on a full disk.
   caf::replies_to<runnable_request>::with<runnable_page>,
   // Writes the state gathered in memory; answers with its position once it is in the store.

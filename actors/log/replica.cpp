@@ -427,6 +427,7 @@ replica_interface::behavior_type replica(replica_pointer self, replica_options o
     [=](const type_health_request& x) {
       return self->state.machine->type_health(self->state.options.clock(), x.owed_by);
     },
+    [=](const worker_versions_request&) { return self->state.machine->worker_versions(); },
     [=](const stats_request&) { return self->state.machine->stats(); },
     [=](const runnable_request&) { return count_runnable(self); },
     [=](const flush_request&) -> caf::result<uint64_t> {

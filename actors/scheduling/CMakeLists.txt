@@ -6,6 +6,7 @@ overwatch_library(actors_scheduling LOOPS
     corrected_times.cpp
     driven_attempts.cpp
     explanation.cpp
+    failed_workers.cpp
     fleet.cpp
     leadership.cpp
     parked_tasks.cpp
@@ -25,6 +26,7 @@ overwatch_library(actors_scheduling LOOPS
     start_turns.cpp
     task_starts.cpp
     undo_holds.cpp
+    version_explanation.cpp
     waiting_tasks.cpp
     attempts_edges.cpp
     attempts_workers.cpp

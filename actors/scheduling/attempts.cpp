@@ -81,7 +81,7 @@ attempts::taken_slots::iterator attempts::free_slot(taken_slots::iterator x) {
 
 // Tells the handler how often the task has failed. Nodes and attached programs of 0.8.0 also need the marks of the step
 // writes that the cluster accepts. A `noop` task needs neither, and is spared the copy.
-std::shared_ptr<const task_spec> attempts::spec_for_attempt(const task_change& start) {
+std::shared_ptr<const task_spec> attempts::spec_for_attempt(const task_change& start, bool can_pin) {
   if (start.spec->task_type == "noop")
     return start.spec;
   auto copy = std::make_shared<task_spec>(*start.spec);
@@ -89,6 +89,8 @@ std::shared_ptr<const task_spec> attempts::spec_for_attempt(const task_change& s
     copy->further.set(earlier_failures, start.state.failures);
   for (const auto mark : {has_step_extensions, accepts_step_reports, accepts_settlement, accepts_step_keys})
     copy->further.set(mark, true);
+  if (can_pin)
+    copy->further.set(accepts_pins, true);
   return copy;
 }
 
@@ -107,9 +109,10 @@ attempts::outcomes attempts::begin(const task_change& change) {
   auto& running = running_[id] = {slot.pool, slot.demand, change.spec, change.state};
   if (!slot.pool)
     return {sent_back(running, std::string{unstarted_message})};
-  running.mark = talk_.assign(
-    *slot.pool,
-    {{spec_for_attempt(change), change.payload}, change.state.fence, *change.state.started_at, change.parents});
+  running.mark = talk_.assign(*slot.pool, {{spec_for_attempt(change, nodes_.can_pin(*slot.pool)), change.payload},
+                                           change.state.fence,
+                                           *change.state.started_at,
+                                           change.parents});
   return {};
 }
 

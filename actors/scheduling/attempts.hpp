@@ -190,7 +190,7 @@ private:
 
   static attempt_key key_of(const task_id& id, const fencing_token& x) { return {id, x.epoch, x.attempt}; }
 
-  static std::shared_ptr<const task_spec> spec_for_attempt(const task_change& start);
+  static std::shared_ptr<const task_spec> spec_for_attempt(const task_change& start, bool can_pin);
   outcomes begin(const task_change& change);
   void hand_over(const task_id& id);
   taken_slots::iterator free_slot(taken_slots::iterator x);

@@ -34,6 +34,8 @@ void blocking_classes::add(const blocking_class& x) {
   own.sample.placement = x.placement;
   own.sample.required_gates = x.required_gates;
   own.sample.resources.memory_mb = x.memory_mb;
+  if (!x.pinned_version.empty())
+    own.sample.further.set(pinned_version, x.pinned_version);
   own.steps_aside = x.steps_aside;
   undecided_.insert(x.id);
 }
@@ -55,12 +57,17 @@ void blocking_classes::follow(const applied_entry& x, time_point now) {
       for (const auto& [who, pool] : nodes_.pools())
         if (pool->host->name == *node)
           await_types_of(*pool, now);
+  for (const auto& [key, value] : x.settings)
+    if (const auto name = setting_suffix(key, drained_workers_setting); name && !value.empty())
+      for (const auto& [who, pool] : nodes_.server_pools())
+        if (pool->worker.name == *name)
+          await_types_of(*pool, now);
   auto is_gate = [](const document_change& y) { return y.kind == document_kind::gate; };
   has_new_gates_ = has_new_gates_ || std::ranges::any_of(x.documents, is_gate);
 }
 
 void blocking_classes::note_departure(const fleet::pool& x, time_point now) {
-  if (!x.host->work.draining) // otherwise the drain was its departure
+  if (!x.host->work.draining && !x.work.is_drained) // otherwise the drain was its departure
     await_types_of(x, now);
 }
 

@@ -1,5 +1,6 @@
 #include "actors/scheduling/explanation.hpp"
 
+#include "actors/scheduling/version_explanation.hpp"
 #include "actors/state/documents/edge_documents.hpp"
 #include "actors/state/documents/gate_setting.hpp"
 #include "actors/state/values/shared_limit.hpp"
@@ -265,7 +266,7 @@ why_reply explain_queue(const task_record& record, const scheduler_view& by) {
         return say(wait_kind::gate, "Waiting for gate " + gate + ", which is closed on node " + host.name + '.');
       }
   if (usable.empty())
-    return explain_placement(record, by);
+    return explain_excluded_workers(record, by.nodes).value_or(explain_placement(record, by));
   return explain_slots(record, by, usable);
 }
 
@@ -611,7 +612,9 @@ why_reply explain_run(const task_record& record, const scheduler_view& by) {
     reply.sentence =
       "Running: " + attempt + ", driven externally by " + (state.worker.empty() ? "a client" : state.worker) + ".";
   } else {
-    reply.sentence = "Running: " + attempt + " on node " + state.node + ".";
+    const auto worker = describe_worker(state.worker);
+    reply.sentence =
+      "Running: " + attempt + " on node " + state.node + (worker.empty() ? "." : ", by worker " + worker + '.');
   }
   for (const auto& step : record.spec.further.get(running_steps).value_or(std::vector<running_step>{})) {
     const auto age = std::chrono::floor<std::chrono::seconds>(std::max(by.now, step.since) - step.since);
@@ -622,9 +625,7 @@ why_reply explain_run(const task_record& record, const scheduler_view& by) {
   return reply;
 }
 
-} // namespace
-
-why_reply explain(const task_record& record, const scheduler_view& by) {
+why_reply explain_status(const task_record& record, const scheduler_view& by) {
   const auto& state = record.state;
   if (is_terminal(state.status)) {
     why_reply reply{record.spec.id, state.status, wait_kind::nothing, {}, {}};
@@ -658,6 +659,14 @@ why_reply explain(const task_record& record, const scheduler_view& by) {
     return explain_wait(record, by);
   auto reply = reason ? explain_limit(record, by) : explain_queue(record, by);
   explain_starvation(record, by, reply);
+  return reply;
+}
+
+} // namespace
+
+why_reply explain(const task_record& record, const scheduler_view& by) {
+  auto reply = explain_status(record, by);
+  name_pin(record, by.nodes, reply);
   return reply;
 }
 

@@ -37,6 +37,8 @@ fleet::address address_of(const caf::actor_addr& x) { return x ? fleet::address{
 
 void fleet::start_over() {
   paused_.clear(); // the settings are read again
+  exclusions_ = {};
+  failures_ = {};
   removed_.clear();
   timed_drains_.clear();
   content_pools_ = 0;
@@ -72,6 +74,10 @@ bool fleet::add(const pool_actor& handle, const address& who, const pool_offer& 
   added.name = x.name.empty() ? x.task_type : x.name;
   added.kind = kind_of_pool(x.task_type, x.name);
   added.prefetch = prefetch_of(added.name);
+  added.worker = identity_of(added.name);
+  if (failover_terms_of(added.name))
+    added.remote = failed_workers::hash_of(added.name);
+  apply_exclusions(added);
   added.host = &at(x.node);
   ++added.host->pools;
   server_pools_[who] = &added;
@@ -301,6 +307,18 @@ void fleet::set_paused(const std::string& task_type, bool paused) {
     paused_.erase(task_type);
 }
 
+void fleet::set_exclusion(const std::string& key, const std::string& value) {
+  ++changes_;
+  exclusions_.set(key, value);
+  for (auto& [who, pool] : server_pools_)
+    apply_exclusions(*pool);
+}
+
+void fleet::apply_exclusions(pool& x) const {
+  x.work.is_drained = exclusions_.is_drained(x.worker.name);
+  x.work.is_retired = exclusions_.is_retired(x.worker.version, x.task_type);
+}
+
 void fleet::drain(const std::string& name, std::optional<timestamp> until) {
   ++changes_;
   auto& work = at(name).work;
@@ -369,6 +387,12 @@ std::set<std::string> fleet::named_subsystems(const std::string& task_type) cons
 }
 
 bool fleet::may_run_on(const ready_key& task, const pool& x) {
+  return !x.work.is_drained && (!x.work.is_retired || task.pin) && fits(task, x);
+}
+
+bool fleet::fits(const ready_key& task, const pool& x) {
+  if (task.pin && *task.pin != x.worker.version)
+    return false;
   if (x.is_edge() && !x.edge.any_work && !is_placed(task))
     return false;
   for (const auto& gate : x.host->work.closed_gates)
@@ -474,16 +498,19 @@ bool fleet::is_open(const pool& x, bool ahead) const {
 }
 
 // Of those that can take the task, the one with the largest part of its slots free, on the node with the largest part
-// of its limit free: so work spreads over nodes by what each has.
+// of its limit free: so work spreads over nodes by what each has. A worker that fails at once is always empty, so
+// attached workers that are equally free take turns.
 fleet::pool* fleet::best_of(const std::vector<pool*>& candidates, const std::string& task_type, const ready_key& task,
-                            bool ahead) const {
+                            const preferences& wanted) const {
   pool* best = nullptr;
   std::pair<double, double> most;
   for (auto* one : candidates) {
     const auto& host = *one->host;
     auto slots = one->usable_slots();
     auto limit = std::max(limit_of(host), 1U);
-    if (!is_open(*one, ahead) || !may_run_on(task, *one) || !has_room(*one, task))
+    if (!is_open(*one, wanted.ahead) || !may_run_on(task, *one) || !has_room(*one, task))
+      continue;
+    if (one->remote && std::ranges::contains(wanted.avoided, *one->remote))
       continue;
     if (one->is_edge() && !one->has_type(task_type))
       continue;
@@ -491,7 +518,9 @@ fleet::pool* fleet::best_of(const std::vector<pool*>& candidates, const std::str
     if (one->is_bounded())
       used = std::max(used, static_cast<double>(one->owner->work.busy) / (one->owner->concurrency + one->prefetch));
     std::pair share{1 - used, 1 - static_cast<double>(load_of(host)) / limit};
-    if (best && share <= most)
+    const auto has_turn =
+      wanted.takes_turns && best && best->remote && one->remote && one->work.last_start < best->work.last_start;
+    if (best && (has_turn ? share < most : share <= most))
       continue;
     best = one;
     most = share;
@@ -502,22 +531,33 @@ fleet::pool* fleet::best_of(const std::vector<pool*>& candidates, const std::str
 // Only a placement by label looks at all edge nodes.
 fleet::pool* fleet::free_edge(const std::string& task_type, const ready_key& task) const {
   if (!is_placed(task))
-    return best_of(general_edges_, task_type, task);
+    return best_of(general_edges_, task_type, task, {});
   if (task.where->node.empty())
-    return best_of(edges_, task_type, task);
+    return best_of(edges_, task_type, task, {});
   const auto* named = find_node(task.where->node);
-  return named && named->session ? best_of({named->session}, task_type, task) : nullptr;
+  return named && named->session ? best_of({named->session}, task_type, task, {}) : nullptr;
 }
 
-// Pools that take tasks of all subsystems are left to those that no other takes, and servers go before edge nodes.
+// A task that wakes up takes no turn, so it tends to return to the worker that ran it before.
 fleet::pool* fleet::free_pool(const std::string& task_type, const ready_key& task, bool ahead) const {
   if (is_paused(task_type))
     return nullptr;
+  if (!task.has_run)
+    return best_pool(task_type, task, {ahead, true});
+  const auto failed = failures_.of(task.id);
+  for (auto count = failed.size(); count > 0; --count)
+    if (auto* other = best_pool(task_type, task, {ahead, true, failed.first(count)}))
+      return other;
+  return best_pool(task_type, task, {ahead});
+}
+
+// Pools that take tasks of all subsystems are left to those that no other takes, and servers go before edge nodes.
+fleet::pool* fleet::best_pool(const std::string& task_type, const ready_key& task, const preferences& wanted) const {
   pool* best = nullptr;
   if (auto pools = pools_of_subsystem_.find(task_type); pools != pools_of_subsystem_.end()) {
     auto best_for = [&, &all = pools->second](const std::string& subsystem) {
       auto i = all.find(subsystem);
-      return i == all.end() ? nullptr : best_of(i->second, task_type, task, ahead);
+      return i == all.end() ? nullptr : best_of(i->second, task_type, task, wanted);
     };
     best = task.subsystem.empty() ? nullptr : best_for(task.subsystem);
     best = best ? best : best_for({});
@@ -606,6 +646,7 @@ bool fleet::lets_aged_pass(const pool& x, const std::string& task_type, priority
 // -- what is taken -------------------------------------------------------------
 
 void fleet::count_start(pool& x, priority importance, passed_priorities passed, timestamp now) {
+  x.work.last_start = ++starts_;
   for_each_share(x, [&](aged_share& share) { share.count_start(importance, passed, now); });
 }
 

@@ -3,8 +3,11 @@
 #include "actors/interfaces/actors.hpp"
 #include "actors/interfaces/pool_kind.hpp"
 #include "actors/scheduling/aged_share.hpp"
+#include "actors/scheduling/failed_workers.hpp"
 #include "actors/scheduling/node_holds.hpp"
 #include "actors/scheduling/ready_queue.hpp"
+#include "actors/state/values/worker_exclusions.hpp"
+#include "messages/worker_identity.hpp"
 
 #include <array>
 #include <chrono>
@@ -12,6 +15,7 @@
 #include <memory>
 #include <optional>
 #include <set>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -89,7 +93,9 @@ public:
     uint64_t number = 0; ///< as for a node
     pool_actor handle;
     std::string task_type;
-    std::string name; ///< on its node
+    std::string name;                                  ///< on its node
+    worker_identity worker;                            ///< of an attached worker
+    std::optional<failed_workers::worker_hash> remote; ///< set for an attached worker outside the nodes
     pool_kind kind = pool_kind::local;
     node* host = nullptr;
     std::set<std::string> subsystems; ///< whose tasks it takes; none: of all
@@ -106,6 +112,9 @@ public:
       uint32_t need_free_slots = 0; ///< of `busy`; see `resource_demand::needs_free_slot`
       message_mark asked;           ///< what it holds
       bool agreed = false;          ///< it has answered that: it gets work
+      bool is_drained = false;      ///< by the name of its worker: it gets no task
+      bool is_retired = false;      ///< it gets only the tasks that are pinned to its version
+      uint64_t last_start = 0;      ///< see `count_start`
       aged_share aged;
     } work;
 
@@ -201,6 +210,13 @@ public:
   void set_paused(const std::string& task_type, bool paused);
   bool is_paused(const std::string& task_type) const { return paused_.count(task_type) > 0; }
 
+  /// Follows a setting for which `is_exclusion_setting` holds.
+  void set_exclusion(const std::string& key, const std::string& value);
+
+  /// Whether the cluster has `versions_format`.
+  void set_pinning(bool enabled) { can_pin_ = enabled; }
+  bool can_pin(const pool& x) const { return can_pin_ && !x.worker.version.empty(); }
+
   /// `until`: when what still runs there goes back to the queue; none: never.
   void drain(const std::string& name, std::optional<timestamp> until);
   void end_drain(const std::string& name);
@@ -221,6 +237,7 @@ public:
   bool serves(const std::string& task_type, const std::string& subsystem) const;
   std::set<std::string> named_subsystems(const std::string& task_type) const;
   static bool may_run_on(const ready_key& task, const pool& x);
+  static bool fits(const ready_key& task, const pool& x); ///< the same, even if its worker is drained or retired
   static bool has_room(const node& x, const ready_key& task);
 
   /// Also respects the `isolation` of the task, and of those that the pool's worker runs.
@@ -243,7 +260,10 @@ public:
   bool is_open(const pool& x, bool ahead) const;
 
   /// Where the task should start now; null: nowhere. With `ahead`, workers that can only prefetch it count too.
+  /// It avoids the workers in `failures`, the newest one most, but never waits for another.
   pool* free_pool(const std::string& task_type, const ready_key& task, bool ahead = false) const;
+
+  failed_workers& failures() { return failures_; }
 
   /// Whether a start on `used` takes capacity that limits this task too: a slot of the same pool, or a part of a
   /// worker's `concurrency`, a node's limit or a machine's resources that runs out before the task's own slots do.
@@ -263,8 +283,8 @@ public:
 
   // -- what is taken
 
-  /// Counts a start for `lets_aged_pass`.
-  static void count_start(pool& x, priority importance, passed_priorities passed, timestamp now);
+  /// Counts a start for `lets_aged_pass`, and for the turns of equally free workers.
+  void count_start(pool& x, priority importance, passed_priorities passed, timestamp now);
   void take(pool& x, const resource_demand& demand);
   void give_back(pool& x, const resource_demand& demand);
   resources_reply resources() const;
@@ -280,8 +300,15 @@ private:
   bool is_short_of_node_limit(const pool& x) const;
   static bool is_short_of_resources(const pool& x, const ready_key& task);
   bool shares_capacity(const pool& own, const ready_key& task, const pool& used, bool took_resources) const;
+  struct preferences {
+    bool ahead = false;
+    bool takes_turns = false;
+    std::span<const failed_workers::worker_hash> avoided{};
+  };
+  void apply_exclusions(pool& x) const;
   pool* best_of(const std::vector<pool*>& candidates, const std::string& task_type, const ready_key& task,
-                bool ahead = false) const;
+                const preferences& wanted) const;
+  pool* best_pool(const std::string& task_type, const ready_key& task, const preferences& wanted) const;
   pool* free_edge(const std::string& task_type, const ready_key& task) const;
   bool counts(pool_kind kind, const node& host) const;
 
@@ -300,10 +327,14 @@ private:
     pools_of_subsystem_; // by task type and subsystem; "": those that take all
   std::set<std::string> paused_;
   std::set<std::string> types_with_slots_;
+  worker_exclusions exclusions_;
+  failed_workers failures_;
+  uint64_t starts_ = 0;
   uint64_t last_number_ = 0;
   uint64_t changes_ = 0;
   uint32_t limit_ = 0;
   bool has_shares_ = false;
+  bool can_pin_ = false;
 };
 
 /// Nobody: nothing.

@@ -49,7 +49,9 @@ struct ready_key {
   uint64_t tenant = 0;  ///< see `tenant_hash_of`
   uint64_t arrival = 0; ///< in microseconds; unlike `order`, it can be compared between lanes in every format
   std::vector<ready_limit> limits{};
-  bool is_undo = false; ///< it has `precedes_restores`
+  bool is_undo = false;                     ///< it has `precedes_restores`
+  bool has_run = false;                     ///< its next attempt is not the first
+  std::shared_ptr<const std::string> pin{}; ///< its `pinned_version`; null: none
 
   bool is_older_than(const ready_key& y) const { return std::tie(arrival, id) < std::tie(y.arrival, y.id); }
 

@@ -6,6 +6,7 @@
 #include "actors/state/values/shared_limit.hpp"
 #include "messages/task_rank.hpp"
 #include "messages/undo_start.hpp"
+#include "messages/worker_versions.hpp"
 
 #include <algorithm>
 #include <cmath>
@@ -53,6 +54,7 @@ ready_key ready_key_of(const task_spec& spec, const task_state& state) {
   const auto arrival = place >= first_arrival ? place : static_cast<uint64_t>(queued.time_since_epoch().count());
   auto demand = demand_of(spec);
   demand.needs_free_slot = !may_prefetch(spec, state.fence.attempt + 1);
+  const auto pin = spec.further.get(pinned_version);
   return {state.order,
           spec.id,
           queued,
@@ -63,7 +65,9 @@ ready_key ready_key_of(const task_spec& spec, const task_state& state) {
           tenant_hash_of(spec.fairness_key),
           arrival,
           ready_limits_of(spec),
-          spec.further.get(precedes_restores).has_value()};
+          spec.further.get(precedes_restores).has_value(),
+          state.fence.attempt > 0,
+          pin ? std::make_shared<const std::string>(*pin) : nullptr};
 }
 
 bool allows(const task_placement& x, const std::string& node, const std::map<std::string, std::string>& labels) {

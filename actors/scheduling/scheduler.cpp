@@ -338,6 +338,9 @@ scheduler_status scheduler_state::status(const scheduler_status_request& x) cons
   for (const auto& key : x.only_settings)
     if (const auto setting = settings_.find(key); setting != settings_.end())
       result.settings.insert(*setting);
+  if (x.with_pools)
+    for (const auto& [who, pool] : fleet_.server_pools())
+      result.pools[pool->name].insert(pool->task_type);
   result.dispatching = !is_stopped();
   if (!lead_)
     return result;
@@ -410,6 +413,9 @@ void scheduler_state::use_setting(const std::string& key, const std::string& val
         resize(*pool);
   } else if (key == format_setting) {
     format_ = format_of(settings_);
+    fleet_.set_pinning(format_ >= versions_format);
+  } else if (is_exclusion_setting(key)) {
+    fleet_.set_exclusion(key, value);
   } else if (auto task_type = paused_type(key)) {
     fleet_.set_paused(*task_type, !value.empty());
   } else if (auto tenant = tenant_of_setting(key)) {

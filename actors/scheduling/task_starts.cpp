@@ -3,6 +3,7 @@
 #include "actors/seams/notification.hpp"
 #include "actors/state/machine/partition_state.hpp"
 #include "actors/state/tasks/ready_index.hpp"
+#include "actors/state/values/constraint_class.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -116,6 +117,7 @@ void task_starts::note_age(const start_candidate& x, timestamp now) {
 }
 
 void task_starts::follow(const task_change& x) {
+  nodes_.failures().follow(x);
   if (x.backlog_since == timestamp{} || aged_groups_.empty())
     return;
   const auto queue = ready_position_of(*x.spec, x.state.order).queue;
@@ -230,7 +232,7 @@ fleet::pool* task_starts::place(const std::string& task_type, ready_key& task, t
 void task_starts::start(const ready_key& task, fleet::pool& pool, passed_priorities passed, timestamp now,
                         command_batch& entry) {
   running_.start(task.id, pool, task.demand);
-  fleet::count_start(pool, task.demand.importance, passed, now);
+  nodes_.count_start(pool, task.demand.importance, passed, now);
   if (auto& reserved = pool.machine().work.reserved_for; reserved == task.id)
     reserved.reset();
   entry.commands.emplace_back(start_command{task.id, pool.host->name, pool.name});

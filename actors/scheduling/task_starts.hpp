@@ -40,7 +40,7 @@ public:
   /// submits. What starts has its slot from now on.
   void add_to(command_batch& entry, size_t limit, timestamp now, standstill still = standstill::none);
 
-  /// A backlog is no older than the tasks that a start has left in it.
+  /// Notes failed attempts. A backlog is no older than the tasks that a start has left in it.
   void follow(const task_change& x);
 
   /// The state machine has applied or refused the task's start.

@@ -15,6 +15,7 @@ overwatch_library(actors_state LOOPS
     values/task_filter.cpp
     values/task_memory.cpp
     values/wait_reason.cpp
+    values/worker_exclusions.cpp
     values/workflow_order.cpp
     values/wrong_clock.cpp
     log/command.cpp
@@ -38,6 +39,7 @@ overwatch_library(actors_state LOOPS
     tasks/step_table_settlement.cpp
     tasks/step_table_signals.cpp
     tasks/step_table_values.cpp
+    tasks/task_pins.cpp
     tasks/task_table.cpp
     tasks/type_health_table.cpp
     limits/limit_queues.cpp
@@ -77,6 +79,7 @@ overwatch_library(actors_state LOOPS
     machine/partition_state_mirror.cpp
     machine/partition_state_retries.cpp
     machine/partition_state_storage.cpp
+    machine/partition_state_versions.cpp
     machine/partition_state_workflows.cpp
   LINK overwatch::actors_seams overwatch::messages overwatch::config)
 target_link_libraries(overwatch_actors_state PRIVATE dep::sodium)

@@ -245,6 +245,7 @@ fake_gateway_actor spawn_fake_gateway(caf::actor_system& system, std::shared_ptr
         by(self, retry<retry_task_request>),
         by(self, retry<delayed_retry_request>),
         by(self, fake::empty_reply<type_health_reply, type_health_request>),
+        by(self, fake::empty_reply<worker_versions_reply, worker_versions_request>),
         by(self, fake::empty_reply<task_page, search_tasks_request>),
         by(self, fake::empty_reply<failure_page, search_failures_request>),
         [self](retry_workflow_request& x) {
@@ -319,6 +320,13 @@ fake_gateway_actor spawn_fake_gateway(caf::actor_system& system, std::shared_ptr
         by(self, fake::empty_reply<receiver_files_reply, receiver_files_request>),
         by(self, fake::empty_reply<command_servers_reply, command_servers_request>),
         by(self, fake::empty_reply<actors_reply, actors_request>),
+        by(self, fake::give_up_undo),
+        by(self, fake::run_now),
+        by(self, fake::empty_reply<task_record, unpin_request>),
+        by(self, fake::pause_tenant),
+        by(self, fake::paused_tenants),
+        by(self, fake::empty_reply<retire_version_reply, retire_version_request>),
+        by(self, fake::empty_reply<drain_worker_reply, drain_worker_request>),
         [self](settings_request& x) {
           return answer<settings_reply>(self, [&](fake_node& node) -> caf::result<settings_reply> {
             for (const auto& [key, value] : x.set)
@@ -372,10 +380,6 @@ fake_gateway_actor spawn_fake_gateway(caf::actor_system& system, std::shared_ptr
         by(self, fake::resources),
         by(self, fake::limits),
         by(self, fake::change_limit),
-        by(self, fake::give_up_undo),
-        by(self, fake::run_now),
-        by(self, fake::pause_tenant),
-        by(self, fake::paused_tenants),
         by(self, fake::empty_reply<lag_reply, lag_request>),
         by(self, fake::cluster),
         by(self, fake::add_node),

@@ -289,6 +289,20 @@ void admission_control::change_rank(task_entry& x, priority old_importance, uint
   }
 }
 
+void admission_control::change_class(task_entry& x, const task_spec& old) {
+  if (const auto reason = wait_of(x.state); reason.cause == wait_cause::gate && old.further.get(gate_place)) {
+    gate_backlogs_.remove(reason.name, old, old.importance);
+    gate_backlogs_.add(reason.name, *x.spec, x.spec->importance);
+  }
+  if (queues_.has(old)) {
+    queues_.leave(old, false);
+    queues_.join(*x.spec, *x.state.queued_at - context_.clock().offset, false);
+  }
+  recheck(x);
+  if (x.state.order != 0)
+    change_queue(x);
+}
+
 void admission_control::park(task_entry& x, wait_reason reason, applied_entry& out) {
   const auto before = standing_of(x);
   if (reason.cause == wait_cause::gate) {

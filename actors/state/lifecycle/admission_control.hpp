@@ -38,6 +38,9 @@ public:
   /// After a change of priority. The task keeps its arrival; before `gate_order_format`, it went to the back.
   void change_queue(task_entry& x);
 
+  /// After a change of its `constraint_class_of`. The task keeps its arrival.
+  void change_class(task_entry& x, const task_spec& old);
+
   /// The task is about to be replaced by `next`. Returns the initial state of that one, with the task's arrival.
   task_state bequeath(const task_entry& x, const task_spec& next);
 

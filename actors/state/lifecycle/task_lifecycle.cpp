@@ -120,6 +120,7 @@ command_result task_lifecycle::insert_task(const submission& submitted, uint32_t
   keys_.claim(spec);
   auto& task = tasks_.add(submitted);
   task.state = std::move(initial);
+  pins_.adopt(task);
   tasks_.count(task, 1);
   ++context_.totals.submitted;
   tasks_.touch(task);
@@ -271,6 +272,7 @@ command_result task_lifecycle::run(const finish_command& x, task_entry& task, ap
     state.execution = x.execution;
   }
   state.usage = x.usage;
+  pins_.end_attempt(task);
   auto goes_on = x.requeue && !state.cancel_requested;
   auto suspends = goes_on && handed_back == hand_back::suspension;
   std::optional<suspension> wait;
@@ -365,6 +367,7 @@ bool task_lifecycle::start_over(task_entry& x) {
   if (!payload)
     return false;
   tasks_.set_payload(x, std::move(*payload));
+  pins_.take(x);
   auto& fields = tasks_.edit_spec(x).further;
   fields.set(task_generation, fields.get(task_generation).value_or(0) + 1);
   fields.take(resumed_from);

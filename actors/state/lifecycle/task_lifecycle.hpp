@@ -5,6 +5,7 @@
 #include "actors/state/documents/document_table.hpp"
 #include "actors/state/tasks/step_table.hpp"
 #include "actors/state/tasks/submission_keys.hpp"
+#include "actors/state/tasks/task_pins.hpp"
 #include "actors/state/tasks/type_health_table.hpp"
 #include "actors/state/tasks/unique_succession.hpp"
 
@@ -54,6 +55,8 @@ public:
 
   type_health_table& health() { return health_; }
   const type_health_table& health() const { return health_; }
+  task_pins& pins() { return pins_; }
+  const task_pins& pins() const { return pins_; }
 
   /// Completes a waiting task with the result of another one, which may be null.
   void complete_with(task_entry& x, const task_id& other, std::shared_ptr<const std::string> result,
@@ -125,6 +128,7 @@ private:
   document_table& documents_;
   step_table& steps_;
   type_health_table health_{context_};
+  task_pins pins_{context_, tasks_};
   unique_succession successions_{context_};
   std::deque<std::pair<task_id, task_status>> ended_;
 };

@@ -45,6 +45,7 @@ uint64_t lock_watches::add(const std::string& reason, uint64_t group, const task
   if (own.groups++ == 0) {
     own = {
       id, front.task_type, front.subsystem, front.placement, front.required_gates, front.resources.memory_mb, false, 1};
+    own.pinned_version = front.further.get(pinned_version).value_or("");
     changes_.push_back(own);
   }
   store(own);

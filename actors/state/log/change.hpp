@@ -76,11 +76,14 @@ struct blocking_class {
   uint64_t memory_mb = 0;
   bool steps_aside = false; ///< see `step_aside_command`
   uint64_t groups = 0;      ///< of locks, that have such tasks; 0: the class has been removed
+  std::string pinned_version{};
 };
 
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, blocking_class& x) {
-  return f(x.id, x.task_type, x.subsystem, x.placement, x.required_gates, x.memory_mb, x.steps_aside, x.groups);
+  auto done = f(x.id, x.task_type, x.subsystem, x.placement, x.required_gates, x.memory_mb, x.steps_aside, x.groups);
+  return Inspector::reads_state && x.pinned_version.empty() ? done
+                                                            : f(x.pinned_version); // the bytes of earlier releases
 }
 
 /// What applying one log entry did. Shared by all who react to it.

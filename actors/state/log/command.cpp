@@ -1,6 +1,7 @@
 #include "actors/state/log/command.hpp"
 
 #include "actors/state/values/format.hpp"
+#include "actors/state/values/worker_exclusions.hpp"
 #include "messages/codec.hpp"
 
 #include <algorithm>
@@ -270,7 +271,12 @@ size_t body_size(const command& x) {
 
 } // namespace
 
-uint32_t needed_format(const command&) { return oldest_served_format; }
+uint32_t needed_format(const command& x) {
+  const auto* setting = std::get_if<setting_command>(&x);
+  if (std::holds_alternative<unpin_request>(x) || (setting != nullptr && is_exclusion_setting(setting->key)))
+    return versions_format;
+  return oldest_served_format;
+}
 
 bool brings_served_format(const mirror_command& x) {
   return std::any_of(x.values.begin(), x.values.end(), [](const mirrored_value& one) {

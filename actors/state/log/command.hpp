@@ -13,6 +13,7 @@
 #include "messages/requests.hpp"
 #include "messages/steps.hpp"
 #include "messages/task.hpp"
+#include "messages/worker_versions.hpp"
 #include "messages/workflow.hpp"
 
 #include <array>
@@ -270,7 +271,7 @@ using command =
                output_command, series_command, write_steps_request, signal_request, retry_command,
                retry_workflow_command, compensate_command, park_command, change_limit_request, run_now_request,
                overdue_undo_command, give_up_undo_request, step_aside_command, continue_command, defer_undo_command,
-               undo_verdict_command>;
+               undo_verdict_command, unpin_request>;
 
 /// The format that all members must know before it is proposed.
 uint32_t needed_format(const command& x);

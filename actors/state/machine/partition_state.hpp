@@ -62,6 +62,9 @@ public:
   type_health(timestamp now = {},
               const std::optional<task_id>& owed_by = {}) const; ///< an owed undo counts as unsettled at `now`
 
+  /// Without the workers, which only the scheduler knows.
+  worker_versions_reply worker_versions() const;
+
   /// Takes out the tasks that an unfinished child or workflow, an owed undo, a retry or a unique key still needs.
   void exclude_needed(std::vector<task_id>& ids);
 
@@ -129,6 +132,7 @@ private:
   command_result run(const put_command& x, applied_entry& out);
   command_result run(const patch_command& x, task_entry& task, applied_entry& out);
   command_result run(const run_now_request& x, task_entry& task, applied_entry& out);
+  command_result run(const unpin_request& x, task_entry& task, applied_entry& out);
   command_result run(const approve_command& x, task_entry& task, applied_entry& out);
   command_result run(const retry_command& x, applied_entry& out);
   command_result run(const workflow_command& x, applied_entry& out);

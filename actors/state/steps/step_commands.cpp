@@ -61,6 +61,8 @@ command_result step_commands::run(const write_steps_request& x, task_entry& task
       resumption_.request_hold(task, x.fence.attempt, step);
     else if (!fault)
       fault = no_access ? write_late(task, x.fence.attempt, step, out) : write_step(task, step, out);
+    if (!fault && step.pins && !undone && !no_access && step.kind <= step_kind::child)
+      lifecycle_.pins().request(task);
     if (!fault && has_record) {
       const auto& stored = *steps_.find(owner, step.kind == step_kind::undo ? step_kind::run : step.kind, step.name);
       bytes += result.steps.emplace_back(steps_.view(owner, stored)).result.size();
@@ -369,7 +371,10 @@ void step_commands::settle_steps(task_entry& x, applied_entry& out) {
     else
       observe_end(*parent, id, out);
   }
+  const auto pin = is_settling(*x.spec) ? std::nullopt : lifecycle_.pins().take(x);
   if (auto undone = x.spec->further.get(rollback_of)) {
+    if (auto* owner = pin ? tasks_.lookup(*undone) : nullptr; owner != nullptr && is_settling(*owner->spec))
+      lifecycle_.pins().pin(*owner, *pin); // its rollback may need another task after a child's
     end_undo(*undone, x, out);
     resumption_.release_retry_of(*undone, out);
   }

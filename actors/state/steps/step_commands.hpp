@@ -69,7 +69,7 @@ private:
   failure write_late(task_entry& task, uint32_t attempt, const step_write& x, applied_entry& out);
   void record_callback(task_entry& task, uint32_t attempt, const std::string& error, applied_entry& out);
   std::optional<timestamp> rollback_start_of(const task_entry& x);
-  void start_rollback(const task_entry& x, applied_entry& out);
+  void start_rollback(task_entry& x, applied_entry& out);
   submission rollback_task_of(const task_spec& x, std::optional<timestamp> start);
   failure write_undo(const task_id& owner, const step_write& x);
   failure publish(const task_entry& task, const step_write& x);

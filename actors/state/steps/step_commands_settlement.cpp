@@ -280,6 +280,7 @@ void step_commands::end_settlement(task_entry& x, rollback_status status, std::s
   }
   auto& state = steps_.edit_settlement(id);
   state.failed = status == rollback_status::failed;
+  lifecycle_.pins().take(x);
   list_owed(x, false);
   lifecycle_.set_undo_status(id, status, std::move(message), out);
   resumption_.release_retry_of(id, out);

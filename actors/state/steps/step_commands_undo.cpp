@@ -79,9 +79,11 @@ std::optional<timestamp> step_commands::rollback_start_of(const task_entry& x) {
   return std::min<timestamp>(*held, context_.now() + step_limits::rollback_delay - waited);
 }
 
-void step_commands::start_rollback(const task_entry& x, applied_entry& out) {
+void step_commands::start_rollback(task_entry& x, applied_entry& out) {
   steps_.hold_started(x.spec->id);
-  lifecycle_.add_task(rollback_task_of(*x.spec, rollback_start_of(x)), true, out);
+  const auto rollback_task = rollback_task_of(*x.spec, rollback_start_of(x));
+  lifecycle_.pins().take(x);
+  lifecycle_.add_task(rollback_task, true, out);
 }
 
 // Its payload is not the original one, so that a worker without steps cannot mistake it for new work.
@@ -104,6 +106,8 @@ submission step_commands::rollback_task_of(const task_spec& x, std::optional<tim
   if (auto more = x.further.get(more_concurrency))
     spec->further.set(more_concurrency, *more);
   spec->placement = x.placement;
+  if (const auto version = context_.format >= versions_format ? x.further.get(pinned_version) : std::nullopt)
+    spec->further.set(pinned_version, *version);
   spec->fairness_key = x.fairness_key;
   std::ranges::copy_if(x.depends_on, std::back_inserter(spec->depends_on),
                        [this](const task_id& id) { return !context_.is_remote(id) && tasks_.lookup(id) != nullptr; });

@@ -361,6 +361,14 @@ std::vector<const task_spec*> task_table::running() const {
   return result;
 }
 
+std::map<std::string_view, uint64_t> task_table::running_by_worker() const {
+  std::map<std::string_view, uint64_t> result;
+  for (const auto& [id, x] : entries_)
+    if (x.state.status == task_status::running)
+      ++result[x.state.worker];
+  return result;
+}
+
 std::vector<task_count> task_table::counts() const {
   std::vector<task_count> result;
   for (const auto& [task_type, table] : counts_)

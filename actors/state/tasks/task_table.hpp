@@ -127,6 +127,7 @@ public:
   task_statuses_reply statuses_of(const std::vector<task_id>& ids, uint32_t result_bytes = 0) const;
   statuses_reply statuses(const std::vector<task_id>& ids) const; ///< of a replaced task: those of `continuation_of`
   std::vector<const task_spec*> running() const;
+  std::map<std::string_view, uint64_t> running_by_worker() const; ///< valid until the next change
   std::vector<task_count> counts() const;
 
   /// The first `limit` `keys::index` of queued tasks in [first, last), upwards or (`reverse`) downwards, whether the

@@ -2,6 +2,7 @@
 
 #include "actors/state/values/keys.hpp"
 #include "messages/undo_start.hpp"
+#include "messages/worker_versions.hpp"
 
 #include <cstring>
 
@@ -41,6 +42,8 @@ uint64_t constraint_class_of(const task_spec& spec) {
     hash.add(gate);
   if (spec.further.get(precedes_restores))
     hash.add(uint64_t{0}); // as a gate without a name, which no task has
+  if (const auto version = spec.further.get(pinned_version))
+    hash.add(uint64_t{0}).add(*version);
   return hash.value();
 }
 

@@ -22,8 +22,8 @@ private:
   fnv1a hash_{fnv1a::truncated_basis};
 };
 
-/// A hash of what decides where a task fits: its subsystem, placement, required gates and size. If the first task of a
-/// class and type fits no worker, neither does the rest.
+/// A hash of what decides where a task fits: its subsystem, placement, required gates, size and pin. If the first task
+/// of a class and type fits no worker, neither does the rest.
 uint64_t constraint_class_of(const task_spec& spec);
 
 uint64_t tenant_hash_of(std::string_view fairness_key);

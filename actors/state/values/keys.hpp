@@ -42,6 +42,7 @@
 /// | state | partition `p` id | captured keys | task_table | the same |
 /// | state | partition `x` id | - | task_table | admission_control at start, task_reader |
 /// | state | partition `Y` type | recent outcomes, held tasks | type_health_table | the same at start |
+/// | state | partition `V` version | number of tasks that are pinned to it | task_pins | the same at start |
 /// | state | partition `a` cache key | id, time, until, result | submission_keys | the same |
 /// | state | partition `g` rate key | when it is full | limit_usage | the same |
 /// | state | partition `W` `o` reason | limit_override | limit_usage | the same |

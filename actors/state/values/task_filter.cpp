@@ -2,6 +2,7 @@
 
 #include "messages/flow_control.hpp"
 #include "messages/held_tasks.hpp"
+#include "messages/worker_versions.hpp"
 
 #include <algorithm>
 
@@ -42,6 +43,7 @@ bool matches(const task_filter& filter, const task_spec& spec, task_status statu
          std::all_of(filter.context.begin(), filter.context.end(), context_matches) &&
          (filter.text.empty() || contains(spec.name, filter.text)) &&
          (filter.required_gate.empty() || std::ranges::contains(spec.required_gates, filter.required_gate)) &&
+         (filter.pinned_version.empty() || spec.further.get(pinned_version) == filter.pinned_version) &&
          (filter.unique_key.empty() || filter.unique_key == spec.unique_key) &&
          (filter.fairness_key.empty() || filter.fairness_key == spec.fairness_key);
 }

@@ -126,6 +126,7 @@ constexpr std::string_view irrelevant_fields =
   " records_paths cause_of_undo has_restored_keys latest_undo workflow_ancestor works_for_ancestor"
   " submit_signal keep_locks has_kept_locks unsettled accepts_settlement may_owe signal_successor"
   " unfit_signal restarts_children outdated_attempt last_held_attempt dropped_by home_of_schedule"
+  " pinned_version pin_is_due accepts_pins"
   " replaced_by first_replaced key_version earlier_failures ";
 
 class SchedulingSimulationTest : public control_node {

@@ -126,7 +126,8 @@ std::vector<command> one_of_each() {
         command{step_aside_command{7, true}},
         command{continue_command{}},
         command{defer_undo_command{{1, 2}, "van", true, "away"}},
-        command{undo_verdict_command{{1, 2}, {undo_outcome::superseded, "rewritten", {{3, 4}}}}}})
+        command{undo_verdict_command{{1, 2}, {undo_outcome::superseded, "rewritten", {{3, 4}}}}},
+        command{unpin_request{{1, 2}}}})
     commands.push_back(std::move(x));
   return commands;
 }
