@@ -75,6 +75,7 @@ inline constexpr uint32_t known_gates_format = 17;   ///< a submit names only de
 inline constexpr uint32_t backoff_locks_format = 17; ///< a task keeps its exclusive names through a backoff
 inline constexpr uint32_t descendants_format = 17;   ///< a task's descendants do the work of its workflow
 inline constexpr uint32_t versions_format = 17;      ///< tasks are pinned to versions; workers are retired or drained
+inline constexpr uint32_t overload_format = 17;      ///< an attempt that never arrived is no start; batches yield
 inline constexpr uint32_t newest_format = 17;
 
 /// Every server of `oldest_protocol` knows this format, so a leader raises an earlier one without waiting for anybody.
