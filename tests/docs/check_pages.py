@@ -14,7 +14,7 @@ README = ROOT / "README.md"
 INDEX = ROOT / "docs/README.md"
 PAGES = sorted((ROOT / "docs").glob("*.md"))
 FOR_CONTRIBUTORS = {"contributing.md", "design.md", "performance.md"}
-MAY_NAME_RELEASES = {"changelog.md", "upgrades.md", "upgrades-archive.md", "performance.md"}  # the last: baselines
+MAY_NAME_RELEASES = {"changelog.md", "upgrades.md", "performance.md"}  # the last: baselines
 RELEASE = re.compile(r"(?<![\d.])(?<!CAF\s)0\.\d+\.\d+(?!\.?\d)|\b(?:[Rr]elease|Overwatch)s?\s(?:\w+\s){0,2}0\.\d+")
 
 
@@ -64,7 +64,7 @@ def problems() -> Iterator[str]:
 
     for page in (page for page in PAGES if page.name not in MAY_NAME_RELEASES):
         for release in RELEASE.findall(prose(page)):
-            yield f"{page.relative_to(ROOT)}: move the remark on {release} to docs/upgrades.md"
+            yield f"{page.relative_to(ROOT)}: move the remark on {release} to docs/changelog.md"
 
     for page in sorted(set(PAGES) - {INDEX} - {file for file, _ in links(INDEX)}):
         yield f"docs/README.md: no link to {page.relative_to(ROOT)}"

@@ -1,4 +1,4 @@
-"""Runs the options in the Celery table of docs/migrating.md that concern identity or retries."""
+"""Runs the options in the Python tables of docs/migrating.md that concern identity or retries."""
 
 import re
 import uuid
@@ -45,3 +45,19 @@ class CeleryRowsTest(NodeTestCase):
         self.start_worker(self.app)
         for options, results in [({"id": str(uuid.uuid4())}, [1, 1]), ({"unique_key": "page"}, [1, 2])]:
             self.assertEqual([task.apply_async((n,), **options).get(timeout=WAIT) for n in (1, 2)], results)
+
+    def test_the_table_for_huey_rq_and_dramatiq(self):
+        def code_of(huey):
+            (row,) = (x for x in ROWS if x.startswith(f"| `{huey}"))
+            return row.split("|")[4].split("`")[1]
+
+        def options(*rows):
+            return eval(f"dict({', '.join(map(code_of, rows))})")
+
+        self.assertEqual(self.attempts("retried", ValueError(), **options("retries=3")), 4)
+        app = overwatch.App(self.node.url, optional_context=True)
+        mail = app.task("mail", **options("timeout=60", "lock_task"))(lambda n=0: n)
+        self.assertEqual(mail(7), 7, "a call runs the function at once")
+        self.start_worker(app)
+        self.assertEqual(eval(code_of("result.get()"), {"handle": eval(code_of("mail(7)"), {"mail": mail})}), 7)
+        self.assertIsNotNone(eval(f"mail.{code_of('schedule(')}", {"mail": mail}).info()["scheduled_at"])

@@ -115,8 +115,15 @@ test('the NestJS recipe boots while the node is down, saves every edit, and stop
   });
   defer(t, () => nest.close());
   front.reply = () => false;
-  for (const pageId of ['home', 'home']) await (await nest.get(History).onEdit(pageId)).result();
-  assert.deepEqual(nest.get(Pages).saved, ['home', 'home']);
+  const pages = nest.get(Pages);
+  const slowSave = Promise.withResolvers();
+  pages.saving = slowSave.promise;
+  await nest.get(History).onEdit('home');
+  await until(() => pages.saved.length === 1);
+  const duringTheSave = await nest.get(History).onEdit('home');
+  slowSave.resolve();
+  await duringTheSave.result();
+  assert.deepEqual(pages.saved, ['home', 'home']);
   await until(() => front.served.some(({ url }) => url.endsWith('/task-types/audit')));
   await nest.get(Queues).app.client.submit('audit');
   await nest.close();

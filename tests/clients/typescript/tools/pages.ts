@@ -2,9 +2,12 @@
 export class Pages {
   readonly saved: string[] = [];
   readonly notified: number[] = [];
+  /** A save ends when this resolves. */
+  saving = Promise.resolve();
 
-  saveHistory(pageId: string): void {
+  async saveHistory(pageId: string): Promise<void> {
     this.saved.push(pageId);
+    await this.saving;
   }
 
   notifyWatchers(commentId: number): void {
