@@ -25,6 +25,7 @@ typescript=(http/clients/typescript/{src,'*.json'} tests/clients/typescript/{run
 suite 'clients\.typescript\.tools$' "${typescript[@]}" docs/{migrating,entities}.md \
   tests/clients/typescript/{tools,tools.test.mjs,postgres.mjs,step_examples.mjs}
 suite 'clients\.typescript\.guide$' "${typescript[@]}" docs/guide-typescript.md examples/typescript_service tests/docs/run_page.py
+suite 'clients\.typescript\.git$' "${typescript[@]}" docs/install.md tests/clients/typescript/{pnpm,git.test.mjs}
 suite 'clients\.typescript\.orders$' "${typescript[@]}" http/clients/python/overwatch tests/clients/scenario/{'orders.*',deployment.mjs}
 suite 'clients\.typescript\.replay$' "${typescript[@]}" tests/clients/typescript/{replay.test,programs}.mjs
 suite 'clients\.typescript\.settling$' "${typescript[@]}" tests/clients/typescript/settling.test.mjs docs/typescript.md

@@ -4,6 +4,7 @@
 #   run.sh pack DIRECTORY          builds the tarball in DIRECTORY, and installs it in a project
 #   run.sh test DIRECTORY SUITE    copies that project out of the checkout and runs SUITE against the node $OVERWATCH_BINARY
 #   run.sh test DIRECTORY guide    runs docs/guide-typescript.md, which packs and installs it as well
+#   run.sh test DIRECTORY git      installs it from a Git URL with pnpm, as docs/install.md shows
 set -euo pipefail
 
 here=$(cd -- "$(dirname -- "${BASH_SOURCE[0]}")" && pwd)
@@ -51,6 +52,23 @@ run_guide() {
     exec "$here/../../docs/run_page.py" "$OVERWATCH_BINARY" "$here/../../../docs/guide-typescript.md"
 }
 
+install_from_git() {
+  enter_temporary_project
+  mkdir -p repository/http/clients/typescript app
+  cp -r "$package"/{src,package.json,package-lock.json,tsconfig.json} repository/http/clients/typescript
+  git -C repository init --quiet
+  git -C repository add .
+  git -C repository -c user.name=Test -c user.email=test@localhost commit --quiet --message Library
+  install_packages "$here/pnpm" "$project/pnpm"
+  cd "$project/app"
+  echo '{"private": true}' >package.json
+  PATH=$project/pnpm/node_modules/.bin:$PATH XDG_DATA_HOME=$project/data XDG_CACHE_HOME=$project/cache \
+    URL=file://$project/repository COMMIT=$(git -C ../repository rev-parse HEAD) \
+    bash -ec "$(grep -A1 '^    SPEC=' "$here/../../../docs/install.md")"
+  cp "$here"/{git.test,support}.mjs .
+  node git.test.mjs
+}
+
 # add_packages DIRECTORY FOLDER: npm empties node_modules, so the library is copied into it afterwards.
 add_packages() {
   install_packages "$here/$2" "$PWD"
@@ -82,6 +100,10 @@ run_suite() {
   OVERWATCH_BINARY=$(realpath -- "${OVERWATCH_BINARY:?set it to the path of overwatch}")
   unset OVERWATCH_URL OVERWATCH_KEY OVERWATCH_CA_FILE
   [[ $2 != guide ]] || run_guide
+  if [[ $2 == git ]]; then
+    install_from_git
+    return
+  fi
   enter_temporary_project
   cp -a "$1/project/." .
   [[ ! $2 =~ ^(tools|outbox|middleware)$ ]] || compgen -G '/usr/lib/postgresql/*/bin/postgres' >/dev/null || skip "postgresql is not installed"
@@ -109,7 +131,7 @@ case ${1:-}:$# in
   pack:2) pack "$(realpath -m -- "$2")" ;;
   test:3) run_suite "$(realpath -m -- "$2")" "$3" ;;
   *)
-    sed -n '2,6s/^# \{0,1\}//p' "${BASH_SOURCE[0]}" >&2
+    sed -n '2,7s/^# \{0,1\}//p' "${BASH_SOURCE[0]}" >&2
     exit 2
     ;;
 esac
