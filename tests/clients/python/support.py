@@ -140,7 +140,7 @@ class Proxy(http.server.ThreadingHTTPServer):
     None forwards it, and "drop" forwards it and loses the response. A number responds with that status instead, and a
     dictionary with that body. Like a real proxy, it closes its connection to the node when the client closes its own.
     Otherwise a killed worker's claim would stay open, and take a task of the next test.
-    `on_claim(attempt)` may change each claimed attempt.
+    `on_claim(attempt)` may change each claimed attempt, and `rewrite(body)` returns the body to forward.
     """
 
     request_queue_size = 128
@@ -151,8 +151,10 @@ class Proxy(http.server.ThreadingHTTPServer):
         self.fault = fault
         self.on_claim = on_claim
         self.hides_concurrency = False  # from the node, which then does not enforce it
+        self.rewrite = lambda body: body
         self.requests = []
         self.bodies = []
+        self.recording = threading.Lock()  # keeps the two lists in the same order
         self.url = f"http://127.0.0.1:{self.server_port}"
 
     def __enter__(self):
@@ -171,8 +173,9 @@ class _ProxyHandler(http.server.BaseHTTPRequestHandler):
     def forward(self):
         body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
         path = self.path.removeprefix("/api/overwatch")
-        self.server.requests.append((self.command, path))
-        self.server.bodies.append(body)
+        with self.server.recording:
+            self.server.requests.append((self.command, path))
+            self.server.bodies.append(body)
         fault = self.server.fault(self.command, path, body)
         if isinstance(fault, int):
             self.send_error(fault)
@@ -182,6 +185,7 @@ class _ProxyHandler(http.server.BaseHTTPRequestHandler):
             return
         if self.server.hides_concurrency and path == "/workers":
             body = json.dumps({x: y for x, y in json.loads(body).items() if x != "concurrency"}).encode()
+        if body := self.server.rewrite(body):
             self.headers.replace_header("Content-Length", str(len(body)))
         with contextlib.closing(http.client.HTTPConnection(self.server.target, timeout=WAIT)) as node:
             node.request(self.command, self.path, body or None, dict(self.headers))

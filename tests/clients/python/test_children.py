@@ -129,7 +129,8 @@ class ProcessHooksTest(NodeTestCase):
         (directory / "slow").unlink()
         self.client.submit("pid").result(WAIT)
         worker.terminate()
-        self.assertEqual((worker.wait(WAIT), proxy.requests.count(("POST", "/workers"))), (0, 1))
+        self.assertEqual(worker.wait(WAIT), 0)
+        self.assertEqual(worker.output().count("attached as"), 1)
 
     def test_a_waiting_handler_keeps_its_child_unless_another_task_needs_it(self):
         def runs_from_the_top(concurrency):

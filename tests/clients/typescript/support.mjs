@@ -62,7 +62,7 @@ export async function serve(t, listener) {
  * its connection is closed instead. While `frozen` is set, requests get no response, nor do those for which `ignore` returns true.
  * If `reply` returns a status and a body for a request, that is the response. `edit` may change the text of the node's responses.
  * With `hidesConcurrency`, the node does not learn a worker's concurrency, and so does not enforce it.
- * `delayMs` may return a time for which to hold a request.
+ * `delayMs` may return a time for which to hold a request, and `rewrite` the body to forward.
  */
 export async function proxy(t, target) {
   const state = { served: [], lose: () => false, ignore: () => false, reply: () => false, edit: undefined, hidesConcurrency: false, frozen: false };
@@ -78,6 +78,8 @@ export async function proxy(t, target) {
     }
     const hides = state.hidesConcurrency && url.endsWith('/workers');
     if (state.delayMs) await sleep(state.delayMs(request));
+    const rewritten = state.rewrite?.(request);
+    if (rewritten) headers['content-length'] = Buffer.byteLength(rewritten);
     const forwarded = http.request(target + url, { method, headers, agent: false }, (response) => {
       state.served.push(request);
       response.on('error', () => outgoing.destroy());
@@ -86,7 +88,7 @@ export async function proxy(t, target) {
       else response.pipe(outgoing.writeHead(response.statusCode, response.headers));
     });
     outgoing.on('close', () => forwarded.destroy());
-    forwarded.on('error', () => outgoing.destroy()).end(hides ? request.body.replace(/,"concurrency":\d+/, (member) => ' '.repeat(member.length)) : body);
+    forwarded.on('error', () => outgoing.destroy()).end(hides ? request.body.replace(/,"concurrency":\d+/, (member) => ' '.repeat(member.length)) : rewritten || body);
   });
   return Object.assign(state, server);
 }

@@ -301,6 +301,7 @@ class App(Registry):
         strict: bool | None = None,
         keep_alive: bool | None = None,
         retry_on: RetryOn | None = None,
+        pin: bool = False,
         cron: str | None = None,
         interval: float | timedelta | None = None,
         time_zone: str | None = None,
@@ -319,6 +320,7 @@ class App(Registry):
         strict: bool | None = None,
         keep_alive: bool | None = None,
         retry_on: RetryOn | None = None,
+        pin: bool = False,
         cron: str | None = None,
         interval: float | timedelta | None = None,
         time_zone: str | None = None,
@@ -334,6 +336,7 @@ class App(Registry):
         With `cron` or `interval`, the task also runs on a schedule, without arguments; see `schedule`.
         A handler with many steps stays in memory while its task waits, unless `keep_alive` is false.
         With `retry_on`, an exception of any other class fails the task at once, and `max_attempts` defaults to 4.
+        With `pin`, a task that has stored a step, a wait or a child finishes on workers of the same `version`.
         """
         if callable(task_type):
             return self.task()(task_type)
@@ -347,7 +350,7 @@ class App(Registry):
             task: Task[..., Any] = kind(self, task_type or function.__name__, function).options(**options)
             on_loop = inspect.iscoroutinefunction(function)
             handler = FunctionHandler(function, rollback, task._takes_context)
-            registration = Registration(slots, process, on_loop, [handler], None, keep_alive, retry_on)
+            registration = Registration(slots, process, on_loop, [handler], None, keep_alive, retry_on, pin)
             self._register(task.task_type, registration)
             self._declared_options[task.task_type] = task._options
             if any(x is not None for x in (cron, interval, time_zone, missed, overlap)):
@@ -398,13 +401,14 @@ class App(Registry):
         slots: int | None = None,
         process: bool = False,
         strict: bool | None = None,
+        pin: bool = False,
     ) -> None:
         """Registers handler objects for a task type. The first whose `can_handle` returns true runs the attempt."""
         if not handlers or not all(isinstance(handler, Handler) for handler in handlers):
             raise TypeError(f"add_handler needs one or more instances of overwatch.Handler, not {handlers!r}")
         check_strict(strict)
         on_loop = all(inspect.iscoroutinefunction(handler.execute) for handler in handlers)
-        self._register(task_type, Registration(slots, process, on_loop, list(handlers)))
+        self._register(task_type, Registration(slots, process, on_loop, list(handlers), pin=pin))
 
     def rule(self, *, interval: float | timedelta, name: str | None = None) -> Callable[[Rule], Rule]:
         """Registers a function that returns or yields the tasks to submit.
@@ -490,6 +494,7 @@ class App(Registry):
             check_slots(registration.slots)
         if registration.keep_alive is not None:
             check_switch(f"keep_alive of {task_type!r}", registration.keep_alive)
+        check_switch(f"pin of {task_type!r}", registration.pin)
         if (retry_on := registration.retry_on) is not None:
             classes = retry_on if isinstance(retry_on, tuple) else (retry_on,)
             if not all(isinstance(x, type) and issubclass(x, BaseException) for x in classes):

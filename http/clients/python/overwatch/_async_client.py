@@ -251,6 +251,10 @@ class AsyncTaskHandle(Generic[R]):
         task = await self._client._object("POST", f"{self._path}/retry", body, idempotent=False)
         return AsyncTaskHandle(self._client, task["id"], self._result_type)
 
+    async def unpin(self) -> None:
+        """Lets workers of any version continue a pinned task. Raises `ConflictError` if it has ended."""
+        await self._client._send("POST", f"{self._path}/unpin")
+
     async def logs(self) -> AsyncGenerator[LogEntry, None]:
         """Yields the lines that the task log has so far, oldest first."""
         query: dict[str, Any] = {"oldest": "true", "after": 0, "limit": _PAGE_SIZE}
@@ -369,6 +373,31 @@ class AsyncClient:
     async def resume_task_type(self, task_type: str) -> None:
         """Ends a pause."""
         await self._send("POST", _path("task-types", task_type) + "/resume")
+
+    # Workers
+
+    async def worker_versions(self) -> dict[str, Any]:
+        """Returns the `versions`, each with its `workers`, `running` attempts and unfinished `pinned` tasks."""
+        return await self._object("GET", "/worker-versions")
+
+    async def retire_version(self, version: str) -> dict[str, Any]:
+        """Gives the version's workers only the tasks that are pinned to it.
+
+        That applies to the `retired_types`, which another worker serves now, and not to the `kept_types`.
+        """
+        return await self._object("POST", _path("worker-versions", version) + "/retire")
+
+    async def restore_version(self, version: str) -> dict[str, Any]:
+        """Undoes `retire_version`."""
+        return await self._object("POST", _path("worker-versions", version) + "/restore")
+
+    async def drain_worker(self, name: str) -> dict[str, Any]:
+        """Gives the workers of this name no more attempts. Running ones continue."""
+        return await self._object("POST", "/workers/drain", {"name": name})
+
+    async def resume_worker(self, name: str) -> dict[str, Any]:
+        """Undoes `drain_worker`."""
+        return await self._object("POST", "/workers/resume", {"name": name})
 
     # Workflows and schedules
 

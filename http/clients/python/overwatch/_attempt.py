@@ -30,6 +30,8 @@ class Attempt:
         self.hand_back = False  # unless it completes, its task is queued again without a failure
         self.is_unstarted = False  # it is handed back before a handler has got it
         self.progress = b""  # JSON members, like `outcome`
+        # With a leading comma, for the outcome. A heartbeat does not clear it, because another node may get that.
+        self.last_progress = b""
         self.outcome = b""
         self.has_failed = False  # otherwise its outcome is a result or a suspension
         self.sending = False  # a request with its log lines or its outcome is in flight
@@ -48,6 +50,11 @@ class Attempt:
     def has_backlog(self) -> bool:
         """Whether the log needs more than one report."""
         return len(self.lines) > _LINES_PER_REPORT or self._line_bytes > _LOG_BYTES_PER_REPORT
+
+    def set_progress(self, fields: Mapping[str, Any]) -> None:
+        percent, message = fields["progress"], encode(fields["message"])
+        self.progress = b'"progress":%r,"message":%s' % (percent, message)
+        self.last_progress = b',"progress":%r,"progress_message":%s' % (percent, message)
 
     def log(self, line: Mapping[str, Any]) -> None:
         if self._line_bytes > _LOG_BUFFER_BYTES:

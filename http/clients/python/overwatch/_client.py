@@ -141,6 +141,10 @@ class TaskHandle(Generic[R]):
         """
         return TaskHandle(run_inline(self._core.retry(fresh=fresh, force=force)))
 
+    def unpin(self) -> None:
+        """Lets workers of any version continue a pinned task. Raises `ConflictError` if it has ended."""
+        run_inline(self._core.unpin())
+
     def logs(self) -> Generator[LogEntry, None, None]:
         """Yields the lines that the task log has so far, oldest first."""
         return _iterate(self._core.logs())
@@ -231,6 +235,11 @@ class Client:
     declare_task_type = _blocking(AsyncClient.declare_task_type)
     pause_task_type = _blocking(AsyncClient.pause_task_type)
     resume_task_type = _blocking(AsyncClient.resume_task_type)
+    worker_versions = _blocking(AsyncClient.worker_versions)
+    retire_version = _blocking(AsyncClient.retire_version)
+    restore_version = _blocking(AsyncClient.restore_version)
+    drain_worker = _blocking(AsyncClient.drain_worker)
+    resume_worker = _blocking(AsyncClient.resume_worker)
     get_workflow = _blocking(AsyncClient.get_workflow)
     cancel_workflow = _blocking(AsyncClient.cancel_workflow)
     retry_workflow = _blocking(AsyncClient.retry_workflow)

@@ -32,6 +32,7 @@ def add_worker_options(parser: argparse.ArgumentParser) -> None:
     add("--task-type", action="append", dest="task_types", metavar="TYPE", help="run only this type; repeatable")
     add("--subsystem", action="append", dest="subsystems", metavar="NAME", help="run only this subsystem; repeatable")
     add("--name", help="name in the list of workers (default: HOST-PID)")
+    add("--worker-version", metavar="VERSION", help="version of the app's code (default: OVERWATCH_WORKER_VERSION)")
     add("--drain-timeout", type=float, metavar="SECONDS", help="time for running attempts at shutdown (default: 20)")
     add("--lease", type=float, metavar="SECONDS", help="time without a heartbeat until attempts run elsewhere")
     add("--label", action="append", type=label, dest="labels", metavar="NAME=VALUE", help="for placement; repeatable")
@@ -54,6 +55,7 @@ def run_worker(options: dict[str, Any], usage_error: Callable[[str], NoReturn]) 
     options = dict(options)
     if "labels" in options:
         options["labels"] = dict(options["labels"])
+    options["version"] = options.pop("worker_version", None)  # Django's commands have a --version of their own
     log_level = options.pop("log_level", None)
     module = options["app"].partition(":")[0]
     package = module.partition(".")[0]

@@ -18,6 +18,7 @@ from ._standing_claims import StandingClaims
 from ._text import encode
 from ._transport import Settings, Transport
 from ._turns import TurnTakingSlots
+from ._worker_version import PINNING_NEEDS_UPGRADE
 
 _CLAIM_WAIT_SECONDS = 5.0
 _MOST_CLAIMS = 32  # in flight; then they are withdrawn and made again as one
@@ -30,6 +31,7 @@ _LEAVE_SECONDS = 3.0
 _RETRY_SECONDS = 0.25
 _LEASE_MARGIN = 0.8  # the share of its lease after which an unconfirmed exclusive attempt is stopped
 _REQUEST_BYTES = 400_000  # a request is closed after this, to fit the default limit of nginx
+_FIELDS_AFTER_0_8 = {"app", "host", "version"}  # of a registration
 _NO_PREFETCH = "running without prefetch: it needs a cluster with one partition"
 _LOSSES = {  # by the reason of a stop that a node sends
     "stale": "the cluster no longer assigns it to this worker, usually because its lease has expired",
@@ -58,7 +60,8 @@ class Listener(Protocol):
 class Session:
     """A worker's dealings with the cluster. Its attempts outlive registrations and nodes.
 
-    `identity` is the body of `POST /workers`. `start` runs a coroutine in the background.
+    `identity` is the body of `POST /workers`. `start` runs a coroutine in the background. The attempts of
+    `pinned_types` get the field `pins` if the cluster can pin their tasks.
     """
 
     def __init__(
@@ -68,6 +71,7 @@ class Session:
         listener: Listener,
         start: Callable[[Coroutine[Any, Any, Any]], asyncio.Task[Any]],
         process_types: Collection[str] = (),
+        pinned_types: Collection[str] = (),
     ) -> None:
         self.attempts: dict[str, Attempt] = {}
         self.lease = 0.0
@@ -86,6 +90,9 @@ class Session:
         self._inherited: set[Attempt] = set()
         self._prefetch = 0  # what the node has granted
         self._node_has_concurrency = False
+        self._node_takes_last_progress = False
+        self._pinned_types = frozenset(pinned_types)
+        self._expects_pinning = bool(pinned_types)
         self._id = ""
         self._registered = False
         self._leaving = False
@@ -201,6 +208,11 @@ class Session:
             _logger.warning("%s", message)
         self._last_warning = message
 
+    def _warn_of_no_pinning(self) -> None:
+        if self._expects_pinning:
+            _logger.warning(PINNING_NEEDS_UPGRADE)
+        self._expects_pinning = False
+
     async def _sync(self, members: bytes, wait: float | None = None) -> Any:
         """One try. Only a request with a claim has `wait`.
 
@@ -246,6 +258,9 @@ class Session:
             self._id, self.lease, self._registered = registration["id"], float(registration["lease"]), True
             self._prefetch = registration["prefetch"]
             self._node_has_concurrency = bool(registration["concurrency"])
+            self._node_takes_last_progress = "version" in registration  # a node of 0.8.0 omits it
+            if not registration.get("version"):
+                self._warn_of_no_pinning()
             self._inherited = set(self.attempts.values())
             if self._identity.get("prefetch") and not self._prefetch:
                 self._warn(_NO_PREFETCH)
@@ -260,12 +275,12 @@ class Session:
         try:
             response = await self._transport.request("POST", "/workers", encode(identity), timeout=_REGISTER_SECONDS)
         except ApiError as error:
-            unknown = [x["field"] for x in error.errors if x["message"].startswith("unknown field")]
-            if unknown == ["/app"]:  # a node of 0.8.0 knows no owners of task types
-                return await self._request_registration({x: y for x, y in identity.items() if x != "app"})
-            if unknown:
+            unknown = {x["field"][1:] for x in error.errors if x["message"].startswith("unknown field")}
+            if not unknown:
+                raise
+            if not unknown <= _FIELDS_AFTER_0_8.intersection(identity):
                 raise ApiError(TOO_OLD, "unsupported") from error
-            raise
+            return await self._request_registration({x: y for x, y in identity.items() if x not in unknown})
         if "concurrency" not in response.body:
             await self._unregister(response.body["id"])
             raise ApiError(TOO_OLD, "unsupported")
@@ -309,7 +324,9 @@ class Session:
             if size > _REQUEST_BYTES:
                 break
             if not (attempt.sending or attempt.has_backlog):
-                finished[attempt], _ = attempt.report(attempt.outcome)
+                if not self._node_takes_last_progress:
+                    attempt.last_progress = b""
+                finished[attempt], _ = attempt.report(attempt.outcome + attempt.last_progress)
                 size += len(finished[attempt])
         may_claim = self._registered and not (self._leaving or self._withdrawing)
         ahead = 0 if self._inherited else self._prefetch
@@ -433,6 +450,9 @@ class Session:
             self._refuse_outcome(attempt, error["message"])
 
     def _refuse_outcome(self, attempt: Attempt, why: str) -> None:
+        if attempt.last_progress:  # behind a balancer, the request may have reached a node of 0.8.0
+            attempt.last_progress = b""
+            return
         if attempt.refused:
             self._warn(f"the outcome of task {attempt.fields['id']} was refused, so it may run again: {why}")
             self.abandon(attempt)
@@ -442,10 +462,14 @@ class Session:
             attempt.has_failed = True
             self._listener.on_unseen_failure(attempt, message)
 
-    def _accept(self, claimed: Sequence[Mapping[str, Any]], claim: Claim, sent_at: float) -> None:
+    def _accept(self, claimed: Sequence[dict[str, Any]], claim: Claim, sent_at: float) -> None:
         """The lease counts from the request, because the response may have been delayed."""
         now = time.monotonic()
         for fields in claimed:
+            if fields["task_type"] in self._pinned_types:
+                fields["pins"] = fields.get("can_pin", False)
+                if not fields["pins"]:
+                    self._warn_of_no_pinning()
             attempt = Attempt(fields, sent_at)
             self.attempts[attempt.key] = attempt
             self._slots.add(attempt, claim, now)

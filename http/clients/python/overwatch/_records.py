@@ -51,6 +51,11 @@ class _TaskBody(TypedDict, total=False):
     replaced_by: str | None
     running_steps: list[dict[str, str]]
     discards: dict[str, Any]
+    waits_for_signals: list[str]
+    pinned_version: str
+    worker_name: str
+    worker_host: str
+    worker_version: str
 
 
 class TaskInfo(_TaskBody):

@@ -112,6 +112,7 @@ class Registration:
     interval: float | None = None  # seconds; set for rules
     keep_alive: bool | None = None  # None: it does
     retry_on: RetryOn | None = None  # None: every exception
+    pin: bool = False
 
 
 class Registry:

@@ -322,7 +322,9 @@ class History:
             self.store.send(self._item(_steps_member(map(encode, steps))), _ONE_TRY, ())
 
     def _item(self, members: bytes) -> bytes:
-        return b'{"id":%s,"token":%s,%s}' % (encode(self._attempt["id"]), encode(self._attempt["token"]), members)
+        attempt = self._attempt
+        pin = b'"pin":true,' if attempt.get("pins") else b""
+        return b'{"id":%s,"token":%s,%s%s}' % (encode(attempt["id"]), encode(attempt["token"]), pin, members)
 
     def hold(self, name: str, ended: Future[Any]) -> None:
         """Keeps the cluster from undoing a step while its function outlives its timeout or its attempt."""

@@ -19,7 +19,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from . import _channel
-from ._attempt import SUSPENDED, Attempt, failure, members
+from ._attempt import SUSPENDED, Attempt, failure
 from ._child_pool import EXIT_SECONDS, ChildPool, Peer
 from ._errors import ApiError, OverwatchError
 from ._failures import EXCUSED_STOPS, claimed_counts, is_last_attempt, label_of, log_loss, read_task
@@ -65,7 +65,9 @@ class Supervisor:
         self._config = config
         self._main = main
         settings = Settings(**config["settings"])
-        self._session = Session(settings, config["identity"], self, self._start, config["process_types"])
+        self._session = Session(
+            settings, config["identity"], self, self._start, config["process_types"], config["pinned_types"]
+        )
         self._transport = Transport(settings)
         self._assignments: dict[str, _Assignment] = {}
         self._replaced: Counter[str] = Counter()  # hung handlers whose slots are reused, by task type
@@ -279,7 +281,7 @@ class Supervisor:
             elif kind == "log":
                 self._session.log(assignment.attempt, arguments[1])
             else:
-                assignment.attempt.progress = members(arguments[1])
+                assignment.attempt.set_progress(arguments[1])
 
     def on_child_ready(self) -> None:
         self._place()

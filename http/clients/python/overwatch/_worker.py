@@ -25,6 +25,7 @@ from ._process_hooks import process_hooks
 from ._schedules import ScheduleKeeper
 from ._spec import TaskSpec, api_fields
 from ._stop_signals import on_stop_signals
+from ._worker_version import PINNING_NEEDS_VERSION, resolve_version
 
 _STOP_POLL_SECONDS = 0.05
 _DEFAULT_SLOTS = 10
@@ -46,6 +47,7 @@ class Worker:
     `drain_timeout` seconds to finish. After `lease` seconds without a heartbeat (1 to 3,600; default: the cluster's
     `workers.lease`), the cluster runs the worker's attempts elsewhere. `labels` replace those of the node for the
     `placement` of tasks. With `memory_mb`, the `resources` of tasks count against this worker and not its node.
+    `version` (default: `OVERWATCH_WORKER_VERSION`) names the app's code; handlers with `pin` tie their tasks to it.
     With `schedules=False`, it leaves the schedules of the app and its rules to other workers.
     Up to `waiting_handlers` (0 to 10,000; default 100, with Django 10) handlers with many steps stay in memory while
     their tasks wait, which saves their replay.
@@ -63,6 +65,7 @@ class Worker:
         task_types: Sequence[str] | None = None,
         subsystems: Sequence[str] = (),
         name: str | None = None,
+        version: str | None = None,
         drain_timeout: float = 20.0,
         lease: float | None = None,
         labels: Mapping[str, str] | None = None,
@@ -86,6 +89,7 @@ class Worker:
             raise ValueError(f"lease must be from 1 to 3600 seconds, not {lease!r}")
         if isinstance(task_types, str) or isinstance(subsystems, str):
             raise TypeError("task_types and subsystems are lists of strings, not a string")
+        version = resolve_version(version)
         self._app = import_app(app) if isinstance(app, str) else app
         if self._app._is_eager:
             raise ValueError("the app is eager, so its tasks run when they are submitted; turn that off for a worker")
@@ -107,9 +111,14 @@ class Worker:
         self._client = self._app.async_client
         most_slots = concurrency or sys.maxsize
         types = {x: min(how.slots or slots, most_slots) for x, how in self._types.items()}
+        pinned_types = [x for x, how in self._types.items() if how.pin]
+        if pinned_types and not version:
+            _logger.warning(PINNING_NEEDS_VERSION)
         identity = {
             "name": name or f"{socket.gethostname()}-{os.getpid()}",
             "app": self._app.name,
+            "host": socket.gethostname() or None,
+            "version": version,
             "types": types,
             "concurrency": concurrency if concurrency and sum(types.values()) > concurrency else None,
             "subsystems": list(subsystems),
@@ -123,6 +132,7 @@ class Worker:
             "target": app if isinstance(app, str) else None,
             "identity": api_fields(identity),
             "process_types": isolated,
+            "pinned_types": pinned_types if version else [],
             "concurrency": concurrency,
             "first_children": concurrency if process and concurrency else 1,
             "max_tasks_per_child": max_tasks_per_child,

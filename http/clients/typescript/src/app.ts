@@ -57,6 +57,8 @@ export interface TaskDefinition extends Omit<TaskOptions, 'id' | 'withSignal'>, 
    * middleware.
    */
   keepAlive?: boolean;
+  /** Whether a task that has stored a step, a wait or a child finishes on workers of the same `version`. Default: false. */
+  pin?: boolean;
 }
 
 /**
@@ -73,7 +75,7 @@ const APP_OPTIONS: OptionNames<AppOptions> = { name: 1, strict: 1, ...CLIENT_OPT
 const TIMING_OPTIONS: OptionNames<Timing> = { cron: 1, interval: 1, timeZone: 1, missed: 1, overlap: 1 };
 
 const DEFINITION_OPTIONS: OptionNames<TaskDefinition & TaskSchemas<undefined, undefined>> = {
-  ...{ slots: 1, process: 1, rollback: 1, strict: 1, keepAlive: 1, input: 1, output: 1 },
+  ...{ slots: 1, process: 1, rollback: 1, strict: 1, keepAlive: 1, pin: 1, input: 1, output: 1 },
   ...TIMING_OPTIONS,
   ...{ name: 1, description: 1, priority: 1, subsystem: 1, tags: 1, assignedTo: 1, context: 1, scheduledAt: 1, deadline: 1 },
   ...{ timeout: 1, maxAttempts: 1, retry: 1, onExhausted: 1, uniqueKey: 1, uniqueFor: 1, onConflict: 1, maxDelay: 1, cache: 1 },
@@ -111,6 +113,7 @@ interface Registration {
   slots: number | undefined;
   process: boolean;
   keepAlive: boolean | undefined;
+  pin: boolean;
 }
 
 /** A set of task types, with a client to submit them. Define everything before a worker is created. */
@@ -190,10 +193,11 @@ export class App {
     if (this.types.has(taskType)) throw new TypeError(`the task type '${taskType}' is already defined; rename one`);
     const { slots, process = false, rollback, input, output, ...rest }: TaskDefinition & TaskSchemas<Schema, Schema> =
       definition;
-    const { cron, interval, timeZone, missed, overlap, strict, keepAlive, ...own } = rest;
+    const { cron, interval, timeZone, missed, overlap, strict, keepAlive, pin = false, ...own } = rest;
     warnOfUnknownOptions(`task('${taskType}')`, definition, DEFINITION_OPTIONS, this.#client.connection.onWarning);
     checkStrict(strict);
     checkFlag('keepAlive', keepAlive);
+    checkFlag('pin', pin);
     if (slots !== undefined) checkSlots(slots);
     checkSchema('input', input);
     checkSchema('output', output);
@@ -202,7 +206,7 @@ export class App {
     if (Object.values(timing).some((value) => value !== undefined)) this.schedule(taskType, task.spec(), timing);
     const converting = handlers.map((each) => withConversion(each, input, output));
     const options = Object.keys(own).length ? own : undefined;
-    this.types.set(taskType, { handlers: converting, options, rollback, slots, process, keepAlive });
+    this.types.set(taskType, { handlers: converting, options, rollback, slots, process, keepAlive, pin });
     for (const notify of this.onDefinition) notify('task type', taskType);
     return task;
   }

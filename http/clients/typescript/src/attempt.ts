@@ -27,6 +27,8 @@ export type Assignment = Omit<Context, 'signal' | 'progress' | 'log' | 'rollingB
   /** The cluster lacks a part of the steps protocol, so the attempt must not run. */
   isTooOld?: boolean;
   onExhausted?: 'fail' | 'hold';
+  /** Whether the cluster can pin its task. The executor clears it unless the handler asks for that. */
+  pins?: boolean;
 };
 
 /** `result` is JSON text. `trace` is the error with its stack trace. Only a handler that has ended reports `tookSignal`. */
@@ -58,7 +60,7 @@ export type Report =
 
 export type Named = { id: string; token: string };
 
-type Renamed = 'key' | 'taskType' | 'timeoutMs' | 'rollbackOf' | 'isTooOld' | 'onExhausted' | keyof AttemptCounts;
+type Renamed = 'key' | 'taskType' | 'timeoutMs' | 'rollbackOf' | 'isTooOld' | 'onExhausted' | 'pins' | keyof AttemptCounts;
 
 /** An attempt in the response to a claim. */
 export type Claimed = Omit<Assignment, Renamed> & {
@@ -66,6 +68,7 @@ export type Claimed = Omit<Assignment, Renamed> & {
   max_attempts?: number;
   can_keep_keys?: boolean;
   can_return_rate?: boolean;
+  can_pin?: boolean;
   on_exhausted?: Assignment['onExhausted'];
   rollback_of?: string | null;
   task_type: string;
@@ -105,6 +108,7 @@ export function assignmentOf(claimed: Claimed): Assignment {
     rollbackOf: claimed.rollback_of ?? undefined,
     isTooOld: !claimed.can_keep_keys && claimed.task_type !== 'noop', // its claim has no flags
     onExhausted: claimed.on_exhausted,
+    pins: claimed.can_pin,
     failedAttempts: claimed.failed_attempts ?? 0,
     maxAttempts: claimed.max_attempts ?? 1,
     id,
@@ -144,7 +148,7 @@ export function packAssignments(assignments: readonly Assignment[]): unknown[] {
     values.push(x.id, x.token, x.attempt, x.taskType, x.name, x.subsystem, x.priority, x.timeoutMs, x.resumed);
     values.push(x.rollbackOf, x.payload, x.tags.length ? x.tags : undefined, x.parents.length ? x.parents : undefined);
     values.push(Object.keys(x.context).length ? x.context : undefined, x.isTooOld, x.onExhausted);
-    values.push(x.failedAttempts, x.maxAttempts);
+    values.push(x.pins, x.failedAttempts, x.maxAttempts);
   }
   return values;
 }
@@ -173,6 +177,7 @@ export function unpackAssignments(values: readonly unknown[]): Assignment[] {
       context: next() ?? {},
       isTooOld: next(),
       onExhausted: next(),
+      pins: next(),
       failedAttempts: next(),
       maxAttempts: next(),
     });
@@ -194,7 +199,10 @@ export class Attempt {
   lost = false;
   /** JSON members, with a leading comma. */
   outcome = '';
+  /** Likewise, for the next heartbeat. */
   progress = '';
+  /** Likewise, for the outcome. A heartbeat does not clear it, because another node may get the outcome. */
+  lastProgress = '';
   /** Its outcome, if that is an error. */
   error: Extract<Outcome, { message: string }> | undefined;
   /** A request with its log entries or its outcome is in flight. */
@@ -261,7 +269,9 @@ export class Attempt {
   }
 
   setProgress(percent: number, message: string): void {
-    this.progress = `,"progress":${percent},"message":${encode(message)}`;
+    const text = encode(message);
+    this.progress = `,"progress":${percent},"message":${text}`;
+    this.lastProgress = `,"progress":${percent},"progress_message":${text}`;
   }
 
   append(entry: string): void {
@@ -280,7 +290,7 @@ export class Attempt {
 
   /** The size of a report with its outcome and its whole log. */
   get reportBytes(): number {
-    return this.name.length + Buffer.byteLength(this.outcome) + this.#entryBytes;
+    return this.name.length + Buffer.byteLength(this.outcome + this.lastProgress) + this.#entryBytes;
   }
 
   /** Returns a JSON object with `members` and the oldest log entries, and the number of these. */

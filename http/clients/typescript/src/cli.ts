@@ -19,6 +19,7 @@ drain. Unless the app sets its own, OVERWATCH_URL, OVERWATCH_KEY and OVERWATCH_C
   --task-type TYPE            run only this type; repeatable
   --subsystem NAME            run only this subsystem; repeatable
   --name NAME                 name in the list of workers (default: HOST-PID)
+  --worker-version VERSION    version of the app's code (default: OVERWATCH_WORKER_VERSION, or none)
   --drain-timeout DURATION    time for running attempts at shutdown (default: 20s)
   --lease DURATION            time without a heartbeat until attempts run elsewhere (default: workers.lease)
   --label NAME=VALUE          label for the placement of tasks; repeatable (default: those of the node)
@@ -56,6 +57,7 @@ async function main(): Promise<void> {
     'task-type': many,
     subsystem: many,
     name: one,
+    'worker-version': one,
     'drain-timeout': one,
     lease: one,
     label: many,
@@ -88,6 +90,7 @@ async function main(): Promise<void> {
         taskTypes: values['task-type'],
         subsystems: values.subsystem,
         name: values.name,
+        version: values['worker-version'],
         schedules: !values['no-schedules'],
         drainTimeout: values['drain-timeout'] as Duration | undefined,
         lease: values.lease as Duration | undefined,

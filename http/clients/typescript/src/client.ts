@@ -132,6 +132,31 @@ export class Client {
     await this.connection.send('POST', `${pathOf('task-types', taskType)}/resume`);
   }
 
+  /** Lists the versions that have workers or pinned tasks, or are retired. */
+  workerVersions(): Promise<api.WorkerVersions> {
+    return this.connection.call('GET', '/worker-versions');
+  }
+
+  /** Gives the version's workers only the tasks that are pinned to it, for each task type that another worker serves now. */
+  retireVersion(version: string): Promise<api.Retirement> {
+    return this.connection.call('POST', `${pathOf('worker-versions', version)}/retire`);
+  }
+
+  /** Undoes `retireVersion`. */
+  restoreVersion(version: string): Promise<api.Retirement> {
+    return this.connection.call('POST', `${pathOf('worker-versions', version)}/restore`);
+  }
+
+  /** Gives the workers of this name no more attempts. Running ones continue. */
+  drainWorker(name: string): Promise<api.WorkerDrain> {
+    return this.connection.call('POST', '/workers/drain', { body: { name } });
+  }
+
+  /** Undoes `drainWorker`. */
+  resumeWorker(name: string): Promise<api.WorkerDrain> {
+    return this.connection.call('POST', '/workers/resume', { body: { name } });
+  }
+
   /**
    * Submits all tasks or none. Their `dependsOn` options list keys of `tasks`. An `id` makes a repeat harmless.
    * `compensations` has, for some of these keys, a task that undoes it if the workflow fails or is cancelled.

@@ -61,6 +61,7 @@ export class Executor {
         this.#refuse(assignment.key);
         continue;
       }
+      assignment.pins &&= this.app.types.get(assignment.taskType)?.pin;
       const waiting = this.#waiting.take(assignment);
       const run = waiting ?? this.#newRun(assignment);
       this.#running.set(assignment.key, run);

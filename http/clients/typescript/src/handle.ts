@@ -204,6 +204,11 @@ export class TaskHandle<Result = unknown> {
     return cancel(this.#connection, this.#path, reason);
   }
 
+  /** Lets workers of any version continue a pinned task. Throws `ConflictError` if it has ended. */
+  async unpin(): Promise<void> {
+    await this.#connection.send('POST', `${this.#path}/unpin`);
+  }
+
   /** Yields the lines that the task log has so far, oldest first. A line that was split into entries is joined. */
   async *logs(): AsyncGenerator<LogEntry, void> {
     type Page = { entries: LogEntry[]; next: number; more?: boolean };

@@ -25,6 +25,7 @@ const RETRY_MS = 250;
 const LEASE_MARGIN = 0.8; // the share of its lease after which an unconfirmed exclusive attempt is stopped
 const REQUEST_BYTES = 400_000; // a request is closed after this, to fit the default limit of nginx
 const NO_PREFETCH = 'running without prefetch: it needs a cluster with one partition';
+const FIELDS_AFTER_0_8 = ['app', 'host', 'version']; // of a registration
 const UNRENEWED = 'it is exclusive, and no node has renewed its lease in time';
 /** By the reason of a node's stop. */
 const LOSSES: Partial<Record<StopReason, string>> = {
@@ -36,6 +37,8 @@ const LOSSES: Partial<Record<StopReason, string>> = {
 export interface Identity {
   name: string;
   app: string | undefined;
+  host: string | undefined;
+  version: string | undefined;
   /** Slots by task type. */
   types: Record<string, number>;
   subsystems: readonly string[];
@@ -60,6 +63,8 @@ export interface SessionListener {
   onWarning(message: string): void;
   /** A request is repeated, for a reason that a planned restart of a node would explain. */
   onInterruption(message: string): void;
+  /** The worker has a version, but a server is too old to pin tasks to it. */
+  onNoPinning(): void;
 }
 
 interface Registration {
@@ -67,6 +72,8 @@ interface Registration {
   lease: number;
   prefetch: number;
   concurrency?: number;
+  /** A node of 0.8.0 omits it. */
+  version?: string | null;
 }
 
 /** What one request reports and claims. */
@@ -104,6 +111,7 @@ export class Session {
   #direct: (Exchange & { sentAt: number; overdue: boolean }) | undefined;
   #prefetch = 0; // what the node has granted
   #nodeHasConcurrency = false;
+  #nodeTakesLastProgress = false;
   #id = '';
   #leaseMs = 0;
   #registered = false;
@@ -214,10 +222,12 @@ export class Session {
       await sleep(pauseMs);
       if (this.#leaving) return;
       try {
-        const { id, lease, prefetch, concurrency } = await this.#requestRegistration(this.identity);
+        const { id, lease, prefetch, concurrency, version } = await this.#requestRegistration(this.identity);
         if (this.identity.prefetch && !prefetch) this.#warn(NO_PREFETCH);
         this.#prefetch = prefetch;
         this.#nodeHasConcurrency = Boolean(concurrency);
+        this.#nodeTakesLastProgress = version !== undefined;
+        if (this.identity.version && !version) this.listener.onNoPinning();
         this.#inherited = new Set(this.#attempts.values());
         this.#id = id;
         this.#leaseMs = lease * 1000;
@@ -240,9 +250,10 @@ export class Session {
       ({ body } = await this.#transport.request<Registration>('POST', '/workers', options));
     } catch (error) {
       const unknown = error instanceof ApiError ? error.errors.filter(({ message }) => message.startsWith('unknown field')) : [];
-      // A node of 0.8.0 knows no owners of task types.
-      if (unknown.length === 1 && unknown[0]?.field === '/app') return this.#requestRegistration({ ...identity, app: undefined });
-      throw unknown.length ? new ApiError(TOO_OLD, 'unsupported') : error;
+      if (!unknown.length) throw error;
+      const names = unknown.map(({ field }) => field.slice(1) as keyof Identity);
+      if (!names.every((name) => FIELDS_AFTER_0_8.includes(name) && identity[name])) throw new ApiError(TOO_OLD, 'unsupported');
+      return this.#requestRegistration({ ...identity, ...Object.fromEntries(names.map((name) => [name, undefined])) });
     }
     if (body.concurrency !== undefined) return body;
     await this.#unregister(body.id);
@@ -394,7 +405,10 @@ export class Session {
   async #finishAndClaim(finished: Attempt[], claim = noClaim()): Promise<void> {
     const waitMs = Math.round(Math.min(CLAIM_WAIT_MS, this.#leaseMs / 3));
     const members: string[] = [];
-    for (const attempt of finished) members.push(members.length ? ',' : ',"finish":[', attempt.report(attempt.outcome).json);
+    for (const attempt of finished) {
+      if (!this.#nodeTakesLastProgress) attempt.lastProgress = '';
+      members.push(members.length ? ',' : ',"finish":[', attempt.report(attempt.outcome + attempt.lastProgress).json);
+    }
     if (finished.length) members.push(']');
     let counts = '';
     for (const [taskType, count] of claim.counts) counts += `${counts && ','}"${taskType}":${count}`;
@@ -435,7 +449,9 @@ export class Session {
   }
 
   #refuseOutcome(attempt: Attempt, why: string): void {
-    if (attempt.refused) {
+    if (attempt.lastProgress) {
+      attempt.lastProgress = ''; // behind a balancer, the request may have reached a node of 0.8.0
+    } else if (attempt.refused) {
       this.#warn(`the outcome of task ${attempt.assignment.id} was refused, so it may run again: ${why}`);
       this.#forget(attempt);
     } else {
@@ -449,6 +465,7 @@ export class Session {
     const now = performance.now();
     claim.served = new Set();
     for (const fields of claimed) {
+      if (this.identity.version && !fields.can_pin && fields.task_type !== 'noop') this.listener.onNoPinning(); // its claim has no flags
       const attempt = this.#add(fields, sentAt);
       this.#slots.add(attempt, claim, now);
       if (this.#leaving || this.#mayBeReassigned(attempt)) this.#release(attempt);

@@ -269,7 +269,8 @@ export class StepRecords {
   }
 
   #item(members: string): string {
-    return `{"id":"${this.assignment.id}","token":${encode(this.assignment.token)},${members}}`;
+    const { id, token, pins } = this.assignment;
+    return `{"id":"${id}","token":${encode(token)},${pins ? '"pin":true,' : ''}${members}}`;
   }
 
   /** `added` is given for a read. A concurrent write may have overtaken that, so it updates only what was waiting. */

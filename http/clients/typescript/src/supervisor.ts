@@ -11,6 +11,7 @@ import { MOST_START_MS, ProcessPool } from './processes';
 import { type Identity, NOT_STARTED, Session, type SessionListener } from './protocol';
 import { SharedResults } from './shared-results';
 import type { Settings } from './transport';
+import { PINNING_NEEDS_UPGRADE } from './worker-version';
 
 const KILL_MS = 3000; // from a stop until a child process is killed
 const DETACH_MS = 9000; // from a stop until a handler loses its slot; a node waits 10 s
@@ -24,6 +25,8 @@ export interface SupervisorConfig {
   results: SharedArrayBuffer;
   settings: Settings;
   identity: Identity;
+  /** Whether the worker has a version, and a handler that asks for pinning. */
+  pins: boolean;
   processTypes: string[];
   module: string;
   execArgv: string[];
@@ -39,7 +42,7 @@ export type FromSupervisor =
   | { kind: 'started' }
   | { kind: 'error'; key: string; failure?: Failure }
   | { kind: 'warning'; message: string }
-  | { kind: 'interruption'; message: string }
+  | { kind: 'notice'; message: string }
   | { kind: 'refused'; problem: Problem };
 
 class Supervisor implements SessionListener {
@@ -53,9 +56,11 @@ class Supervisor implements SessionListener {
   readonly #directType: string;
   #collectedAt = performance.now();
   #draining = false;
+  #expectsPinning: boolean;
 
   constructor(private readonly config: SupervisorConfig) {
     this.#processTypes = new Set(config.processTypes);
+    this.#expectsPinning = config.pins;
     this.#session = new Session(config.settings, config.identity, this);
     this.#processes = new ProcessPool(config.module, config.execArgv, config.settings, (x) => this.#receive(x));
     this.#results = new SharedResults(config.results);
@@ -82,7 +87,12 @@ class Supervisor implements SessionListener {
   }
 
   onInterruption(message: string): void {
-    this.#post({ kind: 'interruption', message });
+    this.#post({ kind: 'notice', message });
+  }
+
+  onNoPinning(): void {
+    if (this.#expectsPinning) this.#post({ kind: 'notice', message: PINNING_NEEDS_UPGRADE });
+    this.#expectsPinning = false;
   }
 
   onError({ assignment: { key }, failure }: Attempt): void {

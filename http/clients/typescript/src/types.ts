@@ -152,6 +152,10 @@ export interface TaskInfo<Result = unknown> extends TaskSummary {
   cancelReason: string | null;
   /** Why it does not start, such as `gate:deploy`, `sleep:STEP`, `signal:NAME` or `children`. */
   waitsFor: string | null;
+  /** All signals that it waits for now. */
+  waitsForSignals?: string[];
+  /** Only workers of this version continue it. */
+  pinnedVersion?: string;
   /** Whether it waits for a retry or a cancel after a failure. Its status is then `pending`. */
   held?: boolean;
   onExhausted?: 'fail' | 'hold';
@@ -178,6 +182,10 @@ export interface TaskInfo<Result = unknown> extends TaskSummary {
   executionTime: number | null;
   node: string | null;
   worker: string | null;
+  /** Of the newest attempt's worker, where known. Lists omit them. */
+  workerName?: string;
+  workerHost?: string;
+  workerVersion?: string;
   /** What submitted it, such as a `task` or a `schedule`. */
   origin: { kind: string; id: string | null };
   workflow: string | null;
@@ -219,6 +227,8 @@ export interface TaskFilter {
   context?: Record<string, string>;
   workflow?: string;
   held?: boolean;
+  waitsFor?: OneOrMore<'approval' | 'gate' | 'signal' | `gate:${string}` | `signal:${string}`>;
+  pinnedVersion?: string;
   /** As stored, so with its `TASK_TYPE:` prefix. */
   uniqueKey?: string;
   fairnessKey?: string;
@@ -285,7 +295,7 @@ export interface RetryReport {
   failures: { id: string; error: { code: string; message: string } }[];
 }
 
-export interface FailureFilter extends Omit<TaskFilter, 'status' | 'uniqueKey' | 'fairnessKey'> {
+export interface FailureFilter extends Omit<TaskFilter, 'status' | 'waitsFor' | 'uniqueKey' | 'fairnessKey'> {
   /** Text in the error, the name or the output of a task. */
   q?: string;
   /** Groups, 1 to 1,000. Default: 100. */
@@ -312,6 +322,8 @@ export interface FailureGroup {
   example: { id: string; name: string; message: string; workflow: string | null };
   /** The newest 20. */
   taskIds: string[];
+  /** Where those have failed, the most frequent first. */
+  workers?: { name: string | null; host: string | null; version: string | null; count: number }[];
 }
 
 export interface Failures {
@@ -321,6 +333,39 @@ export interface Failures {
   totalGroups: number;
   /** If false, the counts are lower bounds; repeat with a longer `scanTime`. */
   complete: boolean;
+}
+
+export interface WorkerVersion {
+  version: string;
+  /** Its attached workers. */
+  workers: number;
+  /** Its running attempts. */
+  running: number;
+  /** The unfinished tasks that are pinned to it, including rollback tasks. */
+  pinned: number;
+  taskTypes: string[];
+  retiredTypes: string[];
+  retiredAt: string | null;
+}
+
+export interface WorkerVersions {
+  versions: WorkerVersion[];
+  /** Their names. */
+  drainedWorkers: string[];
+}
+
+export interface Retirement {
+  version: string;
+  retiredTypes: string[];
+  /** The task types that the version still serves in full, because no other worker does. */
+  keptTypes: string[];
+}
+
+export interface WorkerDrain {
+  name: string;
+  drained: boolean;
+  /** How many attached workers have that name. */
+  workers: number;
 }
 
 export interface LogEntry {

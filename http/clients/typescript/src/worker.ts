@@ -18,6 +18,7 @@ import { supervisorFile } from './own-files';
 import { CHILD_MARK } from './processes';
 import type { FromSupervisor, SupervisorConfig, ToSupervisor } from './supervisor';
 import type { Duration } from './types';
+import { PINNING_NEEDS_VERSION, resolveVersion } from './worker-version';
 
 export interface WorkerOptions {
   /** Concurrent attempts of each task type that does not set its own, 1 to 10,000. Default: `concurrency`, or 10. */
@@ -35,6 +36,8 @@ export interface WorkerOptions {
   subsystems?: readonly string[];
   /** The name in the list of workers. Default: `HOST-PID`. */
   name?: string;
+  /** The version of the app's code, to which handlers with `pin` tie their tasks. Default: `OVERWATCH_WORKER_VERSION`, or none. */
+  version?: string;
   /** How long running attempts may continue after `stop()`. Default: 20 s. */
   drainTimeout?: Duration;
   /**
@@ -54,7 +57,7 @@ export interface WorkerOptions {
 
 const WORKER_OPTIONS: OptionNames<WorkerOptions> = {
   ...{ slots: 1, concurrency: 1, prefetch: 1, taskTypes: 1, subsystems: 1, name: 1, drainTimeout: 1, lease: 1 },
-  ...{ labels: 1, memoryMb: 1, module: 1, schedules: 1 },
+  ...{ version: 1, labels: 1, memoryMb: 1, module: 1, schedules: 1 },
 };
 
 const SIGNALS = ['SIGTERM', 'SIGINT'];
@@ -103,6 +106,9 @@ export class Worker {
     const allSlots = Object.values(types).reduce((sum, count) => sum + count, 0);
     const sharedBound = concurrency !== undefined && allSlots > concurrency ? concurrency : undefined;
     const name = options.name ?? `${hostname()}-${process.pid}`;
+    const version = resolveVersion(options.version);
+    const pins = taskTypes.some((type) => app.types.get(type)?.pin);
+    if (pins && !version) app.client.connection.onWarning(PINNING_NEEDS_VERSION);
     this.#app = app;
     this.#client = app.client;
     this.#onError = app.client.connection.onError;
@@ -112,6 +118,8 @@ export class Worker {
       identity: {
         name,
         app: app.name,
+        host: hostname() || undefined,
+        version,
         types,
         subsystems,
         lease,
@@ -120,6 +128,7 @@ export class Worker {
         prefetch: prefetch || undefined,
         concurrency: sharedBound,
       },
+      pins: pins && version !== undefined,
       processTypes,
       module: module ? moduleUrl(module) : '',
       execArgv: childExecArgv(),
@@ -171,7 +180,7 @@ export class Worker {
         if (message.kind === 'started') resolve();
         else if (message.kind === 'refused') this.#failure = errorFromProblem(message.problem);
         else if (message.kind === 'warning') queueMicrotask(() => this.#onError(warning(message.message)));
-        else if (message.kind === 'interruption') queueMicrotask(() => this.#client.connection.onWarning(message.message));
+        else if (message.kind === 'notice') queueMicrotask(() => this.#client.connection.onWarning(message.message));
         else if (message.kind === 'error') failures.add(message.key, message.failure);
         else if (message.kind === 'drain') executor.receive(message);
         else if (message.kind === 'stop') sender.stop(message.key, message.reason);
