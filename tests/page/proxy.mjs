@@ -5,14 +5,17 @@ import { after } from "node:test";
 
 import { otherHost } from "./site.mjs";
 
-// Returns `{ page, requests, lose }`. `page` is its address, `requests` lists the changes that it passed on, and after `lose(pattern)`
-// the node executes the next matching request, whose response breaks off. It sets the headers `added`.
+// Returns `{ page, requests, lose, hold }`. `page` is its address, `requests` lists the changes that it passed on, and after `lose(pattern)`
+// the node executes the next matching request, whose response breaks off. After `hold(pattern)`, matching requests wait until the
+// function that it returns is called. It sets the headers `added`.
 export async function proxyFor(site, added = {}) {
   const requests = [];
   let lost = null;
-  const server = http.createServer((request, answer) => {
+  let held = null;
+  const server = http.createServer(async (request, answer) => {
     const path = request.url.replace(/^\/ops/, "");
     const line = `${request.method} ${path}`;
+    if (held?.pattern.test(line)) await held.promise;
     if (request.method !== "GET") requests.push(line);
     const isLost = lost?.test(line);
     if (isLost) lost = null;
@@ -32,5 +35,9 @@ export async function proxyFor(site, added = {}) {
   const lose = (pattern) => {
     lost = pattern;
   };
-  return { page: `http://${otherHost}:${server.address().port}/ops`, requests, lose };
+  const hold = (pattern) => {
+    held = { pattern, ...Promise.withResolvers() };
+    return held.resolve;
+  };
+  return { page: `http://${otherHost}:${server.address().port}/ops`, requests, lose, hold };
 }

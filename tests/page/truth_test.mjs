@@ -126,7 +126,7 @@ test("a rule shows its lost events, and a test without an event concludes nothin
   await page.getByRole("region", { name: "Lost events" }).waitFor();
   doesNotMatch(await page.locator(".page-header .status").innerText(), /enabled/);
   await button("Test").click();
-  await page.getByText("not conclusive").waitFor();
+  await page.getByRole("region", { name: "Test result" }).locator("pre", { hasText: "typo" }).waitFor();
   await until(async () => !(await site.call("GET", "rules/react")).waiting_events);
   await button("Reset the count").click();
   await page.getByRole("region", { name: "Lost events" }).waitFor({ state: "detached" });
