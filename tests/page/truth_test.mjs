@@ -115,7 +115,7 @@ test("Check now records its result", async () => {
   await page.keyboard.press("Escape");
 });
 
-test("a rule shows its lost events, and a test without an event concludes nothing", async () => {
+test("a rule shows its lost events, and a test shows the error of its script", async () => {
   await site.call("PUT", "rules/react", { on: ["task_failed"], condition: "event ~= nil", make: "error('typo')" });
   await until(async () => {
     await site.create({ name: "again", task_type: "job" });
@@ -206,7 +206,11 @@ test("a key's rate limit is named as the reason why there are no live updates", 
   const eve = await person();
   const other = await open(eve, remote, "#/");
   await other.getByLabel(/^Access key/).fill(secret);
+  const releaseStream = remote.hold(/\/events/); // or it may get one of the key's three requests
   await button("Sign in", other).click();
+  await other.getByRole("navigation", { name: "Views" }).waitFor({ state: "attached" });
+  await until(() => other.evaluate(async () => (await fetch("api/overwatch/status")).status === 429));
+  releaseStream();
   await other.locator(".banner").getByText(/rate limit/).waitFor();
   await eve.close();
 });

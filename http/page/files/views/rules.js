@@ -26,16 +26,13 @@ function Toggle({rule: x, done, look}) {
   }}>${verb}</${Action}>`;
 }
 
-// A test uses at most one event, so another one may still fire the rule.
 function TestResult({of: x}) {
-  const isOpen = x.hasEvents && !x.would_fire;
   const place = useRef();
   useEffect(() => {
     place.current.scrollIntoView({block: 'nearest'});
   }, [x]);
-  return html`<div role="status" ref=${place}><${Panel} title="Test result"><p>${isOpen
-      ? html`<${Status} value="no_data" word="not conclusive" /> A test uses at most one event, and another one may fire this rule. This test: `
-      : html`<${Status} value=${x.error ? 'failed' : x.would_fire ? 'completed' : 'skipped'} word=${x.error ? 'error' : x.would_fire ? 'would fire' : 'would not fire'} /> `}${x.why}</p>
+  return html`<div role="status" ref=${place}><${Panel} title="Test result">
+    <p><${Status} value=${x.error ? 'failed' : x.would_fire ? 'completed' : 'skipped'} word=${x.error ? 'error' : x.would_fire ? 'would fire' : 'would not fire'} /> ${x.why}</p>
     ${x.error && html`<pre class="problem">${x.error}</pre>`}
     ${x.printed.length > 0 && html`<h3>Output</h3><pre tabindex="0">${x.printed.join('\n')}</pre>`}
     ${x.tasks.length > 0 && html`<h3>Tasks it would create</h3><${Json} value=${x.tasks} name="tasks" />`}</${Panel}></div>`;
@@ -52,7 +49,7 @@ function RuleForm({old, save, back}) {
       ...timing, enabled: old?.enabled, description: sent.description, on: readLines(sent.on), condition: withLineEnds(sent.condition, old?.condition ?? ''),
       ...(scripted ? {make: withLineEnds(sent.make, old?.make ?? '')} : {task: template.read(sent, name || 'test')}),
     };
-    if (button === 'test') setResult({...await post(old ? `${apiPath(kind, name)}/test` : 'rules/test', body), hasEvents: body.on?.length > 0});
+    if (button === 'test') setResult(await post(old ? `${apiPath(kind, name)}/test` : 'rules/test', body));
     else await save(name, body);
   });
   const own = !old?.built_in;
@@ -82,7 +79,7 @@ function Details({name}) {
   const all = useData((signal) => getTagged(apiPath(kind, name), signal), [name], {every: 10000});
   const {value: x, tag} = all.data ?? {};
   return html`<${PageHeader} title=${name} parent=${breadcrumb(kind)} badge=${x && html`<${State} of=${x} />`} meta=${x?.description}>
-    ${may && x && html`<${Action} act=${async () => setResult({...await post(`${apiPath(kind, name)}/test`), hasEvents: x.on.length > 0})}>Test</${Action}>
+    ${may && x && html`<${Action} act=${async () => setResult(await post(`${apiPath(kind, name)}/test`))}>Test</${Action}>
       <${Toggle} rule=${x} done=${all.reload} /><a class="button" href=${link([...kind.list, name], {edit: 1})}>Edit</a>
       ${!x.built_in && html`<${Delete} kind=${kind} name=${name} tag=${tag} />`}`}</${PageHeader}>
     <${Loaded} of=${all}>${x && html`<div class="stack">
