@@ -46,9 +46,9 @@ suite 'scenarios\.server_rollouts$' tests/scenarios/{server_rollouts,fleet,waiti
 suite 'cluster\.original_system$' tests/cluster/original_system_test.py tests/clients/python/support.py http/compat
 suite 'cluster\.large_values$' tests/cluster/large_values_test.py tests/clients/python/support.py runtime/storage
 
-# These test the simulations and the models, not the product.
+# These show that the simulations and the models still find faults.
 for name in Finds RunsDoWhatTheyAreFor SeedsReplayExactly; do
-  suite "simulation\\.[A-Za-z]*\\.$name" 'tests/simulation/*pp'
+  suite "simulation\\.[A-Za-z]*\\.$name" 'tests/simulation/*pp' actors/{scheduling,state}
 done
 suite 'actors\.Planted/' tests/actors/health/{delivery_rule_test.cpp,'*.hpp'}
 
