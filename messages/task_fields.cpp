@@ -3,6 +3,7 @@
 #include "messages/compensation.hpp"
 #include "messages/earlier_failures.hpp"
 #include "messages/edge.hpp"
+#include "messages/exclusive_names.hpp"
 #include "messages/fields/tables.hpp"
 #include "messages/flow_control.hpp"
 #include "messages/held_tasks.hpp"
@@ -10,6 +11,7 @@
 #include "messages/lock_order.hpp"
 #include "messages/owed_undo.hpp"
 #include "messages/replacement.hpp"
+#include "messages/required_gates.hpp"
 #include "messages/retry.hpp"
 #include "messages/retry_obstacle.hpp"
 #include "messages/schedule_home.hpp"
@@ -303,6 +305,9 @@ std::vector<task_row> make_task_rows() {
     internal("pinned_version", pinned_version.number),
     internal("pin_is_due", pin_is_due.number),
     internal("accepts_pins", accepts_pins.number),
+    internal("checks_gates", checks_gates.number, submits),
+    internal("resumes_locks", resumes_locks.number),
+    internal("cancel_requested_at", cancel_requested_at.number),
 
     // The state machine removes these itself, from storage format 13 on.
     internal("replaced_by", replaced_by.number, carried),

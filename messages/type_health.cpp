@@ -14,6 +14,7 @@ void add_type_health(type_health_reply& all, type_health_reply&& one) {
   all.more_workflows += added.more_workflows;
   all.owed.insert(all.owed.end(), added.owed.begin(), added.owed.end());
   all.more_owed += added.more_owed;
+  all.overdue.append_range(added.overdue);
   all.stalled.insert(all.stalled.end(), added.stalled.begin(), added.stalled.end());
   all.awaiting_approval += added.awaiting_approval;
   const auto is_before = [](const type_health& a, const type_health& b) { return a.task_type < b.task_type; };

@@ -15,8 +15,12 @@ inline constexpr std::string_view vehicle_label_prefix = "vehicle.";
 inline constexpr std::string_view vehicle_label_value = "yes";
 inline std::string label_of_vehicle(std::string_view name) { return std::string{vehicle_label_prefix}.append(name); }
 
+inline constexpr std::string_view adapter_name_prefix = "obd2:";
+
 /// What a task holds while it talks with a vehicle. `what`: its name, or else the address of its adapter.
-inline std::string exclusive_name_of_vehicle(std::string_view what) { return std::string{"obd2:"}.append(what); }
+inline std::string exclusive_name_of_vehicle(std::string_view what) {
+  return std::string{adapter_name_prefix}.append(what);
+}
 
 /// The approval gate of tasks that clear codes.
 inline constexpr std::string_view clear_codes_gate = "clear-codes";

@@ -1,6 +1,7 @@
 #include "actors/execution/running_attempt.hpp"
 
 #include "actors/state/values/keys.hpp"
+#include "messages/exclusive_names.hpp"
 
 #include <algorithm>
 
@@ -106,6 +107,8 @@ attempt_outcome running_attempt::outcome_of(const outcome& how, time_point now, 
   case cancellation::cause::shutdown:
     result.requeue = true;
   }
+  if (how.message == handler_runs_on_message)
+    result.message = how.message;
   return result;
 }
 

@@ -1,6 +1,7 @@
 #include "actors/execution/worker_sessions.hpp"
 
 #include "actors/state/values/worker_keys.hpp"
+#include "messages/exclusive_names.hpp"
 #include "messages/front_bytes.hpp"
 #include "messages/unstarted_attempt.hpp"
 
@@ -27,6 +28,11 @@ constexpr auto ask_log_after = std::chrono::seconds{5}; // without word from the
 failure not_known(const task_id& id) {
   return {
     ec::unavailable, {}, "the outcome of task " + to_string(id) + " is not yet confirmed as durable; send it again"};
+}
+
+bool keeps_names_after_stop(const attempt_context& x) {
+  using cause = cancellation::cause;
+  return has_users_name(x.task()) && x.stop_cause() != cause::shutdown && x.stop_cause() != cause::stale;
 }
 
 // Whether a task, as the log has it, ended its attempt the way its worker says. Only the worker that held the fencing
@@ -283,6 +289,8 @@ void worker_sessions_state::watch_attempts(session& x, time_point time) {
       give_up(x, which, violation::lost,
               "worker " + x.what.name + " (" + x.id + ") sent no heartbeat for this attempt for " +
                 std::to_string(x.lease.count() / 1000) + " s");
+    else if (held.stop_by <= time && keeps_names_after_stop(*held.context) && failover_terms_of(x.id))
+      give_up(x, which, violation::exception, std::string{handler_runs_on_message});
     else if (held.stop_by <= time)
       give_up(x, which,
               held.context->stop_cause() == cancellation::cause::shutdown ? violation::lost : violation::exception,

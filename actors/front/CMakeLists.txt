@@ -4,6 +4,7 @@ overwatch_library(actors_front
     actor_probe.cpp
     cluster_answers.cpp
     drive_answers.cpp
+    gate_checks.cpp
     gateway.cpp
     gateway_context.cpp
     key_answers.cpp

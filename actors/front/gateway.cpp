@@ -2,6 +2,7 @@
 
 #include "actors/front/actor_probe.hpp"
 #include "actors/front/edge_runs.hpp"
+#include "actors/front/gate_checks.hpp"
 #include "actors/front/gateway_requests.hpp"
 #include "actors/front/request_handlers.hpp"
 #include "actors/front/tenant_answers.hpp"
@@ -44,7 +45,16 @@ caf::result<rollout_record> create_rollout(gateway_state& state, create_rollout_
     return make_error(fault);
   if (auto fault = check_submission(x.definition.task, context.types, context.options.snapshot_roots))
     return make_error(fault);
-  return context.read<rollout_record>(context.links.rollouts, x);
+  return check_gates_and_pass(context, x);
+}
+
+// What a singleton refuses is refused for what is there or is not.
+template <class Reply, class Owner, class Request>
+caf::result<Reply> pass_to_singleton(gateway_context& context, const Owner& owner, const Request& x) {
+  if constexpr (requires { check_gates_and_pass(context, x); })
+    return check_gates_and_pass(context, x);
+  else
+    return context.read<Reply>(owner, x);
 }
 
 } // namespace
@@ -73,15 +83,14 @@ gateway_state::interface::behavior_type gateway(gateway_state::pointer self, gat
   auto& state = self->state;
   auto& context = state.context;
   context.set_up(self, std::move(options));
-  // What a singleton refuses is refused for what is there or is not.
   auto by_gates = [&context](auto& x, auto reply) {
-    return context.read<typename decltype(reply)::type>(context.links.gates, x);
+    return pass_to_singleton<typename decltype(reply)::type>(context, context.links.gates, x);
   };
   auto by_health = [&context](auto& x, auto reply) {
-    return context.read<typename decltype(reply)::type>(context.links.health, x);
+    return pass_to_singleton<typename decltype(reply)::type>(context, context.links.health, x);
   };
   auto by_generator = [&context](auto& x, auto reply) {
-    return context.read<typename decltype(reply)::type>(context.links.generator, x);
+    return pass_to_singleton<typename decltype(reply)::type>(context, context.links.generator, x);
   };
   auto by_sessions = [&context](auto& x, auto reply) {
     return context.forward<typename decltype(reply)::type>(context.links.sessions, x, patience_of(x));

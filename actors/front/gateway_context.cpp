@@ -16,6 +16,11 @@ void gateway_context::learn_types(const std::map<std::string, std::string>& sett
   types.merge(declared_types(settings));
 }
 
+bool gateway_context::may_await_declaration() const {
+  constexpr size_t max_waiting = 1'000;
+  return options.declaration_patience.count() > 0 && undeclared.size() < max_waiting;
+}
+
 void gateway_context::look_again() {
   auto waiting = std::move(undeclared.front());
   undeclared.pop_front();

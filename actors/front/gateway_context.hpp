@@ -88,7 +88,8 @@ struct gateway_context {
   bool leaving = false;        ///< the node stops
   std::set<std::string> types; ///< of tasks, that are known: those of the options, and those that the log declares
   task_id_generator ids{1};
-  std::deque<std::function<void()>> undeclared; ///< what waits for its type to be declared, the oldest first
+  std::deque<std::function<void()>> undeclared;                 ///< what waits for a type or a gate, the oldest first
+  std::vector<std::weak_ptr<const std::string>> gate_deletions; ///< the gates' names; one expires with its deletion
 
   void set_up(gateway_interface::pointer actor, gateway_options x);
 
@@ -143,6 +144,7 @@ struct gateway_context {
   /// moment, and is looked up once more.
   template <class Reply, class Known, class Then>
   void when_declared(Known known, Then then, caf::typed_response_promise<Reply> promise);
+  bool may_await_declaration() const;
   void look_again();
 };
 

@@ -148,9 +148,8 @@ void gateway_context::with_declared_types(Then then, caf::typed_response_promise
 
 template <class Reply, class Known, class Then>
 void gateway_context::when_declared(Known known, Then then, caf::typed_response_promise<Reply> promise) {
-  constexpr size_t max_waiting = 1'000;
   auto go_on = [this, known, then, promise]() mutable {
-    if (known() || options.declaration_patience.count() == 0 || undeclared.size() >= max_waiting) {
+    if (known() || !may_await_declaration()) {
       then();
       return;
     }

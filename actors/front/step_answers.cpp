@@ -5,10 +5,12 @@
 #include "actors/state/steps/retry_fields.hpp"
 #include "actors/state/tasks/child_marks.hpp"
 #include "actors/state/values/submission_rules.hpp"
+#include "actors/state/values/undeclared_gate.hpp"
 #include "actors/state/values/worker_children.hpp"
 #include "actors/state/values/wrong_clock.hpp"
 #include "messages/front_bytes.hpp"
 #include "messages/hold_choices.hpp"
+#include "messages/required_gates.hpp"
 #include "messages/retry.hpp"
 #include "messages/retry_obstacle.hpp"
 #include "messages/snapshot_scope.hpp"
@@ -64,6 +66,7 @@ void derive_child_ids(task_spec& child, const task_spec& parent, const std::stri
 std::shared_ptr<task_spec> child_spec(const task_spec& x, const task_spec& parent, timestamp now) {
   auto spec = std::make_shared<task_spec>(x);
   remove_task_links(*spec);
+  ask_for_gate_check(*spec);
   spec->further.take(earlier_children);
   spec->further.take(strict_parent);
   spec->further.take(restarts_children);
@@ -84,34 +87,53 @@ std::shared_ptr<task_spec> child_spec(const task_spec& x, const task_spec& paren
 } // namespace
 
 template <class Reply, class Then>
-void step_answers::propose(command x, size_t tasks, caf::typed_response_promise<Reply> promise, Then then) {
+void step_answers::propose(command x, size_t tasks, caf::typed_response_promise<Reply> promise, Then then,
+                           std::function<void(const failure&)> refused) {
   std::vector<command> commands;
   commands.push_back(std::move(x));
   intake_.propose(
     std::move(commands), tasks,
-    [promise, then](propose_reply& done) mutable {
-      if (auto& result = done.results.front(); result.error)
-        promise.deliver(make_error(result.error));
-      else
+    [promise, then, refused = std::move(refused)](propose_reply& done) mutable {
+      if (auto& result = done.results.front(); !result.error)
         then(result);
+      else if (refused)
+        refused(result.error);
+      else
+        promise.deliver(make_error(result.error));
     },
     [promise](caf::error why) mutable { promise.deliver(std::move(why)); });
 }
 
+// The parent is held if the operator can make the node accept its child. `attempt` needs no steps.
+void step_answers::refuse_write(write_steps_request attempt, const failure& why, bool needs_choice,
+                                page_promise promise) {
+  auto deliver = [promise, why](const command_result&) mutable { promise.deliver(make_error(why)); };
+  if (!needs_choice && !is_undeclared_gate(why)) {
+    deliver({});
+    return;
+  }
+  attempt.steps = {{step_kind::hold, needs_choice ? std::string{child_marks::remote_hold} : "undeclared gate"}};
+  propose(std::move(attempt), 1, promise, deliver);
+}
+
 void step_answers::store(write_steps_request x, page_promise promise) {
+  auto on_refused = [this, attempt = write_steps_request{x.id, x.fence, {}, x.limits}, promise](const failure& why) {
+    refuse_write(attempt, why, false, promise);
+  };
   const auto count = x.steps.size();
   std::set<std::string> cancelled;
   for (const auto& step : x.steps)
     if (step.operation == step_operation::cancel && gateway_.options.partition != control_partition)
       cancelled.insert(step.name);
-  propose(std::move(x), count, promise, [this, promise, cancelled](command_result& done) {
+  auto on_accepted = [this, promise, cancelled](command_result& done) {
     std::vector<task_id> children;
     for (const auto& step : done.steps)
       if (step.kind == step_kind::child && step.status == step_status::waiting && cancelled.contains(step.name) &&
           step.child.partition() != gateway_.options.partition)
         children.push_back(step.child);
     cancel_remote_children(done.id, std::move(children), {std::move(done.steps)}, promise);
-  });
+  };
+  propose(std::move(x), count, promise, on_accepted, on_refused);
 }
 
 // Then delivers the page. After a failure the worker repeats its write, which cancels the rest.
@@ -222,14 +244,8 @@ void step_answers::prepare_children(const request_ptr& x, const task_record& par
   auto record = [this, x, positions, promise](const submit_reply& reply) mutable {
     for (size_t i = 0; i < positions.size(); ++i) {
       if (const auto& fault = reply.receipts[i].error) {
-        auto refuse = [promise, why = step_failure(*x, positions[i], fault, "/task")](const command_result&) mutable {
-          promise.deliver(make_error(why));
-        };
-        const step_write hold{step_kind::hold, std::string{child_marks::remote_hold}};
-        if (fault.field == retry_needs_choice_field)
-          propose(write_steps_request{x->id, x->fence, {hold}, x->limits}, 1, promise, refuse);
-        else
-          refuse({});
+        refuse_write({x->id, x->fence, {}, x->limits}, step_failure(*x, positions[i], fault, "/task"),
+                     fault.field == retry_needs_choice_field, promise);
         return;
       }
       x->steps[positions[i]].submitted = reply.receipts[i].id;

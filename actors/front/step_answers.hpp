@@ -26,7 +26,9 @@ private:
                               page_promise promise);
 
   template <class Reply, class Then>
-  void propose(command x, size_t tasks, caf::typed_response_promise<Reply> promise, Then then);
+  void propose(command x, size_t tasks, caf::typed_response_promise<Reply> promise, Then then,
+               std::function<void(const failure&)> refused = nullptr);
+  void refuse_write(write_steps_request attempt, const failure& why, bool needs_choice, page_promise promise);
 
   gateway_context& gateway_;
   task_intake& intake_;

@@ -1,10 +1,12 @@
 #include "actors/front/task_intake.hpp"
 
+#include "actors/front/gate_checks.hpp"
 #include "actors/front/gateway_requests.hpp"
 #include "actors/state/values/format.hpp"
 #include "actors/state/values/submission_rules.hpp"
 #include "actors/state/values/task_memory.hpp"
 #include "actors/state/values/wrong_clock.hpp"
+#include "messages/required_gates.hpp"
 #include "messages/settlement.hpp"
 
 #include <algorithm>
@@ -57,9 +59,8 @@ void task_intake::propose(std::vector<command> commands, size_t tasks, std::func
     return;
   }
   auto land = take_off(tasks, bytes);
-  on_reply(
-    gateway_.self->request(gateway_.links.scheduler, gateway_.options.request_timeout,
-                           propose_request{std::move(commands)}),
+  propose_awaiting_gates(
+    gateway_, std::move(commands), caf::duration{gateway_.options.request_timeout},
     [land, then = std::move(then)](propose_reply& done) {
       land();
       then(done);
@@ -141,6 +142,7 @@ void task_intake::store(submit_request& x, submit_promise promise, const tasks_b
     count_from(time, *spec);
     if (!spec->further.empty())
       remove_task_links(*spec);
+    ask_for_gate_check(*spec);
     commands.emplace_back(submit_command{{std::move(spec), std::move(task.payload)}, from_client});
     places.push_back(i);
   }
@@ -149,16 +151,16 @@ void task_intake::store(submit_request& x, submit_promise promise, const tasks_b
     return;
   }
   auto flight = begin(std::move(promise), commands.size(), bytes);
-  gateway_.self->request(gateway_.links.scheduler, caf::infinite, propose_request{std::move(commands)})
-    .then(
-      [flight, reply = std::move(reply), places = std::move(places)](const propose_reply& done) mutable {
-        for (size_t i = 0; i < places.size(); ++i) {
-          const auto& x = done.results[i];
-          reply.receipts[places[i]] = {x.id, x.status, x.existing, x.error};
-        }
-        flight->end(std::move(reply));
-      },
-      [flight](caf::error& error) { flight->end(std::move(error)); });
+  propose_awaiting_gates(
+    gateway_, std::move(commands), caf::infinite,
+    [flight, reply = std::move(reply), places = std::move(places)](const propose_reply& done) mutable {
+      for (size_t i = 0; i < places.size(); ++i) {
+        const auto& x = done.results[i];
+        reply.receipts[places[i]] = {x.id, x.status, x.existing, x.error};
+      }
+      flight->end(std::move(reply));
+    },
+    [flight](caf::error& error) { flight->end(std::move(error)); });
 }
 
 std::shared_ptr<task_intake::flight> task_intake::begin(submit_promise promise, size_t tasks, size_t bytes) {

@@ -5,6 +5,7 @@
 #include "actors/state/values/workflow_order.hpp"
 #include "actors/state/values/wrong_clock.hpp"
 #include "messages/compensation.hpp"
+#include "messages/required_gates.hpp"
 #include "messages/snapshot_scope.hpp"
 
 #include <algorithm>
@@ -120,6 +121,7 @@ void workflow_answers::store(submit_workflow_request& x, caf::typed_response_pro
     spec->created_at = time;
     spec->workflow = record.id;
     remove_task_links(*spec);
+    ask_for_gate_check(*spec);
     spec->depends_on.reserve(spec->depends_on.size() + member.depends_on.size());
     for (const auto& parent : member.depends_on)
       spec->depends_on.push_back(ids.at(parent));

@@ -147,9 +147,9 @@ public:
   bool take_from_worker(attempt_outcome& x, const access_limits& limits, const moment& now,
                         std::function<void(bool accepted)> acknowledge);
 
-  /// True if the pool reports a worker as silent whose lease may have been renewed here. The attempt then goes on
-  /// without the pool, and the outcome is settled. `from` is null if the pool is not registered yet; it sends the
-  /// outcome again.
+  /// True if the pool reports a worker as silent whose lease may have been renewed here, or gives the attempt up with
+  /// `handler_runs_on_message`. The attempt then goes on without the pool, and the outcome is settled. `from` is null
+  /// if the pool is not registered yet; it sends the outcome again.
   bool outlives_pool(const attempt_outcome& x, const fleet::pool* from, time_point now);
 
   /// The attempts that start or run on attached workers in other processes, until their outcomes are in the log.

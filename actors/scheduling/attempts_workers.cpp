@@ -1,6 +1,7 @@
 #include "actors/scheduling/attempts.hpp"
 
 #include "actors/state/documents/edge_documents.hpp"
+#include "messages/exclusive_names.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -20,6 +21,10 @@ std::optional<stop_reason> exceeded_limit(const attempts::attempt& x, const atte
   if (x.state.started_at && now.corrections.age(*x.state.started_at, now.wall) >= limit)
     return stop_reason::timeout;
   return std::nullopt;
+}
+
+std::optional<stop_reason> due_stop(const attempts::attempt& x, const attempts::moment& now) {
+  return x.state.cancel_requested ? stop_reason::cancelled : exceeded_limit(x, now);
 }
 
 // An outcome may have waited in its worker for any time, while no node was there to take it.
@@ -95,17 +100,17 @@ attempts::attempt* attempts::find_leased(const task_id& id, const fencing_token&
   return is_leased && permits_task(limits, *x.spec) ? &x : nullptr;
 }
 
-// The first stop grants a grace period, which nothing extends. The response with the stop may be lost, so the lease of
-// an attempt that must not run twice is never shortened.
+// The first stop grants a grace period, which nothing extends, unless the attempt keeps exclusive names. The response
+// with the stop may be lost, so the lease of an attempt that must not run twice is never shortened.
 std::optional<worker_report_reply::renewal> attempts::renew(const task_id& id, const fencing_token& fence,
                                                             const access_limits& limits, const moment& now) {
   auto* x = find_leased(id, fence, limits);
   if (!x)
     return std::nullopt;
   auto lease = failover_terms_of(x->state.worker)->lease;
-  if (!x->stop) {
-    x->stop = x->state.cancel_requested ? stop_reason::cancelled : exceeded_limit(*x, now);
-    auto until = now.steady + (x->stop ? worker_limits::stop_grace : lease);
+  if (const auto keeps_names = has_users_name(*x->spec); !x->stop || keeps_names) {
+    x->stop = x->stop.or_else([&] { return due_stop(*x, now); });
+    auto until = now.steady + (x->stop && !keeps_names ? worker_limits::stop_grace : lease);
     auto never_before = [&](const std::optional<time_point>& earlier) {
       return earlier && must_not_run_twice(*x->spec) ? std::max(until, *earlier) : until;
     };
@@ -139,7 +144,17 @@ bool attempts::take_from_worker(attempt_outcome& x, const access_limits& limits,
 }
 
 bool attempts::outlives_pool(const attempt_outcome& x, const fleet::pool* from, time_point now) {
-  auto* running = x.kind == violation::lost && x.started_at ? find_leased(x.id, x.fence, {}) : nullptr;
+  const auto runs_on = x.message == handler_runs_on_message;
+  auto* running = (x.kind == violation::lost || runs_on) && x.started_at ? find_leased(x.id, x.fence, {}) : nullptr;
+  if (running && runs_on) { // the pool has accepted heartbeats until now
+    running->held_until = now + failover_terms_of(running->state.worker)->lease;
+    if (!running->stop)
+      running->stop = x.kind != violation::timeout ? stop_reason::cancelled
+                      : x.retryable                ? stop_reason::timeout
+                                                   : stop_reason::deadline;
+    if (!running->pool)
+      lose_at(*running, std::max(*running->held_until, running->lost_at.value_or(now)));
+  }
   if (!running || !running->held_until || *running->held_until <= now)
     return false;
   if (running->pool)

@@ -16,6 +16,7 @@
 #include "actors/state/values/wait_reason.hpp"
 #include "config/log/log.hpp"
 #include "messages/machine_tasks.hpp"
+#include "messages/required_gates.hpp"
 #include "messages/workflow_ancestor.hpp"
 
 #include <caf/event_based_actor.hpp>
@@ -287,6 +288,12 @@ void scheduler_state::enter(propose_request&& x, propose_promise promise) {
   for (const auto& one : x.commands)
     needed = std::max(needed, options_.needed_format(one));
   const auto& [common, behind] = lead_->formats;
+  auto checks_its_gates = [](const command& one) {
+    const auto* submit = std::get_if<submit_command>(&one);
+    return submit != nullptr && submit->task.spec->further.get(checks_gates) == true;
+  };
+  if (format_ < known_gates_format && common >= known_gates_format && std::ranges::any_of(x.commands, checks_its_gates))
+    needed = std::max(needed, known_gates_format); // it could do without, but would not be checked
   auto comes_soon = behind.empty() || needed <= common;
   if (needed > format_) {
     if (comes_soon && early_.size() < max_early)

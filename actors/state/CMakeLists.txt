@@ -57,6 +57,7 @@ overwatch_library(actors_state LOOPS
     lifecycle/admission_control.cpp
     lifecycle/task_lifecycle.cpp
     lifecycle/task_lifecycle_conflicts.cpp
+    lifecycle/task_lifecycle_gates.cpp
     lifecycle/task_lifecycle_held.cpp
     steps/step_commands.cpp
     steps/step_commands_entities.cpp
@@ -77,6 +78,7 @@ overwatch_library(actors_state LOOPS
     machine/partition_state_control.cpp
     machine/partition_state_driving.cpp
     machine/partition_state_mirror.cpp
+    machine/partition_state_overdue.cpp
     machine/partition_state_retries.cpp
     machine/partition_state_storage.cpp
     machine/partition_state_versions.cpp

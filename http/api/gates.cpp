@@ -56,8 +56,7 @@ response get_gate(service& s, const request& x) {
   for (auto& gate : reply->gates)
     if (gate.name == name)
       return gate_response(s, std::move(gate));
-  return error_response(404, "not_found",
-                        "gate \"" + name + "\" is not declared, so it is treated as open; declare it with PUT");
+  return error_response(404, "not_found", "gate \"" + name + "\" is not declared; declare it with PUT");
 }
 
 // In a gate that was read, `by` and `reason` describe its latest change. They describe the new one only if the client
@@ -123,10 +122,10 @@ std::vector<route> gate_routes() {
       .fails_with({412, 507}),
     route{"DELETE", "/api/overwatch/gates/{name}", needs::operator_, remove_gate}
       .named("removeGate", "Delete a gate")
-      .details("An undeclared gate is treated as open.")
+      .details("Fails while an unfinished task or a stored definition requires the gate.")
       .takes({if_match_parameter(), if_none_match_parameter()})
       .returns(200, "Gate", "The deleted gate.")
-      .fails_with({404, 412, 507}),
+      .fails_with({404, 409, 412, 507}),
   };
   return tagged("gates", std::move(rows));
 }

@@ -112,6 +112,7 @@ inline std::vector<parameter> task_filter_parameters() {
     in_query("context.*", "string", "Filter by context, with one parameter per entry: `context.user_id=u1`."),
     in_query("origin", R"({"type": "string", "enum": ["api", "rule", "schedule", "alert", "task"]})",
              "Filter by kind of origin."),
+    in_query("required_gate", "string", "Only tasks that require this gate."),
     in_query("unique_key", "string", "Only tasks with this unique key."),
     in_query("fairness_key", "string", "Only tasks with this fairness key."),
     in_query("origin_id", "string", "Id of the rule, schedule, alert or task that created the task."),

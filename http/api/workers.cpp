@@ -8,6 +8,7 @@
 #include "http/api/type_owners.hpp"
 #include "http/api/worker_reports.hpp"
 #include "messages/earlier_failures.hpp"
+#include "messages/exclusive_names.hpp"
 #include "messages/settlement.hpp"
 
 #include <boost/json/monotonic_resource.hpp>
@@ -192,6 +193,8 @@ void append_claimed(std::string& out, const claimed_attempt& x) {
     .raw("payload", payload)
     .seconds("limit", x.limit)
     .boolean("exclusive", must_not_run_twice(spec));
+  if (has_users_name(spec))
+    json.boolean("keeps_names", true);
   auto& parents = json.member("parents");
   append_array(parents, x.parents, [&](const parent_result& parent) { append_parent(parents, parent); });
   const auto undone = spec.further.get(rollback_of);

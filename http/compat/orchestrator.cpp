@@ -7,6 +7,7 @@
 #include "http/compat/open_types.hpp"
 #include "http/api/service.hpp"
 #include "http/json/task_reader.hpp"
+#include "messages/required_gates.hpp"
 
 namespace overwatch::http {
 
@@ -96,6 +97,8 @@ submission complete(orchestrated_task&& x, timestamp time) {
   if (!x.session_id.empty())
     spec.context["session_id"] = std::move(x.session_id);
   auto allowed = std::chrono::round<milliseconds>(std::chrono::duration<double>(x.deadline_seconds));
+  if (!spec.required_gates.empty()) // in this API, a gate that nobody has set is open
+    spec.further.set(checks_gates, false);
   spec.created_at = time;
   spec.deadline = time + allowed;
   spec.timeout = allowed; // only the deadline ends an attempt here

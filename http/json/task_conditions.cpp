@@ -65,6 +65,7 @@ bool read_conditions(const query& parameters, task_filter& filter, error_list& e
     filter.text = *text;
   filter.unique_key = parameters.text("unique_key");
   filter.fairness_key = parameters.text("fairness_key");
+  filter.required_gate = parameters.text("required_gate");
   read_text({json::value(parameters.text("search")), root.child("search"), errors}, 0, max_search_text_bytes,
             filter.search);
   if (const auto* workflow = parameters.find("workflow")) {

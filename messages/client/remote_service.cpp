@@ -325,7 +325,7 @@ void remote_service::settle(const finish_receipt& receipt) {
     forget(key_of(receipt.id, receipt.fence));
 }
 
-// A handler that still runs after the task has proceeded without it keeps its thread, but not its slot.
+// A handler that still runs after the grace period keeps its thread, but not its slot.
 void remote_service::obey(const std::vector<attempt_stop>& stops) {
   auto time = connection_->now();
   for (const auto& stop : stops) {
@@ -336,8 +336,7 @@ void remote_service::obey(const std::vector<attempt_stop>& stops) {
     x.attempt->stop(stop.reason);
     x.stopped_at = x.stopped_at.value_or(time);
     auto& queue = queues_[x.attempt->task().task_type];
-    if (stop.reason == stop_reason::stale && time - *x.stopped_at >= worker_limits::stop_grace && !x.abandoned &&
-        queue.abandoned < options_.slots) {
+    if (time - *x.stopped_at >= worker_limits::stop_grace && !x.abandoned && queue.abandoned < options_.slots) {
       x.abandoned = true;
       --queue.running;
       ++queue.abandoned;

@@ -135,8 +135,8 @@ add_test(NAME cluster.receivers
 set_tests_properties(cluster.receivers PROPERTIES LABELS process TIMEOUT 600)
 
 # Checks of sockets and proxies, units of a real systemd, the import from Uptime Kuma, a read-only container,
-# local accounts, the secrets of commands, who is notified, and the limits of the services that are.
-foreach(name checks units kuma_import read_only local_accounts command_secrets routing service_limits)
+# local accounts, the secrets of commands, who is notified, the limits of the services that are, and required gates.
+foreach(name checks units kuma_import read_only local_accounts command_secrets routing service_limits gates)
   add_test(NAME cluster.${name}
     COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py $<TARGET_FILE:overwatch>)
   set_tests_properties(cluster.${name} PROPERTIES LABELS process TIMEOUT 600 SKIP_RETURN_CODE 77)

@@ -105,6 +105,7 @@ async function checkNode() {
 }
 
 async function checkNewTasks() {
+  await call("PUT", root + "/gates/{name}", { values: ["g"], content: { open: true } });
   for (const content of newTasks) await create(content);
   for (const content of wrongTasks) await create(content, { expect: 422, valid: false });
   await create({ name: "unknown type", task_type: "no_such_type" }, { expect: 422, valid: true });

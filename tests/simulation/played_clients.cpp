@@ -2,6 +2,7 @@
 
 #include "actors/state/documents/declared_types.hpp"
 #include "messages/reply_handler.hpp"
+#include "messages/required_gates.hpp"
 #include "messages/task_spread.hpp"
 #include "tests/simulation/played_worker.hpp"
 #include "tests/support/virtual_time.hpp"
@@ -153,7 +154,9 @@ std::shared_ptr<const task_spec> played_clients::new_task() {
   if (random.one_in(15))
     x->fairness_key = "user" + std::to_string(random.number(1, 3));
   if (!gates_.empty() && (world_.fault == mutation::hasty_gate || random.one_in(6))) {
-    x->required_gates.push_back(gates_[random.number(0, gates_.size() - 1)].name);
+    const auto& gate = gates_[random.number(0, gates_.size() - 1)];
+    x->required_gates.push_back(gate.name);
+    x->further.set(checks_gates, gate.is_declared);
     x->on_closed_gate = random.one_in(6) ? gate_policy::fail : gate_policy::wait;
     x->cancel_on_gate_close = random.one_in(6);
   }
@@ -413,7 +416,7 @@ void played_clients::set_gate(simulated_node& node, const std::string& name, boo
     [this, find, change](gate_record& now) {
       world_.gates.told(now.name, change, now.open);
       if (auto gate = find(); gate != gates_.end())
-        *gate = {now.name, now.open, false};
+        *gate = {now.name, now.open, false, true};
     },
     [this, find](const failure&) { // it may be done later
       if (auto gate = find(); gate != gates_.end())

@@ -76,7 +76,8 @@ private:
   struct gate {
     std::string name;
     bool open = true;
-    bool asked = false; ///< for a change that is not answered yet
+    bool asked = false;       ///< for a change that is not answered yet
+    bool is_declared = false; ///< before that, its tasks are exempt from the check, as the Orchestrator's are
   };
   std::deque<gate> gates_;            ///< that tasks ask for
   std::deque<std::string> schedules_; ///< the newest that were acknowledged, and nobody asked to stop

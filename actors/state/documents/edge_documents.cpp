@@ -1,4 +1,5 @@
 #include "actors/state/documents/edge_documents.hpp"
+#include "messages/vehicle.hpp"
 
 #include <algorithm>
 #include <charconv>
@@ -8,7 +9,6 @@ namespace overwatch {
 namespace {
 
 constexpr std::string_view edge_worker_prefix = "edge/";
-constexpr std::string_view adapter_name_prefix = "obd2:";
 
 } // namespace
 

@@ -7,6 +7,7 @@
 #include "actors/state/documents/stored_gate.hpp"
 #include "messages/codec.hpp"
 #include "messages/compensation.hpp"
+#include "messages/exclusive_names.hpp"
 #include "messages/owed_undo.hpp"
 #include "messages/task_rank.hpp"
 
@@ -49,7 +50,7 @@ bool is_due_for_renumbering(const applied_entry& entry) {
   return entry.index % entries_per_slice <= static_cast<uint64_t>(passing);
 }
 
-// The ids of the tasks with `has_kept_locks` follow. The value is a `lock_keeper`.
+// The ids of the tasks that keep locks follow. The value is a `lock_keeper`.
 std::string lock_keepers_prefix(partition_id partition) { return keys::prefix(partition, 'S') + 'k'; }
 
 struct lock_keeper {
@@ -65,6 +66,21 @@ Inspector::result_type inspect(Inspector& f, lock_keeper& x) {
 timestamp keeping_since(const std::optional<std::string>& value) {
   lock_keeper keeper;
   return value && decode(*value, keeper) ? keeper.since : timestamp{};
+}
+
+std::vector<std::string> kept_locks_of(const task_spec& x) {
+  if (x.further.get(has_kept_locks))
+    return locks_of(x);
+  std::vector<std::string> result;
+  for (const auto& name : x.resources.exclusive)
+    if (auto reason = reason_of_limit(limit_kind::exclusive, name);
+        is_users_name(name) && !std::ranges::contains(result, reason))
+      result.push_back(std::move(reason));
+  return result;
+}
+
+bool keeps_names_for_backoff(const task_entry& x) {
+  return x.state.status == task_status::retrying && x.spec->further.get(resumes_locks);
 }
 
 bool reserves_files(const task_spec& x) {
@@ -89,7 +105,7 @@ admission_control::admission_control(partition_context& context, task_table& tas
   for (const auto& id : context.ids_with(keepers)) {
     const auto since = keeping_since(context.base.get(key_space::state, keepers + row_name(id)));
     if (const auto task = tasks.peek(id))
-      for (const auto& reason : locks_of(*task->spec))
+      for (const auto& reason : kept_locks_of(*task->spec))
         usage_.hold(kept_locks_.emplace(reason, id)->first, *task->spec, since);
   }
 }
@@ -126,7 +142,14 @@ void admission_control::join_limits(task_entry& x, bool resumes) {
     return;
   if (wait_of(x.state).is_limit()) // it was parked before `queue_format`
     set_waits(x, {});
-  queues_.join(*x.spec, *x.state.queued_at - context_.clock().offset, resumes);
+  join_queues(x, resumes);
+}
+
+void admission_control::join_queues(const task_entry& x, bool resumes) {
+  if (x.spec->further.get(resumes_locks))
+    queues_.join(*x.spec, limit_turn::of_retry, true);
+  else
+    queues_.join(*x.spec, *x.state.queued_at - context_.clock().offset, resumes);
 }
 
 void admission_control::prepare_start(task_entry& x) {
@@ -209,6 +232,8 @@ void admission_control::leave_queue(task_entry& x) {
 }
 
 change_kind admission_control::admit(task_entry& x, applied_entry& out) {
+  if (keeps_names_for_backoff(x))
+    release_kept_locks(*x.spec);
   if (x.state.order == 0 && wait_of(x.state).cause != wait_cause::gate && x.spec->further.get(gate_place))
     tasks_.edit_spec(x).further.take(gate_place);
   auto reason = blocked_outside_limits(x);
@@ -285,7 +310,7 @@ void admission_control::change_rank(task_entry& x, priority old_importance, uint
   }
   if (old_importance != x.spec->importance && queues_.has(*x.spec)) {
     queues_.leave(*x.spec, false);
-    queues_.join(*x.spec, *x.state.queued_at - context_.clock().offset, false);
+    join_queues(x, false);
   }
 }
 
@@ -460,7 +485,9 @@ timestamp admission_control::backlog_since(const task_entry& x) {
   return since ? *since + offset : timestamp{};
 }
 
-void admission_control::start(const task_entry& x) {
+void admission_control::start(task_entry& x) {
+  if (x.spec->further.get(resumes_locks))
+    end_keeping(x);
   const auto& spec = *x.spec;
   if (context_.format >= reservation_format && queues_.has(spec))
     queues_.reserve_for_overtaken(spec);
@@ -487,34 +514,52 @@ void admission_control::release(const task_entry& x, applied_entry& out) {
     hold_scopes(x);
 }
 
-void admission_control::begin_keeping(task_entry& x) {
-  const auto locks = x.spec->further.get(has_kept_locks) ? std::vector<std::string>{} : locks_of(*x.spec);
-  if (locks.empty())
-    return;
+void admission_control::keep_locks_of(const task_entry& x) {
   const lock_keeper keeper{x.state.started_at.value_or(timestamp{})};
   auto value = context_.format >= lock_order_format ? encode(keeper) : std::string{};
   const auto since = keeping_since(value); // as after a restart
-  for (const auto& reason : locks) {
-    kept_locks_.emplace(reason, x.spec->id);
-    usage_.release(reason, x.spec->id);
-    usage_.hold(reason, *x.spec, since);
-  }
-  tasks_.edit_spec(x).further.set(has_kept_locks, true);
+  for (const auto& reason : kept_locks_of(*x.spec))
+    usage_.hold(kept_locks_.emplace(reason, x.spec->id)->first, *x.spec, since);
   context_.unwritten.put(key_space::state, lock_keepers_prefix(context_.partition) + row_name(x.spec->id),
                          std::move(value));
 }
 
-void admission_control::end_keeping(task_entry& x) {
-  if (!x.spec->further.get(has_kept_locks))
-    return;
-  for (const auto& reason : locks_of(*x.spec)) {
+void admission_control::release_kept_locks(const task_spec& x) {
+  for (const auto& reason : kept_locks_of(x)) {
     const auto [first, last] = kept_locks_.equal_range(reason); // an override admits several
-    kept_locks_.erase(std::find_if(first, last, [&](const auto& kept) { return kept.second == x.spec->id; }));
-    usage_.release(reason, x.spec->id);
+    kept_locks_.erase(std::find_if(first, last, [&](const auto& kept) { return kept.second == x.id; }));
+    usage_.release(reason, x.id);
     queues_.wake(reason);
   }
-  tasks_.edit_spec(x).further.take(has_kept_locks);
-  context_.unwritten.erase(key_space::state, lock_keepers_prefix(context_.partition) + row_name(x.spec->id));
+  context_.unwritten.erase(key_space::state, lock_keepers_prefix(context_.partition) + row_name(x.id));
+}
+
+void admission_control::begin_keeping(task_entry& x) {
+  const auto locks = x.spec->further.get(has_kept_locks) ? std::vector<std::string>{} : locks_of(*x.spec);
+  if (locks.empty())
+    return;
+  for (const auto& reason : locks)
+    usage_.release(reason, x.spec->id);
+  tasks_.edit_spec(x).further.set(has_kept_locks, true);
+  keep_locks_of(x);
+}
+
+void admission_control::begin_backoff(task_entry& x) {
+  if (context_.format < backoff_locks_format || !has_users_name(*x.spec) || x.spec->further.get(has_kept_locks))
+    return;
+  tasks_.edit_spec(x).further.set(resumes_locks, true);
+  keep_locks_of(x);
+}
+
+void admission_control::end_keeping(task_entry& x) {
+  const auto keeps_all = x.spec->further.get(has_kept_locks).has_value();
+  if (keeps_all || keeps_names_for_backoff(x))
+    release_kept_locks(*x.spec);
+  if (keeps_all || x.spec->further.get(resumes_locks)) {
+    auto& fields = tasks_.edit_spec(x).further;
+    fields.take(has_kept_locks);
+    fields.take(resumes_locks);
+  }
 }
 
 // -- the scopes of snapshots ---------------------------------------------------

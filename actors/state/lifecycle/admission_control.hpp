@@ -80,7 +80,7 @@ public:
 
   /// An attempt holds its names, keys and scopes from `start` to `release`.
   /// Both go by the task's `state.node`. If its restore is overdue, its files there stay held after `release`.
-  void start(const task_entry& x);
+  void start(task_entry& x);
   void release(const task_entry& x, applied_entry& out);
 
   /// No handler has begun the attempt that started at `started_at`, so its rates no longer count it.
@@ -90,6 +90,10 @@ public:
   /// the first only while an attempt holds them, and the second only while the task is not queued. Both are idempotent.
   void begin_keeping(task_entry& x);
   void end_keeping(task_entry& x);
+
+  /// The task has become `retrying`, and has released its limits. It keeps its user's exclusive names until `admit`
+  /// makes it the front of its locks, or until `end_keeping`. As a front, it steps aside if it cannot run.
+  void begin_backoff(task_entry& x);
 
   /// Frees those reasons of a task that have capacity: it may have been woken for one that it does not use.
   void wake_others(const task_spec& spec, applied_entry& out) { limits().pass_on(spec, out); }
@@ -139,6 +143,9 @@ private:
   wait_reason blocked_by_tenant(const task_entry& x);
   wait_reason blocked_outside_limits(const task_entry& x);
   void join_limits(task_entry& x, bool resumes);
+  void join_queues(const task_entry& x, bool resumes);
+  void keep_locks_of(const task_entry& x);
+  void release_kept_locks(const task_spec& x);
   void readmit(const task_id& id, size_t& parked_for_tenants, applied_entry& out);
   void free_reason(const wait_reason& reason, applied_entry& out);
   limit_waits& limits();

@@ -9,6 +9,7 @@
 #include "actors/state/values/wait_reason.hpp"
 #include "messages/alert.hpp"
 #include "messages/codec.hpp"
+#include "messages/exclusive_names.hpp"
 #include "messages/hold_choices.hpp"
 #include "messages/key_value.hpp"
 #include "messages/task_history.hpp"
@@ -350,6 +351,7 @@ command_result task_lifecycle::run(const finish_command& x, task_entry& task, ap
   } else {
     ++context_.totals.retries;
     tasks_.set_status(task, task_status::retrying);
+    admission_.begin_backoff(task);
     state.due = x.retry_at;
     if (context_.format < turns_format || x.kind != violation::lost) { // a lost attempt does not count
       state.order = 0;
@@ -472,6 +474,8 @@ command_result task_lifecycle::cancel(task_entry& x, const std::string& reason, 
   if (is_driven(state)) {
     cancel_driven(x, out);
   } else if (state.status == task_status::running) {
+    if (context_.format >= backoff_locks_format && has_users_name(*x.spec))
+      tasks_.edit_spec(x).further.set(cancel_requested_at, context_.now());
     tasks_.touch_and_report(change_kind::cancelling, x, state.status, out);
   } else {
     end(x, task_status::cancelled, out);

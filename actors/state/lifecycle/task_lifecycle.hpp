@@ -49,6 +49,9 @@ public:
   /// new.
   bool is_entity(const task_spec& x);
 
+  /// Refuses a new task with `checks_gates` if it or its compensating task requires an undeclared gate.
+  failure check_gates(const task_spec& x) const;
+
   /// An entity counts its failures anew if it has taken a message since `step_table::deliveries` had this value.
   /// Returns whether that changed the task, which the caller then touches.
   bool forget_failures(task_entry& x, uint64_t deliveries);

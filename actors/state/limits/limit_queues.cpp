@@ -241,7 +241,7 @@ void limit_queues::join(const task_spec& spec, timestamp since, bool resumes, co
   place.has_lanes = context_.format >= arrival_format && !resumes &&
                     (replaced == nullptr || places_.find(row_of(replaced->id))->has_lanes);
   place.is_descendant = descends_from_keeper(spec);
-  const auto no_turn = ranked_order(spec.further.get(task_rank).value_or(0), 0);
+  const auto no_turn = since == limit_turn::of_retry ? 0 : ranked_order(spec.further.get(task_rank).value_or(0), 0);
   auto& own = last_seats_ = find_seats(spec, place);
   place.turns.resize(place.has_lanes ? own.all.size() : own.limits.size(), no_turn);
   set_turns(own, place);

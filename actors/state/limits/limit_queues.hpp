@@ -14,7 +14,7 @@
 
 namespace overwatch {
 
-/// The tasks with `has_kept_locks`, by the reasons of their locks.
+/// The tasks that keep locks between their attempts, by the reasons of those locks.
 using kept_locks = std::multimap<std::string, task_id>;
 
 /// A task's position among the tasks of one limit: its tenant's turn, then its arrival.
@@ -23,6 +23,10 @@ struct limit_turn {
   timestamp since;
   task_id id;
 
+  /// The `since` of a task with `resumes_locks`. Its `turn` is 0, so only another such task precedes it.
+  static constexpr timestamp of_retry{};
+
+  bool is_of_retry() const { return since == of_retry; }
   bool operator<(const limit_turn& y) const { return std::tie(turn, since, id) < std::tie(y.turn, y.since, y.id); }
 };
 
@@ -186,6 +190,7 @@ Inspector::result_type inspect(Inspector& f, line_rebuild& x) {
 /// A lock, which is a serial limit, has one *front* for each priority: its oldest task, in whichever group and wherever
 /// it waits. No younger task is offered or starts. Tasks that cannot run at all are left out: those that are withdrawn,
 /// those with a paused limit, and those whose class steps aside. All locks use the same order, so there is no cycle.
+/// A task that has kept its names through a backoff is the front for all priorities.
 ///
 /// A holder closes a cycle if it waits for a task that is behind one which needs the held lock. So a task is also left
 /// out while another of its locks has had one holder for `long_lock_hold`, unless it has `keep_order`.

@@ -24,6 +24,8 @@ std::optional<limit_turn> oldest_in(const limit_group& x) {
   return x.offered.empty() || (x.first && *x.first < x.offered.front()) ? x.first : x.offered.front();
 }
 
+bool is_retry(const std::optional<limit_turn>& x) { return x && x->is_of_retry(); }
+
 } // namespace
 
 const limit_standing& limit_queues::standing_of(const limit_queue& queue, uint64_t group) {
@@ -151,7 +153,9 @@ limit_queues::lock_fronts limit_queues::fronts_of(const std::string& reason, con
   };
   for (const auto& [hash, group] : queue.groups) {
     const auto& standing = standing_of(queue, hash);
-    if (!group.is_serial() || (only && group.importance != *only) || (of_descendants && !standing.has_descendants) ||
+    const auto is_wanted =
+      !only || group.importance == *only || is_retry(oldest_in(group)) || is_retry(standing.first_away);
+    if (!group.is_serial() || !is_wanted || (of_descendants && !standing.has_descendants) ||
         watches_.steps_aside(standing.watched_class))
       continue;
     auto& front = result[static_cast<size_t>(group.importance)];
@@ -165,6 +169,12 @@ limit_queues::lock_fronts limit_queues::fronts_of(const std::string& reason, con
     if (is_older(away) && (!of_descendants || passed < max_passed_lines))
       front = {*away, hash, true};
   }
+  std::optional<lock_front> retry;
+  for (const auto& front : result)
+    if (front && front->turn.is_of_retry() && (!retry || front->turn < retry->turn))
+      retry = front;
+  if (retry)
+    result.fill(retry);
   return result;
 }
 
@@ -199,7 +209,7 @@ void limit_queues::watch_fronts(const std::string& reason, bool of_descendants, 
       const auto& group = x.second;
       const auto waiting = group.first ? group.first : oldest_in(group);
       return waiting && front->turn < *waiting && group.is_serial() &&
-             group.importance == queue->groups.at(front->group).importance &&
+             (front->turn.is_of_retry() || group.importance == queue->groups.at(front->group).importance) &&
              (front->is_away || x.first != front->group);
     };
     if (!front || std::ranges::none_of(queue->groups, is_held_up))
@@ -220,6 +230,8 @@ void limit_queues::watch_fronts(const std::string& reason, bool of_descendants, 
       to.park_for_tenant(id);
     else if (to.has_paused_tenant(id))
       watches_.wake(watched);
+    if (front->turn.is_of_retry()) // the other priorities have the same front
+      return;
   }
 }
 

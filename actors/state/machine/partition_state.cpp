@@ -82,6 +82,7 @@ command_result partition_state::run(const Command& x, applied_entry& out) {
 type_health_reply partition_state::type_health(timestamp now, const std::optional<task_id>& owed_by) const {
   auto reply = lifecycle_.health().all();
   undos_.open().add_to(reply, now, owed_by);
+  reply.overdue = overdue_attempts(now);
   return reply;
 }
 

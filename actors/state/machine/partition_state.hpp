@@ -101,6 +101,7 @@ public:
   uint64_t digest() const;
 
 private:
+  std::vector<overdue_attempt> overdue_attempts(timestamp now) const;
   // -- time
   std::optional<clock_step> step_of(const command_batch& batch) const;
   void follow_clock(const command_batch& batch, applied_entry& out);

@@ -1,6 +1,7 @@
 #include "actors/state/log/command_replies.hpp"
 #include "actors/state/documents/edge_run.hpp"
 #include "actors/state/machine/partition_state.hpp"
+#include "messages/exclusive_names.hpp"
 
 #include <algorithm>
 
@@ -32,6 +33,8 @@ failure partition_state::begin_driven(task_entry& x, const std::string& driver, 
     lifecycle_.fail(x, violation::gate, closed, out);
     return wrong_status(id, state.status, closed);
   }
+  if (state.status == task_status::retrying && x.spec->further.get(resumes_locks)) // or its own names would block it
+    admission_.admit_and_report(x, state.status, out);
   if (const auto reason = admission_.blocked_by(x))
     return wrong_status(id, state.status, "it is waiting for " + reason.text());
   admission_.set_waits(x, {});

@@ -27,6 +27,8 @@ command_result partition_state::run(const workflow_command& x, applied_entry& ou
     };
     if (tasks_.lookup(spec.id))
       return refuse("/id", "task " + to_string(spec.id) + " already exists");
+    if (auto fault = lifecycle_.check_gates(spec)) // the command has the tasks in another order than the request
+      return refused(id, {fault.code, "/tasks" + fault.field, "task " + x.record.tasks[i].name + ": " + fault.message});
     for (const auto& parent : spec.depends_on)
       if (!members.count(parent) && !context_.is_remote(parent) && !tasks_.lookup(parent))
         return refuse("/depends_on", "there is no task " + to_string(parent) + ": the workflow was not stored");

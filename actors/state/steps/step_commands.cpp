@@ -239,6 +239,8 @@ failure step_commands::publish(const task_entry& task, const step_write& x) {
 command_result step_commands::run(const submit_command& x, applied_entry& out) {
   const auto& fields = x.task.spec->further;
   const auto* same_id = x.check_id ? tasks_.lookup(x.task.spec->id) : nullptr;
+  if (auto fault = same_id == nullptr ? lifecycle_.check_gates(*x.task.spec) : failure{})
+    return refused(x.task.spec->id, std::move(fault));
   if (context_.format >= settlement_format) {
     if (same_id != nullptr)
       if (auto fault = check_same_type(*x.task.spec, *same_id->spec))
@@ -297,6 +299,8 @@ failure step_commands::add_child(task_entry& parent, const step_write& x, applie
   if (child.is_nil()) {
     if (!x.task.spec)
       return {ec::invalid, "/task", "there is no child with this name yet: send its task"};
+    if (auto fault = lifecycle_.check_gates(*x.task.spec))
+      return {fault.code, "/task" + fault.field, fault.message};
     auto stored = resumption_.add_child(x.task, resumption_.history_of_child(*parent.spec, x), out);
     if (stored.error)
       return {stored.error.code, "/task" + stored.error.field, stored.error.message};

@@ -17,7 +17,7 @@ overwatch_library(cli_commands
     node/reload_command.cpp node/restore_command.cpp node/resume_restored.cpp
     node/self_test.cpp node/start_command.cpp node/stop_command.cpp
     definitions/apply_command.cpp definitions/apply_plan.cpp definitions/definition_file.cpp
-    definitions/export_command.cpp definitions/node_definitions.cpp
+    definitions/export_command.cpp definitions/gate_relations.cpp definitions/node_definitions.cpp
     doctor/account.cpp doctor/certificates_check.cpp doctor/clock_check.cpp doctor/cluster_check.cpp
     doctor/configuration_check.cpp doctor/data_check.cpp doctor/disk_check.cpp doctor/doctor_command.cpp
     doctor/limits_check.cpp doctor/node_answers.cpp doctor/node_check.cpp doctor/port_holder.cpp doctor/ports_check.cpp

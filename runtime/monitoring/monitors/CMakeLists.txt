@@ -7,7 +7,9 @@ overwatch_library(monitors
     dns_look.cpp
     failing_types.cpp
     filesystem_probe.cpp
+    flagged_resources.cpp
     gates_without_value.cpp
+    overdue_handlers.cpp
     git_repository.cpp
     http_look.cpp
     metrics.cpp

@@ -7,6 +7,7 @@
 #include "runtime/monitoring/monitors/gates_without_value.hpp"
 #include "runtime/monitoring/monitors/kinds.hpp"
 #include "runtime/monitoring/monitors/metrics.hpp"
+#include "runtime/monitoring/monitors/overdue_handlers.hpp"
 #include "runtime/monitoring/monitors/unsettled_workflows.hpp"
 #include "runtime/monitoring/monitors/oldest_waiting.hpp"
 
@@ -38,6 +39,7 @@ public:
         result.push_back(std::move(type));
       for (auto& workflow : workflows_.find(health, now()))
         result.push_back(std::move(workflow));
+      result.append_range(overdue_.find(health, now()));
     }
     if (services_.gate_readings)
       for (auto& gate : gates_.find(services_.gate_readings(), now()))
@@ -117,6 +119,7 @@ private:
   failure_share failures_;
   failing_types types_;
   unsettled_workflows workflows_;
+  overdue_handlers overdue_;
   gates_without_value gates_;
   /// Oldest first, and at least a second apart.
   std::deque<outcome_counters> checks_;

@@ -43,6 +43,7 @@ protected:
 
   // Returns the attempt that fills the key `db`. The task `update` waits for that key, and `delete` only for the lock.
   assignment queue_behind_a_full_key(const pool_actor& pool) {
+    set_gate("deploy", true);
     submit("holder", keyed("db", 2));
     submit("holder", keyed("db", 2));
     update = submit("update", with_lock("noop",

@@ -1,5 +1,6 @@
 #include "tests/actors/scheduling/scheduling_model.hpp"
 
+#include "messages/exclusive_names.hpp"
 #include "messages/lock_order.hpp"
 #include "messages/replacement.hpp"
 #include "messages/task_rank.hpp"
@@ -25,6 +26,14 @@ std::map<std::string, uint32_t> modelled_keys(const task_spec& x) {
   return result;
 }
 
+bool is_retry_with_names(const scheduling_model::task& x) { return x.spec.further.get(resumes_locks).has_value(); }
+
+// A task holds all its keys while it runs, and only its exclusive names during its backoff.
+bool holds_key(const scheduling_model::task& x, const std::string& key) {
+  const auto keeps = x.state.status == task_status::retrying && is_retry_with_names(x) && key.starts_with("exclusive:");
+  return (keeps || x.state.status == task_status::running) && modelled_keys(x.spec).contains(key);
+}
+
 std::set<std::string> rate_keys(const task_spec& x) {
   std::set<std::string> result;
   for (const auto& rate : rate_limits_of(x))
@@ -43,8 +52,9 @@ bool has_same_limit(const task_spec& x, const task_spec& y) {
 bool arrived_before(const scheduling_model::task& x, const scheduling_model::task& y) {
   const auto has_same_limits = modelled_keys(x.spec) == modelled_keys(y.spec) &&
                                rate_keys(x.spec) == rate_keys(y.spec) && x.spec.on_closed_gate == y.spec.on_closed_gate;
-  return (has_same_limits || !can_be_parked(x.spec)) && x.spec.fairness_key == y.spec.fairness_key && !x.moved &&
-         !y.moved && x.state.queued_at && y.state.queued_at && *x.state.queued_at < *y.state.queued_at;
+  return (has_same_limits || !can_be_parked(x.spec)) && !is_retry_with_names(y) &&
+         x.spec.fairness_key == y.spec.fairness_key && !x.moved && !y.moved && x.state.queued_at && y.state.queued_at &&
+         *x.state.queued_at < *y.state.queued_at;
 }
 
 } // namespace
@@ -97,7 +107,7 @@ std::string scheduling_model::obstacle(const task& x, milliseconds margin) const
   for (const auto& [name, own] : modelled_keys(spec)) {
     uint32_t running = 0;
     for (const auto& [id, other] : tasks)
-      running += other.state.status == task_status::running ? modelled_keys(other.spec).count(name) : 0;
+      running += id != spec.id && holds_key(other, name) ? 1 : 0;
     if (const auto change = change_of(name); is_stopped(change) || running >= (change.limit > 0 ? change.limit : own))
       return name;
   }
@@ -113,7 +123,9 @@ std::string scheduling_model::obstacle(const task& x, milliseconds margin) const
 
 std::string scheduling_model::in_front_of(const task& x, bool in_doubt) const {
   auto place_of = [](const task& y) {
-    return std::tuple{y.spec.further.get(task_rank).value_or(0), y.state.queued_at.value_or(timestamp::max()),
+    if (is_retry_with_names(y))
+      return std::tuple{false, uint8_t{0}, timestamp{}, y.spec.id};
+    return std::tuple{true, y.spec.further.get(task_rank).value_or(0), y.state.queued_at.value_or(timestamp::max()),
                       y.spec.id};
   };
   auto is_lock = [](const auto& key) { return key.second == 1 && key.first.rfind("snapshot:", 0) != 0; };
@@ -136,12 +148,10 @@ std::string scheduling_model::in_front_of(const task& x, bool in_doubt) const {
     };
     auto has_held_a_lock_for_long = [&](const auto& entry) {
       const auto& [spec, state, moved] = entry.second;
-      if (state.status != task_status::running ||
-          now + margin < state.started_at.value_or(now) + long_lock_hold_of(spec))
+      if (now + margin < state.started_at.value_or(now) + long_lock_hold_of(spec))
         return false;
-      const auto held = modelled_keys(spec);
       return std::any_of(keys.begin(), keys.end(), [&](const auto& key) {
-        return key.first != shared && is_lock(key) && held.count(key.first) > 0;
+        return key.first != shared && is_lock(key) && holds_key(entry.second, key.first);
       });
     };
     return (keeps_order(y.spec) || std::ranges::none_of(tasks, has_held_a_lock_for_long)) &&
@@ -153,8 +163,9 @@ std::string scheduling_model::in_front_of(const task& x, bool in_doubt) const {
   };
   for (const auto& key : modelled_keys(x.spec))
     for (const auto& [id, other] : tasks)
-      if (is_lock(key) && other.state.status == task_status::queued && other.spec.importance == x.spec.importance &&
-          place_of(other) < place_of(x) && modelled_keys(other.spec).contains(key.first) && can_run(other, key.first))
+      if (is_lock(key) && other.state.status == task_status::queued &&
+          (other.spec.importance == x.spec.importance || is_retry_with_names(other)) && place_of(other) < place_of(x) &&
+          modelled_keys(other.spec).contains(key.first) && can_run(other, key.first))
         return other.spec.name;
   return {};
 }

@@ -59,7 +59,7 @@ const std::vector<generated_field>& generated_fields() {
     {{"fairness_key"}, [](task_spec& x, field_dice& r) { x.fairness_key = r.name("tenant", 3); }},
     {{"scheduled_at"}, [](task_spec& x, field_dice& r) { x.scheduled_at = r.now + 1ms * r.below(3'000); }},
     {{"deadline"}, [](task_spec& x, field_dice& r) { x.deadline = r.now + 1s * (4 + r.below(30)); }},
-    {{"retry"},
+    {{"retry", "resumes_locks"},
      [](task_spec& x, field_dice& r) {
        x.retry = {3, backoff_kind::fixed, 500ms * r.below(3)};
      }},
@@ -127,6 +127,7 @@ constexpr std::string_view irrelevant_fields =
   " submit_signal keep_locks has_kept_locks unsettled accepts_settlement may_owe signal_successor"
   " unfit_signal restarts_children outdated_attempt last_held_attempt dropped_by home_of_schedule"
   " pinned_version pin_is_due accepts_pins"
+  " checks_gates cancel_requested_at"
   " replaced_by first_replaced key_version earlier_failures ";
 
 class SchedulingSimulationTest : public control_node {
@@ -162,6 +163,8 @@ protected:
     choose_common_limits();
     scheduling.needed_format = [](const command&) { return first_format; };
     start();
+    for (const auto* gate : {"gate0", "gate1"})
+      set_gate(gate, true);
     if (seed % 4 == 1)
       begin_in_an_earlier_format();
     for (int step = 0; step < 70 && !HasFailure(); ++step) {

@@ -166,11 +166,10 @@ TEST(CreateTaskTest, TheGlobalTimeoutIsADuration) {
     EXPECT_EQ(run_command({"--url", node.url(), "--timeout", timeout, "create-task", "n"}).code, 0) << timeout;
 }
 
-TEST(CreateTaskTest, UnknownCommandsAndGatesGetAWarning) {
+TEST(CreateTaskTest, UnknownCommandsGetAWarning) {
   stub_node node;
   node.on("POST /tasks", {200, queued});
   node.on("GET /config", {200, R"({"commands":{"hello":""}})"});
-  node.on("GET /gates", {200, R"({"gates":[{"name":"deploy"}]})"});
   const auto warnings = [&](const std::string& command, const std::string& flag, const std::string& value) {
     const auto run = run_command(
       {"--url", node.url(), "create-task", "n", "--payload", R"({"command":")" + command + "\"}", flag, value});
@@ -179,7 +178,6 @@ TEST(CreateTaskTest, UnknownCommandsAndGatesGetAWarning) {
   };
   EXPECT_EQ(warnings("hello", "--gate", "deploy"), "");
   EXPECT_THAT(warnings("helo", "--gate", "deploy"), HasSubstr(R"(warning: command "helo" is not configured)"));
-  EXPECT_THAT(warnings("hello", "--gate", "depoly"), HasSubstr(R"(warning: gate "depoly" is not declared)"));
   EXPECT_EQ(warnings("remote", "--node", "van"), "");
   EXPECT_EQ(warnings("anything", "--type", "custom"), "");
 }

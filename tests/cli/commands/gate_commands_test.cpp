@@ -45,7 +45,7 @@ TEST(GatesTest, AreListed) {
 TEST(GatesTest, NoneIsSaid) {
   stub_node node;
   node.on("GET /gates", {200, R"({"gates":[]})"});
-  EXPECT_EQ(run_command({"gates", "--url", node.url()}).out, "no gates are declared; undeclared gates are open\n");
+  EXPECT_EQ(run_command({"gates", "--url", node.url()}).out, "no gates are declared\n");
   EXPECT_EQ(run_command({"gates", "--json", "--url", node.url()}).out, "{\"gates\":[]}\n");
 }
 
@@ -99,8 +99,7 @@ TEST(GatesTest, SetDefinesEachKind) {
 TEST(GatesTest, DeleteSaysWhatFollows) {
   stub_node node;
   node.on("DELETE /gates/a%2Fb", {200, deploy});
-  EXPECT_EQ(run_command({"gates", "delete", "a/b", "--url", node.url()}).out,
-            "a/b  deleted: it is now treated as open\n");
+  EXPECT_EQ(run_command({"gates", "delete", "a/b", "--url", node.url()}).out, "a/b  deleted\n");
 }
 
 TEST(GatesTest, AGateMayHaveTheNameOfACommand) {

@@ -157,6 +157,26 @@ describe('worker', { concurrency: 6 }, () => {
     assert.match(app.warnings.join(), /ignores ctx.signal/);
   });
 
+  test('a handler that ignores its timeout keeps its lock, but not its slot', async (t) => {
+    const app = createApp();
+    const names = [];
+    const release = Promise.withResolvers();
+    const deposit = app.task('deaf_deposit', { slots: 1 }, async (_, { name }) => {
+      names.push(name);
+      if (name === 'slow') await release.promise;
+    });
+    const resources = { exclusive: ['account-7'] };
+    await start(t, app, { lease: '10s' });
+    const slow = await deposit.submit({ name: 'slow' }, { resources, timeout: '2s' });
+    await until(() => names.length);
+    const following = await deposit.submit({ name: 'following' }, { resources });
+    await (await deposit.submit({ name: 'unrelated' })).result();
+    assert.deepEqual([names, (await slow.info()).status], [['slow', 'unrelated'], 'running']);
+    release.resolve();
+    await following.result();
+    assert.equal((await slow.info()).error.kind, 'timeout');
+  });
+
   test('slots limit concurrency, and each task runs once although a response is lost', async (t) => {
     const front = await proxy(t, node.url);
     front.lose = first('"finish"');

@@ -6,6 +6,7 @@ overwatch_test(monitors
     filesystem_probe_test.cpp
     failing_types_test.cpp
     gates_without_value_test.cpp
+    overdue_handlers_test.cpp
     git_repository_test.cpp
     node_probe_test.cpp
     options_test.cpp

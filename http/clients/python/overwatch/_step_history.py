@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import itertools
 import json
+import re
 import threading
 import weakref
 from collections import Counter
@@ -27,6 +28,7 @@ Write = dict[str, Any] | bytes
 ABANDONED = "abandoned"
 HOLD_SECONDS = 15
 _RENEW_SECONDS = 4
+_HOLDING_FIELD = re.compile(r"/(force|required_gates/\d+)$")  # of a refusal that holds the task
 _WRITE_STEPS = 1000
 _WRITE_BYTES = 400_000  # a write is closed after this, to fit the default limit of nginx
 _MARK_ENTRIES = 500
@@ -400,7 +402,7 @@ class History:
                 stop("stale")
             self.raise_if_stopped()
             if isinstance(error, InvalidRequestError) and error.code != "unknown_type":
-                if choice := next((x for x in error.errors if x.get("field", "").endswith("/force")), None):
+                if choice := next((x for x in error.errors if _HOLDING_FIELD.search(x.get("field", ""))), None):
                     raise ReplayError(choice["message"]) from error
                 subject = f"step {name!r}" if name else "a step"
                 raise NonRetryableError(f"the node refused {subject}: {error}") from error

@@ -46,6 +46,7 @@ class _Assignment:
     interrupted: bool = False
     outcome: tuple[bool, bytes] | None = None  # of a stopped handler, until its process has exited
     hung: bool = False
+    keeps_names: bool = False  # it is hung, and the attempt stays open for its exclusive names
     keeps_slot: bool = True
 
 
@@ -86,6 +87,10 @@ class Supervisor:
         await self._draining.wait()
         while self._handlers_run():
             await asyncio.sleep(_TICK_SECONDS / 5)
+        for assignment in self._assignments.values():
+            if assignment.keeps_names:  # they are free after the lease, when this worker has exited
+                assignment.keeps_names = False
+                self._session.abandon(assignment.attempt)
         deadline = time.monotonic() + max(_LAST_OUTCOMES_SECONDS, EXIT_SECONDS)
         while (
             self._unlogged_failures or not (self._pool.is_empty and self._session.idle)
@@ -174,7 +179,9 @@ class Supervisor:
         attempt, task_type = assignment.attempt, assignment.attempt.fields["task_type"]
         del self._assignments[attempt.key]
         self._unplaced.pop(attempt.key, None)
-        if not assignment.hung:
+        if assignment.keeps_names:
+            self._session.finish(attempt, False, failure("the handler ended long after its stop"))
+        elif not assignment.hung:
             self._session.finish(attempt, completed, outcome)
         if assignment.keeps_slot:
             self._session.free_slot(task_type)
@@ -208,6 +215,8 @@ class Supervisor:
         assignment.hung = True
         if attempt.hand_back and attempt.exclusive:  # handing it back would give its exclusive name away at once
             self._session.abandon(attempt)
+        elif attempt.fields.get("keeps_names"):
+            assignment.keeps_names = True
         else:
             self._session.finish(attempt, False, failure(message))
         if self._replaced[task_type] < _MAX_HUNG_HANDLERS:
@@ -322,6 +331,8 @@ class Supervisor:
         self._drain()
         self._pool.kill()
         assignments, self._assignments, self._unplaced = self._assignments, {}, {}
+        for attempt in (x.attempt for x in assignments.values() if x.keeps_names):
+            self._session.finish(attempt, False, failure("the worker's process has ended"))
         for attempt in (x.attempt for x in assignments.values() if not x.hung):
             attempt.hand_back = True
             if announced:

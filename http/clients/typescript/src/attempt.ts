@@ -74,6 +74,7 @@ export type Claimed = Omit<Assignment, Renamed> & {
   task_type: string;
   limit: number;
   exclusive: boolean;
+  keeps_names?: true;
 };
 
 /** The response to `POST /workers/sync`. */
@@ -192,6 +193,10 @@ export class Attempt {
   readonly name: string;
   /** Whether it must never run twice at once. */
   readonly exclusive: boolean;
+  /** Whether it keeps exclusive names for as long as its handler ignores a cancel or a time limit. */
+  readonly keepsNames: boolean;
+  /** False while it is listed only to keep those names. */
+  hasSlot = true;
   stopReason: StopReason | undefined;
   /** Unless it completes, its task is queued again without a failure. */
   handBack = false;
@@ -225,6 +230,7 @@ export class Attempt {
     this.assignment = assignmentOf(claimed);
     this.name = `"id":"${claimed.id}","token":${encode(claimed.token)}`;
     this.exclusive = claimed.exclusive;
+    this.keepsNames = claimed.keeps_names === true;
     this.#canReturnRate = claimed.can_return_rate === true;
   }
 

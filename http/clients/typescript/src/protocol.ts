@@ -180,10 +180,16 @@ export class Session {
   /** Frees the slot and queues the outcome. `hung` means that the handler still runs. */
   finish(attempt: Attempt, outcome: Outcome, hung = false): void {
     attempt.end(outcome);
-    this.#slots.remove(attempt);
     // Handing it back would give its exclusive name away at once. This way the lease has to end first.
-    if (hung && attempt.handBack && attempt.exclusive) this.#forget(attempt);
+    if (hung && (attempt.keepsNames || (attempt.handBack && attempt.exclusive))) this.#forget(attempt);
     else this.#unsent.add(attempt);
+    this.freeSlot(attempt);
+  }
+
+  /** Until `finish`, the attempt's lease is still renewed. */
+  freeSlot(attempt: Attempt): void {
+    if (attempt.hasSlot) this.#slots.remove(attempt);
+    attempt.hasSlot = false;
     this.#flushSoon();
     if (!this.#leaving) this.#startWaiting(performance.now());
   }

@@ -15,6 +15,7 @@ import type { LogLevel, TaskSpec } from './types';
 export const NAME_BYTES = 256;
 
 const RECORD_BYTES = 400; // an estimate of a record in memory, without its result
+const HOLDING_FIELD = /\/(force|required_gates\/\d+)$/; // of a refusal that holds the task
 
 export type { Note, RecordKind, StoredStep };
 
@@ -293,7 +294,7 @@ export class StepRecords {
       if (cause instanceof ConflictError || cause instanceof NotFoundError) this.host.stop('stale');
       this.host.throwIfStopped();
       if (!(cause instanceof InvalidRequestError) || cause.code === 'unknown_type') throw cause;
-      const choice = cause.errors.find(({ field }) => field.endsWith('/force'));
+      const choice = cause.errors.find(({ field }) => HOLDING_FIELD.test(field));
       if (choice) throw new ReplayError(choice.message, { cause });
       const subject = name ? `step '${name}'` : "the task's steps";
       throw refusedCall(`the node refused ${subject}: ${cause.message}`, { cause });

@@ -139,9 +139,14 @@ class Supervisor implements SessionListener {
     const detach = () => {
       const problem = running.attempt.lost ? 'still runs, although its attempt is lost' : 'ignores ctx.signal and still runs';
       this.onWarning(`the handler of task ${id} ${problem}; process: true would kill it`);
-      this.#end(key, { message: `stopped: ${reason}; the handler may still be running`, retryable: true }, true);
+      if (running.attempt.keepsNames && !running.attempt.handBack && !this.#draining) this.#session.freeSlot(running.attempt);
+      else this.#giveUpOn(running.attempt);
     };
     running.timer ??= setTimeout(detach, this.#draining ? KILL_MS : DETACH_MS);
+  }
+
+  #giveUpOn({ assignment: { key }, stopReason }: Attempt): void {
+    this.#end(key, { message: `stopped: ${stopReason}; the handler may still be running`, retryable: true }, true);
   }
 
   #post(message: FromSupervisor): void {
@@ -200,6 +205,7 @@ class Supervisor implements SessionListener {
       this.#processes.drain(timeoutMs);
     }
     this.#draining = true;
+    for (const { attempt } of this.#running.values()) if (!attempt.hasSlot) this.#giveUpOn(attempt);
     const expire = () => {
       for (const { attempt } of this.#running.values()) this.#session.stop(attempt, 'shutdown');
       setTimeout(() => {

@@ -112,7 +112,7 @@ function Details({name}) {
   return html`<${PageHeader} title=${name} parent=${breadcrumb(kind)} badge=${gate && html`<${GateState} gate=${gate} />`}
       meta=${gate && [control(gate), valueText(gate), gate.description].filter(Boolean).join(' · ')}>
     ${may && gate && html`${gate.kind === 'manual' && html`<${Switch} gate=${gate} done=${all.reload} class="main" />`}
-      <${Delete} kind=${kind} name=${name} tag=${tag} detail="A deleted gate counts as open, so its waiting tasks start." />`}</${PageHeader}>
+      <${Delete} kind=${kind} name=${name} tag=${tag} detail="No unfinished task or definition may require it." />`}</${PageHeader}>
     <${Loaded} of=${all}>${gate && html`<div class="stack">
     <${Waiting} title="Waiting tasks" tasks=${tasks} done=${all.reload} />${cut && html`<${Cut} />`}
     <${Panel} title="History" flush><${Table} label="Gate history" rows=${gate.history.map((x, i) => ({...x, id: gate.history.length - i}))} columns=${[
@@ -156,7 +156,7 @@ export function Gates({path: here, query}) {
     <${Loaded} of=${all}>${gates && html`<div class="stack">
     <${Table} label="Gates" columns=${columns} limit=${50} rows=${gates.filter((x) => matches(query.get('q'), x.name, x.description)).map((x) => ({...x, id: x.name}))}
       none=${gates.length ? 'No gates match this search.'
-        : html`<${Empty} title="No gates yet">A task starts only while the gates it requires are open. An undefined gate counts as open.</${Empty}>`} />
+        : html`<${Empty} title="No gates yet">A task starts only while the gates it requires are open.</${Empty}>`} />
     ${approvals.length > 0 && html`<${Waiting} title="Awaiting approval" tasks=${approvals} done=${all.reload} />`}
     ${tasks.cut && html`<${Cut} />`}</div>`}</${Loaded}>`;
 }

@@ -43,7 +43,7 @@ exit_code list_gates(const command_context& context) {
       result.add({text_of(gate, "name"), gate_state_of(gate), text_of(gate, "kind"), short_time(text_of(gate, "since")),
                   text_of(gate, "by"), text_of(gate, "reason")});
     if (result.empty())
-      context.console.out << "no gates are declared; undeclared gates are open\n";
+      context.console.out << "no gates are declared\n";
     else
       result.print(context.console);
   });
@@ -146,9 +146,7 @@ exit_code put_gate(const command_context& context, const std::string& name, cons
 
 exit_code remove_gate(const command_context& context, const std::string& name) {
   const auto reply = context.client().request("DELETE", gate_path(name));
-  return answer(context, reply, [&](const json::value&) {
-    context.console.out << printable(name) << "  deleted: it is now treated as open\n";
-  });
+  return answer(context, reply, [&](const json::value&) { context.console.out << printable(name) << "  deleted\n"; });
 }
 
 struct gate_options {
@@ -270,7 +268,7 @@ void add_gate_commands(CLI::App& app, command_context& context) {
   add_switch_command(gates, context, "open", "Open a gate so that its tasks can start", true);
   add_switch_command(gates, context, "close", "Close a gate so that its tasks cannot start", false);
   add_set_gate_command(gates, context);
-  by_name.add("delete", "Delete a gate; an undeclared gate is treated as open", remove_gate);
+  by_name.add("delete", "Delete a gate that no unfinished task or definition requires", remove_gate);
 }
 
 } // namespace overwatch::cli

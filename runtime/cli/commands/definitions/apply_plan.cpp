@@ -2,6 +2,7 @@
 
 #include "config/text/json.hpp"
 #include "messages/heartbeat.hpp"
+#include "runtime/cli/commands/definitions/gate_relations.hpp"
 #include "runtime/cli/commands/definitions/node_definitions.hpp"
 #include "runtime/cli/render/json_fields.hpp"
 #include "runtime/cli/render/text.hpp"
@@ -56,6 +57,7 @@ public:
       if (const auto found = files.sections.find(section); found != files.sections.end())
         plan_section(section, found->second);
     plan_.changes.insert(plan_.changes.end(), deletions_.rbegin(), deletions_.rend());
+    check_gate_relations(client_, node_, plan_);
     return std::move(plan_);
   }
 

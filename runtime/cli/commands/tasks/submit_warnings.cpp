@@ -35,15 +35,12 @@ std::optional<boost::json::value> try_to_read(const rest_client& client, const s
 
 void warn_of_unknown_names(const console& console, const rest_client& client, const boost::json::array& tasks) {
   std::set<std::string> commands;
-  std::set<std::string> gates;
   std::set<std::string> unplaced; // types of machine tasks
   for (const auto& task : tasks) {
     if (auto type = text_of(task, "task_type"); is_machine_task(type) && find_field(task, "placement") == nullptr)
       unplaced.insert(std::move(type));
     if (auto command = local_command_of(task); !command.empty())
       commands.insert(std::move(command));
-    for (const auto& gate : list_of(task, "required_gates"))
-      gates.insert(text_of(gate));
   }
   boost::json::array warnings;
   const auto config = commands.empty() ? std::nullopt : try_to_read(client, "/config");
@@ -52,13 +49,6 @@ void warn_of_unknown_names(const console& console, const rest_client& client, co
       if (find_field(*known, name) == nullptr)
         warnings.emplace_back("command \"" + name + "\" is not configured on this node, so its tasks fail here: add " +
                               "it to the configuration and run `overwatch config reload`");
-  if (const auto declared = gates.empty() ? std::nullopt : try_to_read(client, "/gates")) {
-    for (const auto& name : texts_of(list_of(*declared, "gates"), "name"))
-      gates.erase(name);
-    for (const auto& name : gates)
-      warnings.emplace_back("gate \"" + name + "\" is not declared, so it counts as open: `overwatch gates` lists " +
-                            "the declared ones");
-  }
   if (const auto cluster = unplaced.empty() ? std::nullopt : try_to_read(client, "/cluster");
       cluster && list_of(*cluster, "nodes").size() > 1)
     for (const auto& type : unplaced)

@@ -38,6 +38,7 @@ void task_filter_flags::add_to(CLI::App* command) {
     ->check(CLI::IsMember(texts_of(origin_kind_names)));
   command->add_option("--origin-id", origin_id,
                       "Filter by the id of the rule, schedule, alert or task that created it");
+  command->add_option("--required-gate", required_gate, "Filter by a gate that the task requires")->type_name("NAME");
   command->add_option("--unique-key", unique_key, "Filter by unique key")->type_name("KEY");
   command->add_option("--fairness-key", fairness_key, "Filter by fairness key")->type_name("KEY");
   command->add_option("--workflow", workflow, "Filter by workflow id")->type_name("ID");
@@ -75,6 +76,7 @@ std::vector<task_filter_flags::condition> task_filter_flags::conditions(const re
   }
   add("origin", origin);
   add("origin_id", origin_id);
+  add("required_gate", required_gate);
   add("unique_key", unique_key);
   add("fairness_key", fairness_key);
   add("workflow", whole_id(client, workflow, "workflows"));

@@ -15,6 +15,7 @@ struct task_filter_flags {
 
   std::vector<std::string> statuses, types, priorities, tags, assigned_to, subsystems, context;
   std::string origin, origin_id, workflow, from, to, text, unique_key, fairness_key, search;
+  std::string required_gate;
   bool held = false;
 
   /// The flags must outlive `command`.
