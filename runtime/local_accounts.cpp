@@ -109,10 +109,13 @@ std::string local_accounts::refusal_of(std::optional<uid_t> user) const {
                        group_text, key_fix);
   const auto name = name_of_local_user(*user);
   const auto user_text = name.value_or(std::to_string(*user));
-  const auto group_fix = name && node_group ? std::format("`sudo usermod -aG {} {}`", group_text, user_text)
-                                            : std::format("add {} to http.trusted-users instead", user_text);
-  return std::format("the local user {} is not trusted. Add it to the node's group {} ({}), or use an access key: {}",
-                     user_text, group_text, group_fix, key_fix);
+  // The group of root gives access to much more than the node.
+  const auto may_join_group = name && node_group && node_.group != 0;
+  const auto fix =
+    may_join_group
+      ? std::format("to the node's group (`sudo usermod -aG {} {}`) or to http.trusted-users", group_text, user_text)
+      : "to http.trusted-users";
+  return std::format("the local user {} is not trusted. Add it {}, or use an access key: {}", user_text, fix, key_fix);
 }
 
 } // namespace overwatch

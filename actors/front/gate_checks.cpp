@@ -105,6 +105,17 @@ gate_names gates_of(const gateway_context& gateway, const rule_definition& x) {
   return task ? gates_of_template(*task) : gate_names{};
 }
 
+template <class Definition>
+bool requires_gate(const gateway_context& gateway, const Definition& x, const std::string& gate) {
+  return std::ranges::contains(gates_of(gateway, x), gate);
+}
+
+// Only a run shows the tasks of a script, so a script that sets gates requires each one that it quotes.
+bool requires_gate(const gateway_context& gateway, const rule_definition& x, const std::string& gate) {
+  const auto is_quoted = x.make.contains('"' + gate + '"') || x.make.contains('\'' + gate + '\'');
+  return (is_quoted && x.make.contains("required_gates")) || std::ranges::contains(gates_of(gateway, x), gate);
+}
+
 template <class Reply>
 void with_declared_gates(gateway_context& gateway, const gate_names& gates, const std::string& field, bool may_wait,
                          const std::function<void()>& then, caf::typed_response_promise<Reply> promise) {
@@ -193,9 +204,8 @@ private:
   void search(const Owner& owner, const Request& x, std::vector<Record> Reply::*list, const char* kind,
               void (gate_deletion::*next)()) {
     auto examine = [own = shared_from_this(), list, kind, next](const Reply& reply) {
-      const auto found = std::ranges::find_if(reply.*list, [&](const Record& y) {
-        return std::ranges::contains(gates_of(own->gateway_, y.definition), own->gate_);
-      });
+      const auto found = std::ranges::find_if(
+        reply.*list, [&](const Record& y) { return requires_gate(own->gateway_, y.definition, own->gate_); });
       if (found == (reply.*list).end())
         (*own.*next)();
       else

@@ -7,7 +7,9 @@
 #include "actors/state/values/scope_set.hpp"
 #include "actors/state/values/wait_reason.hpp"
 #include "messages/compensation.hpp"
+#include "messages/exclusive_names.hpp"
 #include "messages/hold_choices.hpp"
+#include "messages/restore_pause.hpp"
 #include "messages/settlement.hpp"
 #include "messages/steps.hpp"
 #include "messages/vehicle.hpp"
@@ -229,6 +231,9 @@ why_reply explain_queue(const task_record& record, const scheduler_view& by) {
   case standstill::leaving:
     return say(wait_kind::pause, "The node is stopping; the task runs after the restart.");
   case standstill::stopped:
+    if (by.is_restored)
+      return say(wait_kind::pause,
+                 "Dispatch is paused because this store was restored: " + std::string{restore_pause_fix} + '.');
     return say(wait_kind::pause,
                "Dispatch is stopped: resume it with `overwatch resume` or POST /api/overwatch/start.");
   case standstill::disk_full:
@@ -421,6 +426,9 @@ void name_holder(const task_spec& spec, const scheduler_view& by, why_reply& rep
   if (const auto holder = found != running.end() ? *found : keeper_of(*lock); !holder.is_nil()) {
     reply.data["holder"] = to_string(holder);
     reply.sentence += " The holder of " + name + " is task " + reply.data["holder"] + '.';
+    if (by.running.find(holder) == nullptr)
+      reply.sentence += " It keeps the lock between its attempts: `overwatch why` shows what it waits for, and "
+                        "`overwatch run-now` ends a backoff.";
   }
 }
 
@@ -588,6 +596,12 @@ why_reply explain_run(const task_record& record, const scheduler_view& by) {
   } else if (state.rollback == rollback_status::running) {
     reply.kind = wait_kind::rollback;
     reply.sentence = "The task's " + attempt + " failed; its changes are being rolled back.";
+  } else if (running && running->is_away() && running->stop && has_users_name(record.spec)) {
+    reply.data["worker"] = state.worker;
+    reply.sentence = "The task's " + attempt + " was told to stop (" + std::string{name_of(*running->stop)} +
+                     "), but its handler has not ended on worker " + state.worker +
+                     ". The task keeps its exclusive names until it does, or until that worker has exited and its "
+                     "lease has run out.";
   } else if (running && running->is_away() && failover_terms_of(state.worker)) {
     reply.data["worker"] = state.worker;
     reply.data["seconds"] = seconds_until(running->lost_at.value_or(by.steady_now));

@@ -20,6 +20,7 @@ struct scheduler_view {
   std::chrono::steady_clock::time_point steady_now;
   std::vector<limit_record> limits{}; ///< of a task that is parked under a limit: one for each of `shared_limits_of`
   bool are_locks_closed = false;      ///< see `applied_entry`
+  bool is_restored = false;           ///< see `restore_pause_setting`
 };
 
 /// Why a task does not run, or what it does. Reads what the scheduler decides by, and decides nothing itself.

@@ -17,6 +17,7 @@
 #include "config/log/log.hpp"
 #include "messages/machine_tasks.hpp"
 #include "messages/required_gates.hpp"
+#include "messages/restore_pause.hpp"
 #include "messages/workflow_ancestor.hpp"
 
 #include <caf/event_based_actor.hpp>
@@ -1226,7 +1227,8 @@ void scheduler_state::explain_with_limits(const task_record& task, std::vector<l
 void scheduler_state::explain_to(const task_record& task, std::vector<limit_record> limits,
                                  caf::typed_response_promise<why_reply> promise) {
   auto reply = explain(task, {fleet_, lead_->waiting, lead_->running, lead_->files, lead_->parents, still(),
-                              options_.clock(), self_->clock().now(), std::move(limits), lead_->are_locks_closed});
+                              options_.clock(), self_->clock().now(), std::move(limits), lead_->are_locks_closed,
+                              settings_.contains(restore_pause_setting)});
   if (task.state.status == task_status::pending && wait_of(task.state).cause == wait_cause::children) {
     explain_children(std::make_shared<child_survey>(), 0, std::move(reply), std::move(promise));
     return;

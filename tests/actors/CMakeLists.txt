@@ -182,6 +182,7 @@ overwatch_test(actors
     front/actor_probe_test.cpp
     state/task_template_test.cpp
     scheduling/start_rule_test.cpp
+    scheduling/lock_backoff_test.cpp
     scheduling/lock_order_test.cpp
     scheduling/lock_rebuild_test.cpp
     state/shared_offers_test.cpp

@@ -72,6 +72,11 @@ class GateTest(unittest.TestCase):
             self.node.apply({"gates": [], section: []}, "--prune")
             self.assertEqual(self.node.names("gates"), [])
 
+    def test_a_gate_stays_while_the_script_of_a_rule_names_it(self):
+        make = 'return {name = "n", task_type = "noop", required_gates = {"four-eyes"}}'
+        self.node.apply({"rules": [{"name": "script", "condition": "false", "make": make}], **APPROVAL})
+        self.assertIn('"script" requires it', self.node.run("gates", "delete", "four-eyes", code=4).stderr)
+
 
 if __name__ == "__main__":
     unittest.main()

@@ -168,6 +168,7 @@ class LifecycleTest(unittest.TestCase):
         copy.stop()
         copy.start()
         self.assertEqual(call(copy, "GET", f"/tasks/{waiting}/why")[1]["kind"], "pause")
+        self.assertIn("resume --restored", copy.run("why", waiting).stdout)
         self.assertRegex(copy.run("status").stdout, "dispatch +paused by a restore: .*`overwatch resume --restored`")
         self.assertEqual(copy.run("resume", "--restored").stdout, "resumed receiver hook\nresumed dispatch\n")
         wait_for(lambda: call(copy, "GET", f"/tasks/{waiting}")[1]["status"] == "completed")

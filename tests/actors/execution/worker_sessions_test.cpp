@@ -544,6 +544,70 @@ TEST_F(WorkerSessionsTest, StopKeepsAnExclusiveNameUntilTheWorkerMustHaveNoticed
   }
 }
 
+TEST_F(WorkerSessionsTest, HandlerThatIgnoresItsStopKeepsItsExclusiveNameButNoSlot) {
+  ask<propose_reply>(links.scheduler,
+                     propose_request{{setting_command{std::string{format_setting}, std::to_string(newest_format)}}});
+  for (const std::string_view stop : {"timeout", "cancel", "timeout and restart"}) {
+    SCOPED_TRACE(stop);
+    auto worker = attach_with(15s, {}, 1);
+    const auto id = submit("deposit", [&](task_spec& x) {
+                      x.task_type = "resize";
+                      x.resources.exclusive = {"ledger"};
+                      x.timeout = stop == "cancel" ? 600s : 2s;
+                    }).id;
+    const auto attempt = claim_one(worker);
+    const auto next = submit_exclusive();
+    if (stop == "cancel")
+      ask<task_record>(gateway_handle, cancel_request{id, "enough"});
+    const auto run_on = [&](int seconds) {
+      for (int i = 0; i < seconds / 5; ++i) {
+        pass(5s);
+        sync({worker, {}, {{id, attempt.fence, {}, {}, {}}}});
+      }
+    };
+    const auto overdue = [&] { return ask<type_health_reply>(gateway_handle, type_health_request{}).overdue; };
+    run_on(40);
+    EXPECT_TRUE(overdue().empty());
+    const auto plain = submit_resize();
+    const auto other = claim_one(worker);
+    EXPECT_EQ(other.task.spec->id, plain);
+    EXPECT_FALSE(finish(worker, done(other)));
+    if (stop == "timeout and restart")
+      restart();
+    run_on(60);
+    EXPECT_EQ(status_of(id), task_status::running);
+    EXPECT_EQ(get(next).state.waits_for, "exclusive:ledger");
+    EXPECT_TRUE(ask<why_reply>(gateway_handle, why_request{id}).sentence.contains("its handler has not ended"));
+    ASSERT_EQ(overdue().size(), 1U);
+    EXPECT_EQ(overdue()[0].worker, worker);
+    EXPECT_EQ(overdue()[0].lock, "ledger");
+    finish(worker, done(attempt));
+    EXPECT_EQ(status_of(id), stop == "cancel" ? task_status::cancelled : task_status::failed);
+    EXPECT_EQ(get(next).state.waits_for, "");
+    EXPECT_TRUE(overdue().empty());
+    ask<task_record>(gateway_handle, cancel_request{next, "enough"});
+    pass(20s);
+  }
+}
+
+TEST_F(WorkerSessionsTest, ExclusiveNameOfAStoppedHandlerIsFreedWhenItsWorkerDies) {
+  const auto worker = attach_with(15s);
+  const auto id = submit("deposit", [](task_spec& x) {
+                    x.task_type = "resize";
+                    x.resources.exclusive = {"ledger"};
+                    x.timeout = 2s;
+                  }).id;
+  const auto attempt = claim_one(worker);
+  for (int i = 0; i < 8; ++i) {
+    pass(5s);
+    beat(worker, {attempt});
+  }
+  pass(14s);
+  EXPECT_EQ(status_of(id), task_status::running);
+  pass(2s);
+  EXPECT_EQ(get(id).state.error.kind, violation::timeout);
+}
+
 TEST_F(WorkerSessionsTest, TimeoutStillAppliesAfterFailover) {
   auto worker = attach();
   auto id = submit_resize(4s);
@@ -1039,6 +1103,8 @@ TEST_F(WorkerPrefetchTest, TaskThatHoldsSomethingWaitsForAFreeSlotAndIsNotOverta
                                                            },
                                                            [](task_spec& x) { x.required_gates = {"open"}; },
                                                            [](task_spec& x) { x.snapshot.keys = {"app/"}; }};
+  const put_command declaration{document_kind::gate, "open", encode(gate_record{}), {}};
+  ask<propose_reply>(links.scheduler, propose_request{{declaration}});
   auto worker = attach_ahead();
   for (const auto& change : kinds) {
     submit_resize();

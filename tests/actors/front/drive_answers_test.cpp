@@ -219,6 +219,7 @@ TEST_F(DriveAnswersTest, CancelIsAnsweredWithItsEnd) {
   auto id = submit("driven").id;
   drive(id, drive_step::start);
   EXPECT_EQ(ask<task_record>(gateway_handle, cancel_request{id, "enough"}).state.status, task_status::cancelled);
+  set_gate("g", true);
   auto gated = submit("gated", [](task_spec& x) {
                  x.required_gates = {"g"};
                  x.cancel_on_gate_close = true;

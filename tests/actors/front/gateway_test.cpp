@@ -70,6 +70,31 @@ TEST_F(GatewayTest, TypeThatIsJustBeingDeclaredIsWaitedFor) {
   EXPECT_FALSE(replies[1].receipts.at(0).error) << replies[1].receipts[0].error.message;
 }
 
+TEST_F(GatewayTest, GateThatIsJustBeingDeclaredIsWaitedFor) {
+  gateway_settings.declaration_patience = 250ms;
+  replication.standalone = true;
+  start();
+  auto gated = std::make_shared<task_spec>(*task("payout").spec);
+  gated->required_gates = {"four-eyes"};
+  auto submit_and_wait = [&](const std::function<void()>& meanwhile) {
+    const submit_request x{{task("plain"), {gated, task("").payload}}};
+    auto pending = self_->request(gateway_handle, caf::infinite, x);
+    settle();
+    meanwhile();
+    advance(250ms);
+    return receive_reply<submit_reply>(pending, nullptr).receipts;
+  };
+  const auto refusal = submit_and_wait([] {});
+  EXPECT_FALSE(refusal.at(0).error);
+  EXPECT_EQ(refusal.at(1).error.field, "/required_gates/0");
+  const auto receipts = submit_and_wait([&] {
+    const put_command declaration{document_kind::gate, "four-eyes", encode(gate_record{}), {}};
+    ask<propose_reply>(links.scheduler, propose_request{{declaration}});
+  });
+  EXPECT_EQ(get(receipts.at(1).id).spec.name, "payout");
+  EXPECT_EQ(ask<stats_reply>(gateway_handle, stats_request{}).submitted, 3U);
+}
+
 TEST_F(GatewayTest, EveryTaskOfARequestIsJudgedByItself) {
   start();
   auto reply = ask<submit_reply>(gateway_handle, submit_request{{task("one"), task(""), task("three")}});

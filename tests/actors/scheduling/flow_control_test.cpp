@@ -103,6 +103,7 @@ TEST_F(FlowControlTest, SuchATaskDoesNotTakeTheRoomThatAParkedOneWaitsFor) {
 }
 
 TEST_F(FlowControlTest, BacklogWhoseGateHasClosedIsParkedInBulk) {
+  set_gate("deploy", true);
   const auto ids = submit_many(1'000, waits_for_gate("deploy"));
   const auto plain = submit("plain");
   set_gate("deploy", false);

@@ -51,6 +51,7 @@ private:
 } // namespace
 
 TEST_F(IncidentActionsTest, RunNowEndsADelayAndABackoffButNothingElse) {
+  set_gate("deploy", true);
   const auto pool = offer("noop", 1);
   const auto ids = submit_many(2, [&](task_spec& x, size_t n) {
     x.scheduled_at = time() + 1h;

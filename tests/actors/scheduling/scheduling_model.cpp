@@ -197,14 +197,15 @@ std::string scheduling_model::stalled() const {
   return {};
 }
 
-// A queue is as old as its oldest task.
+// A queue is as old as its oldest task. A retry is in front of older tasks of its lock, which are in its queue.
 double scheduling_model::risen_priority(const task& x) const {
   const auto own = static_cast<double>(x.spec.importance);
   if (x.spec.importance == priority::critical || ageing_step.count() == 0)
     return own;
   auto oldest = x.state.queued_at.value_or(now);
   for (const auto& [id, other] : tasks)
-    if (other.state.status == task_status::queued && other.state.waits_for.empty() &&
+    if (other.state.status == task_status::queued &&
+        (other.state.waits_for.empty() || (is_retry_with_names(x) && has_same_limit(other.spec, x.spec))) &&
         other.spec.importance == x.spec.importance && has_same_class(other.spec, x.spec) &&
         other.spec.further.get(task_rank).value_or(0) == x.spec.further.get(task_rank).value_or(0))
       oldest = std::min(oldest, other.state.queued_at.value_or(now));

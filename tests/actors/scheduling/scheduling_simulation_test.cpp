@@ -4,6 +4,7 @@
 #include "actors/state/values/constraint_class.hpp"
 #include "actors/state/values/shared_limit.hpp"
 #include "actors/state/values/wait_reason.hpp"
+#include "messages/exclusive_names.hpp"
 #include "messages/lock_order.hpp"
 #include "messages/task_rank.hpp"
 #include "messages/worker.hpp"
@@ -491,7 +492,7 @@ protected:
       for (auto& x : worker.pool ? take_assigned(worker.pool) : std::vector<assignment>{})
         started.emplace_back(node, std::move(x));
     for (const auto& [node, x] : started)
-      model.tasks.at(x.task.spec->id).state.status = task_status::queued;
+      put_before_its_start(model.tasks.at(x.task.spec->id), before.tasks.at(x.task.spec->id));
     for (auto& [node, worker] : model.workers)
       worker.reserved_for.reset();
     for (const auto& [node, x] : started)
@@ -505,6 +506,15 @@ protected:
         check_arrival_order(model.tasks.at(x.task.spec->id));
       check_lock_order(before, model.tasks.at(x.task.spec->id));
     }
+  }
+
+  // A start removes the mark of a retry, which a backoff of 0 has set only since the last observation.
+  static void put_before_its_start(model_task& task, const model_task& before) {
+    task.state.status = task_status::queued;
+    const auto has_failed =
+      task.state.failures > before.state.failures || task.state.lost_in_a_row > before.state.lost_in_a_row;
+    if (before.spec.further.get(resumes_locks) || (has_failed && has_users_name(task.spec)))
+      task.spec.further.set(resumes_locks, true);
   }
 
   void check_start(const std::string& node, const assignment& x) {

@@ -199,6 +199,7 @@ TEST_F(StartBoundsTest, TenantThatWasBlockedNeitherCatchesUpNorFallsBehind) {
     const auto shares_key = below(2) == 0;
     const auto own_limit = below(2) == 0 ? 5U : 100U;
     constexpr size_t bound = 8; // two for each tenant
+    set_gate("tenant", true);
     for (const std::string tenant : {"blocked", "busy", "other"}) {
       auto& spec = add("tenant " + tenant, tenant, 30, bound).spec;
       spec.on_closed_gate = gate_policy::wait;
