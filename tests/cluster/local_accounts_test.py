@@ -93,7 +93,7 @@ class LocalAccountsTest(TestCase):
         command = [self.home / "overwatch", "--url", self.node.url, "list-tasks"]
         refused = subprocess.run(command, user=USERS["web"], env={}, capture_output=True, text=True, check=False)
         self.assertRegex(refused.stderr, "`sudo usermod -aG service web`.*`overwatch access create NAME")
-        self.assertIn(f"add {NAMELESS} to http.trusted-users", str(self.ask(NAMELESS, "/tasks")))
+        self.assertIn(f"{NAMELESS} is not trusted. Add it to http.trusted-users", str(self.ask(NAMELESS, "/tasks")))
         key = self.ask("root", "/access/keys", {"name": "web", "role": "operator"})[1]["secret"]
         self.assertEqual(self.rights("web", Authorization=f"Bearer {key}"), [200, 200, 403])
         self.set_members("web")
