@@ -3,9 +3,11 @@
 #include "config/text/duration_text.hpp"
 #include "http/api/task_watch.hpp"
 #include "http/json/json_text.hpp"
+#include "http/json/task_json.hpp"
 #include "http/json/task_reader.hpp"
 
 #include <chrono>
+#include <map>
 #include <set>
 
 /// Waiting for one task or for many.
@@ -22,6 +24,7 @@ constexpr std::chrono::seconds wait_at_leader{2};
 struct settled_tasks {
   std::set<task_id> finished;
   std::set<task_id> missing;
+  std::map<task_id, std::string> results; // of some of the finished ones
 };
 
 // Waits until one of some tasks has ended, is held or does not exist. The response owns it, and callbacks hold only
@@ -46,7 +49,8 @@ public:
   task_wait& operator=(const task_wait&) = delete;
   ~task_wait() override { watch_->remove(this); }
 
-  void start(std::vector<task_id> ids) {
+  void start(std::vector<task_id> ids, bool with_results = false) {
+    result_room_ = with_results ? max_status_result_bytes : 0;
     const auto self = shared_from_this(); // a response releases this object
     if (steady::now() >= until_) {
       check(ids);
@@ -89,7 +93,7 @@ private:
 
   // In slices, so that the partition serves other requests in between.
   void read_statuses() {
-    task_statuses_request request;
+    task_statuses_request request{.ids = {}, .result_bytes = result_room_};
     while (!unchecked_.empty() && request.ids.size() < max_task_statuses)
       request.ids.push_back(unchecked_.extract(unchecked_.begin()).value());
     reading_ = true;
@@ -111,6 +115,9 @@ private:
       if (is_terminal(task.status))
         settled_.finished.insert(task.id);
     }
+    for (const auto& [id, result] : reply.results)
+      if (result.size() <= result_room_ && settled_.results.try_emplace(id, result).second)
+        result_room_ -= static_cast<uint32_t>(result.size());
     advance();
   }
 
@@ -121,17 +128,20 @@ private:
   receiver then_;
   std::set<task_id> unchecked_;
   settled_tasks settled_;
+  uint32_t result_room_ = 0; // bytes
   bool reading_ = false;
 };
 
 struct wait_body {
   std::vector<task_id> ids;
   milliseconds wait{0};
+  bool results = false;
 };
 
-constexpr std::array<field_rule<wait_body>, 2> wait_body_rules{{
+constexpr std::array<field_rule<wait_body>, 3> wait_body_rules{{
   {"ids", [](const input& x, wait_body& out) { read_ids(x, max_awaited_tasks, out.ids); }},
   {"wait", [](const input& x, wait_body& out) { read_duration(x, milliseconds{0}, max_task_wait, out.wait); }},
+  {"results", [](const input& x, wait_body& out) { read_boolean(x, out.results); }},
 }};
 
 void check_wait_body(const wait_body& x, error_list& errors) {
@@ -139,7 +149,7 @@ void check_wait_body(const wait_body& x, error_list& errors) {
     refuse_missing(place{}, errors, "ids");
 }
 
-response settled_response(const settled_tasks& x) {
+response settled_response(const settled_tasks& x, bool with_results) {
   auto texts_of = [](const std::set<task_id>& ids) {
     std::vector<std::string> texts;
     texts.reserve(ids.size());
@@ -148,7 +158,13 @@ response settled_response(const settled_tasks& x) {
     return texts;
   };
   response out;
-  object_writer{out.body}.texts("finished", texts_of(x.finished)).texts("missing", texts_of(x.missing)).close();
+  object_writer json{out.body};
+  json.texts("finished", texts_of(x.finished)).texts("missing", texts_of(x.missing));
+  if (with_results)
+    json.array("results", x.results, [](std::string& text, const auto& entry) {
+      object_writer{text}.text("id", to_string(entry.first)).raw("result", checked_json(entry.second)).close();
+    });
+  json.close();
   return out;
 }
 
@@ -158,9 +174,11 @@ response wait_for_tasks(service& s, const request& x) {
     return std::move(*error);
   return hold_place(s.long_ones, [&s, body = std::make_shared<wait_body>(std::move(body)),
                                   wait = std::make_shared<std::shared_ptr<task_wait>>()](const client_ptr& client) {
-    *wait = std::make_shared<task_wait>(
-      s, client, body->wait, [client](const settled_tasks& settled) { client->answer(settled_response(settled)); });
-    (*wait)->start(std::move(body->ids));
+    *wait = std::make_shared<task_wait>(s, client, body->wait,
+                                        [client, with_results = body->results](const settled_tasks& settled) {
+                                          client->answer(settled_response(settled, with_results));
+                                        });
+    (*wait)->start(std::move(body->ids), body->results);
   });
 }
 
@@ -204,8 +222,9 @@ std::vector<route> task_wait_routes() {
       .named("waitForTasks", "Wait for any of many tasks")
       .tagged("tasks")
       .details("Responds as soon as at least one of the tasks has finished, is held or does not exist, or with two "
-               "empty lists when `wait` has passed. It changes nothing. Read the listed tasks with `GET /tasks/{id}`, "
-               "and repeat the request with the others.")
+               "empty lists when `wait` has passed. It changes nothing. With `results`, it includes up to 4 MiB of the "
+               "results of completed tasks. Read the other listed tasks with `GET /tasks/{id}`, and repeat the request "
+               "with the rest.")
       .needs_body("WaitForTasksRequest")
       .example("one", R"({"ids": ["01a201dd-1ea5-7000-8000-3530ffd7c7f1"], "wait": 30})")
       .returns(200, "WaitForTasksResponse", "The tasks that need no further waiting.")

@@ -65,6 +65,35 @@ class WaitingTest(TestCase):
             self.assertEqual(found, {"finished": [task], "missing": [NOBODY]})
             ids.remove(task)
 
+    def complete(self, results):
+        """Returns the ids of new tasks, in several partitions, that have completed with these results."""
+        ids = self.submit(len(results))
+        by_id = dict(zip(ids, results, strict=True))
+        for _ in ids:
+            [attempt] = self.call("POST", f"/workers/{self.worker}/claim", {"limit": 1, "wait": 30})["attempts"]
+            outcome = {"id": attempt["id"], "token": attempt["token"], "result": by_id[attempt["id"]]}
+            self.call("POST", f"/workers/{self.worker}/finish", {"attempts": [outcome]})
+        for task in ids:
+            self.call("GET", f"/tasks/{task}", wait=30)
+        return ids
+
+    def test_the_results_of_completed_tasks_come_on_request(self):
+        results = [{"sum": [1, "é"]}, None, 2**63]
+        ids = self.complete(results)
+        cancelled, queued, _ = self.submit(3)
+        self.call("POST", f"/tasks/{cancelled}/cancel")
+        reply = self.call("POST", "/tasks/wait", {"ids": [*ids, cancelled, queued, NOBODY], "results": True})
+        self.assertEqual({x["id"]: x["result"] for x in reply["results"]}, dict(zip(ids, results, strict=True)))
+        self.assertCountEqual(reply["finished"], [*ids, cancelled])
+        self.assertNotIn("results", self.call("POST", "/tasks/wait", {"ids": ids}))
+
+    def test_a_response_has_at_most_four_mebibytes_of_results(self):
+        result = "x" * 900_000
+        ids = self.complete([result] * 9)
+        reply = self.call("POST", "/tasks/wait", {"ids": ids, "results": True})
+        self.assertCountEqual(reply["finished"], ids)
+        self.assertIn([x["result"] == result for x in reply["results"]], [[True] * count for count in range(1, 5)])
+
     def test_a_long_wait_for_one_task_ends_with_it_or_with_its_limit(self):
         first, second, _ = self.submit(3)
         long = self.begin(f"/tasks/{first}?wait=60")

@@ -160,6 +160,8 @@ async function checkBulk() {
   await call("POST", path, { content: { action: "priority", priority: "low", ids: ids.slice(1) } });
   await call("POST", path, { content: { action: "cancel", ids: [ids[0], nobody], reason: "enough" } });
   await call("POST", root + "/tasks/wait", { content: { ids: [...ids, nobody], wait: 5 } });
+  const noop = await call("POST", root + "/tasks", { content: { name: "done", task_type: "noop" } });
+  await call("POST", root + "/tasks/wait", { content: { ids: [noop.value?.id], wait: 30, results: true } });
   for (const content of [{}, { ids: [] }, { ids: ["x"] }]) await call("POST", root + "/tasks/wait", { content, expect: 422 });
   await call("POST", path, { content: { action: "cancel", filter, cursor: null } });
   await call("POST", path, { content: { action: "retry", filter: { tags: "bulk" } } });
