@@ -1,13 +1,13 @@
-// Many submits and many `result()` calls of one client.
+// Many submits and many `result()` calls of one client, and many log lines of one worker.
 
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { setMaxListeners } from 'node:events';
 import { after, before, describe, test } from 'node:test';
-import { setImmediate as nextTurn } from 'node:timers/promises';
+import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import { App, Client, InvalidRequestError, NotFoundError, Worker } from '@overwatch/client';
 import { LocalNode } from '@overwatch/client/testing';
-import { collect, defer, PATIENT_NODE, PATIENT_WORKER, proxy, serve, until } from './support.mjs';
+import { aborted, collect, defer, PATIENT_NODE, PATIENT_WORKER, proxy, serve, until } from './support.mjs';
 
 const range = (length) => Array.from({ length }, (_, index) => index);
 
@@ -114,6 +114,64 @@ describe('many tasks', () => {
     assert.deepEqual(await Promise.all(results), range(99));
     const reads = link.served.filter(({ method, url }) => method === 'GET' && !url.includes('?wait='));
     assert.ok(reads.length <= 100, `${reads.length} reads`);
+  });
+
+  for (const isOld of [false, true]) {
+    test(`results ${isOld ? 'are read one by one from a node of 0.8.0' : "come with the wait's response"}`, async (t) => {
+      const link = await proxy(t, node.url);
+      let refusals = 0;
+      const refusal = [422, { error: { code: 'invalid', errors: [{ field: '/results', message: 'unknown field' }] } }];
+      link.reply = ({ body }) => isOld && body.includes('"results"') && ++refusals && refusal;
+      const app = new App({ url: node.url, timeout: '90s', onError() {} });
+      const values = [null, 0, { snake_case: [2n ** 63n, 'é'] }, ...range(50)];
+      const task = app.task(`delivered-${isOld}`, { maxAttempts: 1 }, (_, { index }) => (index < values.length ? values[index] : assert.fail('broken')));
+      const handles = await Promise.all(range(values.length + 1).map((index) => task.submit({ index })));
+      await start(t, app);
+      await Promise.allSettled(handles.map((handle) => handle.result()));
+
+      const client = new Client({ url: link.url, timeout: '90s' });
+      const results = handles.map(({ id }) => client.handle(id).result());
+      await assert.rejects(results.pop(), { name: 'TaskFailedError', message: /broken/ });
+      assert.deepEqual(await Promise.all(results), values);
+      assert.equal(link.served.filter(({ method }) => method === 'GET').length, isOld ? handles.length : 1);
+      assert.deepEqual(await Promise.all(handles.slice(0, 2).map(({ id }) => client.handle(id).waitForRollback())), ['none', 'none']);
+      assert.equal(refusals > 0, isOld);
+    });
+  }
+
+  test('results beyond the limit of a response are read one by one', async (t) => {
+    const app = new App({ url: node.url, timeout: '90s' });
+    const task = app.task('large', (_, { index }) => String(index).repeat(900_000));
+    const handles = await Promise.all(range(6).map((index) => task.submit({ index })));
+    await start(t, app);
+    for (const handle of handles) await handle.result();
+    const results = await Promise.all(handles.map((handle) => handle.result()));
+    assert.ok(results.every((result, index) => result === String(index).repeat(900_000)));
+  });
+
+  test('log lines and progress do not wait for a heartbeat, and take at most ten requests a second', async (t) => {
+    const link = await proxy(t, node.url);
+    const app = new App({ url: link.url, timeout: '90s' });
+    const quiet = app.task('quiet', (ctx) => aborted(ctx.signal));
+    // A heartbeat would list the quiet attempt too.
+    const reports = () => link.served.filter(({ body }) => body.includes('"heartbeat"')).flatMap(({ body }) => {
+      const { heartbeat } = JSON.parse(body);
+      return heartbeat.length === 1 && (heartbeat[0].log || heartbeat[0].progress) ? heartbeat : [];
+    });
+    const live = app.task('live', async (ctx) => {
+      const began = performance.now();
+      let count = 0;
+      for (; reports().length < 5; await sleep(5)) ctx.log(String(count++));
+      assert.ok(reports().length <= (performance.now() - began) / 100 + 1);
+      for (; !reports().some(({ progress }) => progress); await sleep(5)) ctx.progress(50);
+      return count;
+    });
+    await start(t, app);
+    const waiting = await quiet.submit();
+    await until(async () => (await waiting.info()).status === 'running');
+    const handle = await live.submit({}, { maxAttempts: 1 });
+    const lines = range(await handle.result({ timeout: '90s' })).map(String);
+    assert.deepEqual((await collect(handle.logs())).map(({ message }) => message), lines);
   });
 
   test('10,000 pending results share a few connections', async (t) => {

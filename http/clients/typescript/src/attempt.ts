@@ -208,6 +208,8 @@ export class Attempt {
   progress = '';
   /** Likewise, for the outcome. A heartbeat does not clear it, because another node may get the outcome. */
   lastProgress = '';
+  /** When its oldest log entry or progress that has been in no request was added. */
+  newsSince: number | undefined;
   /** Its outcome, if that is an error. */
   error: Extract<Outcome, { message: string }> | undefined;
   /** A request with its log entries or its outcome is in flight. */

@@ -16,12 +16,24 @@ export interface ScopeRecords {
   write(name: string, writes: readonly string[]): Promise<void>;
 }
 
+/** A signal that the handler has just received, and to which it has not yet reacted with another call. */
+export interface Receipt {
+  giveBack(): void;
+  takeAgain(): void;
+}
+
+export interface SignalWaits {
+  /** Returns nothing if no wait is open. Otherwise the function returns the receipt that is current for one of them. */
+  watchOpenWaits(): (() => Receipt | undefined) | undefined;
+}
+
 export interface Scope {
   readonly run: {
     /** A `Context`. */
     readonly ctx: { readonly id: string };
     readonly ended: boolean;
     holdsLimit: boolean;
+    readonly signalWaits: SignalWaits | undefined;
     readonly steps: InputKeeper & {
       readonly records: ScopeRecords;
       noteSubmit(name: string): void;

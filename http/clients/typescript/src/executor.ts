@@ -12,12 +12,13 @@ import { isError } from './realms';
 import { Run, type RunHost } from './run';
 import { noteUnsettledCalls, watchForStalls } from './step-stalls';
 import { StepWriter } from './step-writer';
+import { TransientMap } from './transient-map';
 import { WaitingRuns } from './waiting-runs';
 
 const REFUSAL_MS = 1000; // so that a task is not claimed again at once
 
 export class Executor {
-  readonly #running = new Map<string, Run>();
+  readonly #running = new TransientMap<string, Run>();
   readonly #waiting = new WaitingRuns();
   readonly #stallTimer = watchForStalls(this.#running);
   readonly #steps: StepWriter;

@@ -115,13 +115,13 @@ export function taskFields({ taskType, payload, name, maxAttempts, prefixKeys = 
   return fields;
 }
 
-/** Appends API fields to a path as its query. */
+/** Appends API fields to a path as its query. The commas in the elements of a list are escaped, or the node would split those. */
 export function withQuery(path: string, { context, ...fields }: Fields): string {
   const labels = Object.entries(context ?? {}).map(([key, value]): [string, unknown] => [`context.${key}`, value]);
   const pairs = [...Object.entries(fields), ...labels].flatMap(([name, values]) =>
     [values ?? []].flat().map((value) => {
       const text = types.isDate(value) ? value.toISOString() : String(value);
-      return `${encodeURIComponent(name)}=${encodeURIComponent(text)}`;
+      return `${encodeURIComponent(name)}=${encodeURIComponent(Array.isArray(values) ? text.replaceAll(',', '\\,') : text)}`;
     }),
   );
   return pairs.length ? `${path}?${pairs.join('&')}` : path;

@@ -9,7 +9,7 @@ import { noteReading } from './own-submits';
 import { awaitValue, type PublishedValues, readValueNow, readValues, type ValueCursor } from './published-values';
 import { checkSchema, readValue, type Schema } from './schemas';
 import { forwardAbort } from './sync';
-import { isSettled } from './task-waits';
+import type { Completion } from './task-waits';
 import type { Duration, LogEntry, RetryOptions, RollbackStatus, Step, TaskInfo } from './types';
 import { fromJson, toJson } from './values';
 
@@ -70,10 +70,22 @@ export class TaskHandle<Result = unknown> {
    */
   async result(options: ResultOptions = {}): Promise<Result> {
     warnOfUnknownOptions('result', options, RESULT_OPTIONS, this.#connection.onWarning);
-    const replacementOf = (x: TaskInfo) => (options.follow && x.status === 'cancelled' && x.replacedBy) || undefined;
-    const task = await this.#waitUntil(`task ${this.id}`, options, (x) => !replacementOf(x), replacementOf);
-    if (task.status !== 'completed') throw errorOf(task, options.follow ? task.id : this.id);
-    return readValue(task.result, 'result', this.#output) as Result;
+    const { waits } = this.#connection;
+    let { id } = this;
+    const replacementOf = (x: TaskInfo | Completion) => (options.follow && x.status === 'cancelled' && x.replacedBy) || undefined;
+    const wait = async (stop?: AbortSignal) => {
+      for (;;) {
+        const task = await waits.outcome(id, stop);
+        const replacement = replacementOf(task);
+        if (!replacement) return task;
+        id = replacement;
+      }
+    };
+    const lastRead = () => waits.lastRead(id, (task) => !replacementOf(task));
+    const task = await withinTimeout(`task ${this.id} has not finished`, options, wait, lastRead);
+    if (task.status === 'completed') return readValue(task.result, 'result', this.#output) as Result;
+    await noteReading(this.id, task);
+    throw errorOf(task, options.follow ? task.id : this.id);
   }
 
   /**
@@ -108,9 +120,9 @@ export class TaskHandle<Result = unknown> {
       const page = await readValueNow(connection, cursor).catch(() => undefined);
       return page?.values.length ? page : undefined;
     };
-    const wait = async (stop: AbortSignal) => {
+    const wait = async (stop?: AbortSignal) => {
       for (;;) {
-        stop.throwIfAborted();
+        stop?.throwIfAborted();
         const page = await awaitValue(connection, cursor, stop);
         if (page.values.length || page.status === 'completed') return page;
         cursor.id = page.id;
@@ -134,7 +146,15 @@ export class TaskHandle<Result = unknown> {
   async waitForRollback(options: WaitOptions = {}): Promise<Exclude<RollbackStatus, 'running'>> {
     warnOfUnknownOptions('waitForRollback', options, WAIT_OPTIONS, this.#connection.onWarning);
     const isAtRest = (x: TaskInfo) => !x.held && !x.settling && x.rollback !== 'running';
-    const task = await this.#waitUntil(`task ${this.id} or its rollback`, options, isAtRest);
+    const { waits } = this.#connection;
+    const wait = async (stop?: AbortSignal) => {
+      for (; ; await sleep(ROLLBACK_POLL_MS)) {
+        const task = await waits.settled(this.id, stop);
+        if (isAtRest(task)) return task;
+      }
+    };
+    const task = await withinTimeout(`task ${this.id} or its rollback has not finished`, options, wait, () => waits.lastRead(this.id, isAtRest));
+    await noteReading(this.id, task);
     return task.rollback as Exclude<RollbackStatus, 'running'>;
   }
 
@@ -228,37 +248,16 @@ export class TaskHandle<Result = unknown> {
     }
     if (unfinished) yield unfinished;
   }
-
-  /** Returns the task when it is settled and meets the condition. `next` names the task to wait for in its place. */
-  async #waitUntil(what: string, options: WaitOptions, condition: (task: TaskInfo) => boolean, next?: (task: TaskInfo) => string | undefined) {
-    const { waits } = this.#connection;
-    let { id } = this;
-    const wait = async (stop: AbortSignal) => {
-      for (;;) {
-        const task = await waits.settled(id, stop);
-        if (condition(task)) return task;
-        const other = next?.(task);
-        if (other) id = other;
-        else await sleep(ROLLBACK_POLL_MS);
-      }
-    };
-    const lastRead = async () => {
-      const task = await waits.lastRead(id);
-      return task && isSettled(task) && condition(task) ? task : undefined;
-    };
-    const task = await withinTimeout(`${what} has not finished`, options, wait, lastRead);
-    await noteReading(this.id, task);
-    return task;
-  }
 }
 
 /** Runs `wait` with a signal that aborts at the timeout. After that, `lastRead` may still find what it was waiting for. */
 async function withinTimeout<T>(
   problem: string,
   { timeout, signal }: WaitOptions,
-  wait: (stop: AbortSignal) => Promise<T>,
+  wait: (stop?: AbortSignal) => Promise<T>,
   lastRead: () => Promise<T | undefined>,
 ): Promise<T> {
+  if (timeout === undefined && !signal) return wait(); // a signal costs more than the rest of a wait
   const stop = new AbortController();
   const timer = timeout === undefined ? undefined : setTimeout(() => stop.abort(), milliseconds('timeout', timeout));
   const unlink = forwardAbort(signal, stop);

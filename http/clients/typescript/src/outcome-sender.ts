@@ -8,12 +8,13 @@ import { DirectPath, type DirectTerms } from './direct';
 import type { Executor } from './executor';
 import { SharedResults } from './shared-results';
 import type { ToSupervisor } from './supervisor';
+import { TransientMap } from './transient-map';
 import type { Settings } from './transport';
 
 export class OutcomeSender {
   readonly shared = new SharedResults();
   /** The running attempts that have sent no message. The result of any other one must not overtake its messages. */
-  readonly #quiet = new Map<string, Named>();
+  readonly #quiet = new TransientMap<string, Named>();
   #direct: DirectPath | undefined;
   #announcement: NodeJS.Immediate | undefined;
 

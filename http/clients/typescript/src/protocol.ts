@@ -8,9 +8,11 @@ import type { StopReason } from './context';
 import type { DirectEnd, DirectTerms } from './direct';
 import { ApiError, InvalidRequestError, messageOf, OutcomeUnknownError, UnavailableError } from './errors';
 import { encode } from './json';
+import { LiveReports } from './live-reports';
 import { interruptsClaim, Outage } from './outage';
 import { type Claim, noClaim, Slots } from './slots';
 import { StandingClaims } from './standing-claims';
+import { TransientMap } from './transient-map';
 import { type Settings, Transport } from './transport';
 import { TurnTakingSlots } from './turns';
 
@@ -100,9 +102,10 @@ export class Session {
   readonly #transport: Transport;
   readonly #slots: Slots;
   readonly #standing: StandingClaims;
-  readonly #attempts = new Map<string, Attempt>();
+  readonly #attempts = new TransientMap<string, Attempt>();
   /** Attempts whose outcome is in no request. */
-  readonly #unsent = new Set<Attempt>();
+  readonly #unsent = new TransientMap<Attempt, true>();
+  readonly #live = new LiveReports(this.#attempts, (attempts) => this.#heartbeatAll(attempts));
   readonly #outage = new Outage();
   readonly #abortClaims = new AbortController();
   /** Attempts of earlier registrations. The node does not know that they occupy slots, so they rule out prefetching. */
@@ -160,7 +163,13 @@ export class Session {
 
   log(attempt: Attempt, entries: string[]): void {
     for (const entry of entries) attempt.append(entry);
+    this.#live.noteNews(attempt);
     if (attempt.hasBacklog) void this.#sendLogs();
+  }
+
+  progress(attempt: Attempt, percent: number, message: string): void {
+    attempt.setProgress(percent, message);
+    this.#live.noteNews(attempt);
   }
 
   /** `loss` is the cause of a stop that neither the task nor this worker has asked for. */
@@ -182,7 +191,7 @@ export class Session {
     attempt.end(outcome);
     // Handing it back would give its exclusive name away at once. This way the lease has to end first.
     if (hung && (attempt.keepsNames || (attempt.handBack && attempt.exclusive))) this.#forget(attempt);
-    else this.#unsent.add(attempt);
+    else this.#unsent.set(attempt, true);
     this.freeSlot(attempt);
   }
 
@@ -320,7 +329,7 @@ export class Session {
     this.#flushQueued = false;
     const finished: Attempt[] = [];
     let bytes = 0;
-    for (const attempt of this.#unsent) {
+    for (const attempt of this.#unsent.keys()) {
       if (bytes > REQUEST_BYTES) break;
       if (attempt.sending || attempt.hasBacklog) continue;
       finished.push(attempt);
@@ -403,7 +412,7 @@ export class Session {
     for (const attempt of attempts) {
       if (attempt.forgotten) continue;
       attempt.sending = false;
-      this.#unsent.add(attempt);
+      this.#unsent.set(attempt, true);
     }
     this.#flushSoon();
   }
@@ -554,9 +563,15 @@ export class Session {
 
   /** It does not wait for earlier heartbeats, so that one frozen node behind a proxy cannot use up a lease. */
   #sendHeartbeats(): void {
-    const attempts = [...this.#attempts.values()];
-    while (attempts.length) void this.#heartbeat(attempts.splice(0, HEARTBEAT_ATTEMPTS));
+    this.#live.noteHeartbeat();
+    void this.#heartbeatAll([...this.#attempts.values()]);
     setTimeout(() => this.#sendHeartbeats(), this.#heartbeatMs);
+  }
+
+  #heartbeatAll(attempts: Attempt[]): Promise<unknown> {
+    const requests = [];
+    while (attempts.length) requests.push(this.#heartbeat(attempts.splice(0, HEARTBEAT_ATTEMPTS)));
+    return Promise.all(requests);
   }
 
   get #heartbeatMs(): number {
@@ -590,6 +605,7 @@ export class Session {
         const { progress } = attempt;
         const { json, count } = attempt.report(progress);
         attempt.sending = count > 0;
+        if (count === attempt.entries.length) attempt.newsSince = undefined;
         if (count || progress) bytes += Buffer.byteLength(json);
         return { attempt, json, count, progress };
       });

@@ -38,7 +38,7 @@ export async function readValueNow({ transport }: Connection, cursor: ValueCurso
 }
 
 /** Returns the value, or none if the task has ended or a few seconds have passed. */
-export async function awaitValue(connection: Connection, cursor: ValueCursor, signal: AbortSignal): Promise<PublishedValues> {
+export async function awaitValue(connection: Connection, cursor: ValueCursor, signal?: AbortSignal): Promise<PublishedValues> {
   const path = valuePath(cursor);
   const count = (change: number): unknown => longPolls.set(connection, (longPolls.get(connection) ?? 0) + change);
   if (Number(longPolls.get(connection)) >= LONG_POLLS) {

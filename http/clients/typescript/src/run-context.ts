@@ -105,11 +105,14 @@ class AttemptContext implements Omit<Context, Computed> {
     this.context = assignment.context;
     this.parents = assignment.parents;
     this.timeoutMs = assignment.timeoutMs;
-    this.progress = (percent, message) => host.progress(percent, message);
-    this.log = (message, options) => {
+    // Not in the assignments; see "Garbage" in the README.
+    const progress: Context['progress'] = (percent, message) => host.progress(percent, message);
+    const log: Context['log'] = (message, options) => {
       checkOptions(host, 'ctx.log', options, LOG_OPTIONS);
       if (!host.steps.replaying) host.append(message, options);
     };
+    this.progress = progress;
+    this.log = log;
   }
 
   // An assignment creates an own property, so a member that a release adds cannot take a name from the application.

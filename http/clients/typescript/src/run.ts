@@ -5,7 +5,7 @@ import { format } from 'node:util';
 import type { App, Rollback } from './app';
 import type { Assignment, AttemptCounts, Report } from './attempt';
 import { AttemptStoppedError, describe, type StopReason, SuspendedError } from './context';
-import { scopes } from './current';
+import { type SignalWaits, scopes } from './current';
 import { NonRetryableError } from './errors';
 import { decode, encode } from './json';
 import { type ContextHost, createContext, type RunContext } from './run-context';
@@ -51,6 +51,7 @@ export class Run implements StepHost, ContextHost {
   readonly steps: Steps;
   drain = new Drain();
   ended = false;
+  signalWaits: SignalWaits | undefined;
   /** Whether this attempt has held one of its task's limits. */
   holdsLimit = false;
   /** Once the handler has failed: the asynchronous context that middleware gave it. */

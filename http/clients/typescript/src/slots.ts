@@ -6,6 +6,7 @@
 // These claims suit a worker whose types do not compete for a concurrency. Otherwise see `StandingClaims` and `TurnTakingSlots`.
 
 import type { Attempt } from './attempt';
+import { TransientMap } from './transient-map';
 
 export const CLAIM_LIMIT = 1000;
 const CLAIMS_PER_TYPE = 2; // in flight: the node serves one while handlers run the attempts of the other
@@ -26,7 +27,7 @@ export interface Lane {
   claimed: number;
   running: number;
   /** The attempts without a slot, oldest first, each with the time at which it is released. */
-  readonly waiting: Map<Attempt, number>;
+  readonly waiting: TransientMap<Attempt, number>;
 }
 
 /** What one request claims. A `turn` holds slots of the concurrency, so it must not wait. */
@@ -60,7 +61,7 @@ export class Slots {
     protected readonly concurrency = Number.POSITIVE_INFINITY,
   ) {
     for (const [taskType, slots] of Object.entries(types)) {
-      const lane = { taskType, slots, free: slots, claims: 0, claimed: 0, running: 0, waiting: new Map() };
+      const lane: Lane = { taskType, slots, free: slots, claims: 0, claimed: 0, running: 0, waiting: new TransientMap() };
       this.#lanes.set(taskType, lane);
       this.unclaimed.add(lane);
     }

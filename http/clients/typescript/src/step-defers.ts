@@ -7,7 +7,7 @@ import type { StepInfo } from './context';
 import { encode } from './json';
 import type { Journal } from './step-journal';
 import type { StepRecords } from './step-records';
-import { HOLD_SECONDS, RENEW_MS, stepInfo } from './step-runner';
+import { HOLD_SECONDS, RENEW_MS, TryInfo } from './step-runner';
 import type { Call } from './step-scheduler';
 
 const MAX_DELAY_MS = 600_000; // as long as a node delays a rollback
@@ -36,7 +36,7 @@ export class Defers {
   /** Resolves when the defer is stored. No later step starts before that, even if the handler does not await it. */
   async register({ name, base }: Call, cleanup: (step: StepInfo) => unknown): Promise<void> {
     const { records, journal } = this;
-    const info = stepInfo(name, records);
+    const info = new TryInfo(name, records);
     const run = (): unknown => records.host.within(`the defer '${name}'`, () => cleanup(info), info.key);
     // It runs after the middleware has returned, but needs the asynchronous context that this has set up.
     this.#cleanups.set(name, AsyncResource.bind(run));

@@ -8,7 +8,7 @@ import { type DryRun, StepCalls } from './step-calls';
 import { causesOf, ReplayError } from './step-errors';
 import type { StepRecords, StoredStep } from './step-records';
 import { containRejections } from './step-rejections';
-import { stepInfo } from './step-runner';
+import { TryInfo } from './step-runner';
 import type { Call, Outcome } from './step-scheduler';
 
 const GRACE_MS = 1000; // for branches that await something other than a step
@@ -152,7 +152,7 @@ export async function rollBack(records: StepRecords, handler: () => unknown, att
       continue;
     }
     try {
-      const info = stepInfo(name, records);
+      const info = new TryInfo(name, records);
       const byKey = undo && status === 'completed' ? undefined : undoByKey;
       const value = status === 'completed' && !byKey ? await readValue(structuredClone(result), 'result', schema) : undefined;
       const place = defer ? `the defer '${name}'` : `the undo of step '${name}'`;

@@ -3,7 +3,7 @@
 // A wait inside an async function cannot be traced to the race. It gets its signal, and returns it to the queue if the
 // function ends with it and nothing listens to the function.
 
-import { scopes } from './current';
+import { type Receipt, type SignalWaits, scopes } from './current';
 
 /** Shared by a wait's promise and those derived from it. */
 export interface Audience {
@@ -27,20 +27,6 @@ export class WaitPromise<T> extends Promise<T> {
     return Object.assign(super.then(onValue, onError), { audience });
   }
 }
-
-/** A signal that the handler has just received, and to which it has not yet reacted with another call. */
-export interface Receipt {
-  giveBack(): void;
-  takeAgain(): void;
-}
-
-export interface SignalWaits {
-  /** Returns nothing if no wait is open. Otherwise the function returns the receipt that is current for one of them. */
-  watchOpenWaits(): (() => Receipt | undefined) | undefined;
-}
-
-/** By attempt. */
-export const signalWaits = new WeakMap<object, SignalWaits>();
 
 const losers = new WeakMap<object, { listeners: number; returned?: Receipt }>();
 
@@ -91,7 +77,7 @@ function onRaceEnded(members: readonly unknown[], waits: SignalWaits): void {
 export function observeRaces(): void {
   function apply(original: (members: unknown) => Promise<unknown>, self: unknown, values: unknown[]): Promise<unknown> {
     const scope = scopes.getStore();
-    const waits = scope && !scope.place && !scope.run.ended && signalWaits.get(scope.run);
+    const waits = scope && !scope.place && !scope.run.ended && scope.run.signalWaits;
     if (!waits) return Reflect.apply(original, self, values);
     const members: unknown[] = [];
     function* noted() {

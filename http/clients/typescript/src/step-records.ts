@@ -2,6 +2,7 @@
 // durable after a crash is a prefix of what the attempt did.
 
 import type { Assignment } from './attempt';
+import type { SignalWaits } from './current';
 import { ConflictError, InvalidRequestError, NotFoundError } from './errors';
 import type { Default } from './input-defaults';
 import { encode } from './json';
@@ -51,6 +52,8 @@ export interface StepHost {
   readonly discardsResult: boolean;
   readonly signal: AbortSignal;
   readonly drain: Drain;
+  /** Those of the handler's latest run, once it has durable calls. */
+  signalWaits: SignalWaits | undefined;
   /** Names the caller's surroundings if they must not have steps, such as another step. */
   readonly place: string | undefined;
   /** `key` is the idempotency key of the step or undo that `action` is. */

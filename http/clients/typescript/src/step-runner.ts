@@ -11,7 +11,7 @@ import { checkSchema, readValue, writeValue } from './schemas';
 import type { Backoffs } from './step-backoffs';
 import { warnOfMinifiedName } from './step-error-classes';
 import { refusedCall, StepTimeoutError, stepErrorText } from './step-errors';
-import { derivedName, isCall, NAME_BYTES, type Note, type StepRecords, type StoredStep } from './step-records';
+import { derivedName, isCall, NAME_BYTES, type Note, type StepHost, type StepRecords, type StoredStep } from './step-records';
 import { type Call, endOf, type Outcome, type Scheduler } from './step-scheduler';
 import { watchStep } from './step-watch';
 import { shorten } from './text';
@@ -60,13 +60,27 @@ async function encodeResult(name: string, result: unknown, { schema }: Options):
   throw refusedCall(`the result of step '${name}' has ${bytes} bytes and the limit is ${RESULT_BYTES}; ${fix}`);
 }
 
-/** What one try, or the undo, is told. The signal is created on demand, because most steps never read it. */
-export function stepInfo(name: string, records: StepRecords, scope = records.scopeOf(name), getSignal = () => records.host.signal): StepInfo {
-  const get = () => {
-    records.host.revealStop();
-    return getSignal();
-  };
-  return Object.defineProperty({ name, key: `${scope}:${name}` }, 'signal', { get }) as StepInfo;
+/** What one try, or the undo, is told. The attempt's signal is created on demand, because most steps never read it. */
+export class TryInfo implements StepInfo {
+  readonly key: string;
+  readonly #host: StepHost;
+  readonly #signal: AbortSignal | undefined;
+
+  constructor(
+    readonly name: string,
+    records: StepRecords,
+    scope = records.scopeOf(name),
+    signal?: AbortSignal,
+  ) {
+    this.key = `${scope}:${name}`;
+    this.#host = records.host;
+    this.#signal = signal;
+  }
+
+  get signal(): AbortSignal {
+    this.#host.revealStop();
+    return this.#signal ?? this.#host.signal;
+  }
 }
 
 export class StepRunner {
@@ -213,7 +227,7 @@ export class StepRunner {
     const { host } = this.records;
     const name = this.#name;
     const start = (signal?: AbortSignal) => {
-      const info = stepInfo(name, this.records, this.#scope, signal && (() => signal));
+      const info = new TryInfo(name, this.records, this.#scope, signal);
       return this.defers.watch(() => host.within(`step '${name}'`, () => this.action(info), info.key), signal);
     };
     if (this.#timeoutMs === undefined) return this.#announced ? this.#holding(start) : start();

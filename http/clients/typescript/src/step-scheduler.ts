@@ -159,7 +159,7 @@ export class Scheduler implements Replay {
     readonly listener: SchedulerListener,
   ) {
     this.journal = new Journal(records);
-    if (!dry) records.takePreamble = () => this.journal.takeWrites();
+    if (!dry) records.takePreamble = this.journal.takeWrites.bind(this.journal);
     this.names = new StepNames(this.journal, (label) => this.#open.has(label), records.rules.branches(this.journal));
   }
 

@@ -2,6 +2,7 @@
 // then waits for that place outside of any call, which the worker can only notice by the time that passes.
 
 import type { Run } from './run';
+import type { TransientMap } from './transient-map';
 
 const STALL_MS = 10_000;
 
@@ -17,7 +18,7 @@ export function noteUnsettledCalls({ ctx, steps: { scheduler } }: Run): void {
 }
 
 /** Watches the running attempts until the returned timer is cleared. */
-export function watchForStalls(running: ReadonlyMap<string, Run>): NodeJS.Timeout {
+export function watchForStalls(running: TransientMap<string, Run>): NodeJS.Timeout {
   const check = () => {
     const now = performance.now();
     for (const run of suspect ? running.values() : []) {

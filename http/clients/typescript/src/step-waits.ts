@@ -2,6 +2,7 @@
 
 import { inspect, types } from 'node:util';
 import { type Child, describe, type First, type FirstOptions, type SignalOptions } from './context';
+import type { Receipt, SignalWaits } from './current';
 import { NonRetryableError, SignalTimeoutError } from './errors';
 import { checkDuration } from './fields';
 import { encode } from './json';
@@ -9,7 +10,6 @@ import { checkSchema, readValue, type Schema } from './schemas';
 import { type ChildRef, type Children, childResult } from './step-children';
 import { ReplayError } from './step-errors';
 import { checkName } from './step-names';
-import { type Receipt, type SignalWaits, signalWaits } from './step-races';
 import { derivedName, labelOf, type Note, type StepRecords, type StoredStep } from './step-records';
 import { type Call, type Condition, endOf, type Outcome, type Scheduler } from './step-scheduler';
 import type { Duration } from './types';
@@ -64,7 +64,7 @@ export class Waits implements SignalWaits {
     private readonly children: Children,
     private readonly until: Await,
   ) {
-    signalWaits.set(records.host, this);
+    records.host.signalWaits = this;
   }
 
   /** Notes a record that another attempt has stored. */

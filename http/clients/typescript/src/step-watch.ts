@@ -3,13 +3,14 @@
 import { AsyncResource } from 'node:async_hooks';
 import { encode } from './json';
 import type { StepRecords } from './step-records';
+import { TransientMap } from './transient-map';
 
 const LONG_MS = 2000;
 const REPORT_MS = 4000; // the node shows a report for 15 s
 const REPORTED_STEPS = 10; // of one task
 
 /** The oldest first. */
-const running = new Set<{ records: StepRecords; name: string; startedAt: number }>();
+const running = new TransientMap<{ records: StepRecords; name: string; startedAt: number }, true>();
 let timer: NodeJS.Timeout | undefined;
 
 /** One timer serves all steps, so it must not keep the context of the first. */
@@ -17,7 +18,7 @@ const startTimer = AsyncResource.bind(() => setInterval(report, REPORT_MS).unref
 
 function report(): void {
   const reports = new Map<StepRecords, string[]>();
-  for (const { records, name, startedAt } of running) {
+  for (const { records, name, startedAt } of running.keys()) {
     const ms = performance.now() - startedAt;
     const writes = reports.get(records) ?? [];
     if (ms < LONG_MS || records.host.stopped || writes.length === REPORTED_STEPS) continue;
@@ -32,7 +33,7 @@ function report(): void {
 /** Call it when a try begins, and its result when the try has ended. */
 export function watchStep(records: StepRecords, name: string): () => void {
   const entry = { records, name, startedAt: performance.now() };
-  running.add(entry);
+  running.set(entry, true);
   timer ??= startTimer();
   return () => void running.delete(entry);
 }

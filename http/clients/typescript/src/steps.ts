@@ -156,10 +156,11 @@ export class Steps implements CallListener {
   keepDefaults(given: unknown, parsed: unknown): unknown {
     const stored = this.records.get('mark', DEFAULTS_MARK)?.result as Default[] | undefined;
     let all: Default[] | undefined;
-    this.records.passedDefaults = () => {
+    const passedDefaults = () => {
       all ??= findDefaults(given, parsed);
       return all;
     };
+    this.records.passedDefaults = passedDefaults; // not in the assignment; see "Garbage" in the README
     if (stored) return withDefaults(parsed, stillMissing(given, stored));
     this.#defaults = findDefaults(given, parsed);
     return parsed;

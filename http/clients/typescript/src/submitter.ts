@@ -16,6 +16,8 @@ const QUEUE_BYTES = 256 << 20;
 const SPARE_BYTES = 10_000; // a larger batch would take too long to detect a dropped connection
 const ID_BYTES = 48;
 const RETRY_MS = 200;
+const IMPORT_TASKS = 100; // from here on, or from half of `BATCH_BYTES`, a batch is part of an import
+const IMPORT_TIMEOUTS = 20; // for so many timeouts, such a batch waits for an overloaded cluster
 
 // Tasks with one of these fields are stored in partition 0, or in that of their first parent.
 const PARTITION_ZERO_FIELDS = ['unique_key', 'concurrency', 'resources', 'snapshot', 'rate', 'cache', 'depends_on'];
@@ -34,7 +36,7 @@ interface Pending {
   hasUniqueKey: boolean;
   /** It can refer to an earlier submit or compete with one, so neither may overtake the other. */
   ordered: boolean;
-  deadline: number;
+  submittedAt: number;
   maybeStored: boolean;
   /** The client has declared its task type after a refusal. */
   declared?: boolean;
@@ -59,6 +61,7 @@ export class Submitter {
   #sendingAlone = false; // the batch in flight must end before the next one leaves
   #dispatchQueued = false;
   #partitions = 0; // not known yet
+  #storedAt = 0; // when the cluster last accepted a task
 
   /** `declareOwn` declares a task type, or returns nothing if this program has no handler for it. */
   constructor(
@@ -80,12 +83,12 @@ export class Submitter {
         throw new UnavailableError('256 MiB of submits are waiting to be sent; await some of them first', 'overloaded');
       }
       const anyPartition = PARTITION_ZERO_FIELDS.every((name) => !(name in fields));
-      const deadline = performance.now() + this.#transport.timeoutMs;
+      const submittedAt = performance.now();
       const id = fields.id as string | undefined;
       const ordered = !anyPartition || id !== undefined || comingId !== undefined || fields.priority === 'critical';
       const taskType = fields.task_type as string;
       const hasUniqueKey = Boolean(fields.unique_key);
-      this.#queue.push({ id, comingId, taskType, head: '{', body, bytes, anyPartition, hasUniqueKey, ordered, deadline, maybeStored: false, resolve, reject });
+      this.#queue.push({ id, comingId, taskType, head: '{', body, bytes, anyPartition, hasUniqueKey, ordered, submittedAt, maybeStored: false, resolve, reject });
       this.#queuedBytes += bytes;
       this.#dispatchSoon();
     });
@@ -117,7 +120,8 @@ export class Submitter {
     this.#sendingAlone = this.#queue.length > 0 || batch.some((task) => task.ordered);
     this.#inFlight++;
     const ready = batch.some((task) => task.comingId) ? await withComingIds(batch) : batch;
-    if (ready.length) await this.#send(ready);
+    const isImport = batch.length >= IMPORT_TASKS || bytes >= BATCH_BYTES / 2;
+    if (ready.length) await this.#send(ready, this.#transport.timeoutMs * (isImport ? IMPORT_TIMEOUTS : 1));
     this.#eagerBytes = Math.max(MIN_EAGER_BYTES, 0.48 * Math.min(bytes + this.#queuedBytes, BATCH_BYTES));
     this.#inFlight--;
     this.#dispatchSoon();
@@ -131,36 +135,43 @@ export class Submitter {
     return tasks;
   }
 
-  /** Settles every task of the batch. */
-  async #send(batch: Pending[]): Promise<void> {
+  /** How long the task has waited while no other one was stored. The time behind a moving queue does not count. */
+  #stalledMs({ submittedAt }: Pending): number {
+    return performance.now() - Math.max(submittedAt, this.#storedAt);
+  }
+
+  /** Settles every task of the batch. It waits `overloadMs` for an overloaded cluster, and otherwise the timeout. */
+  async #send(batch: Pending[], overloadMs: number): Promise<void> {
+    const { timeoutMs } = this.#transport;
     const again = new Set<Pending>();
     const unknown = new Map<Pending, unknown>();
     try {
       if (!this.#partitions) await this.#countPartitions();
       this.#assignIds(batch);
-      const request = { body: batchBody(batch), contentType: 'application/x-ndjson', mayTakeSpare: mayTakeSpare(batch) };
+      const request = { body: batchBody(batch), contentType: 'application/x-ndjson', mayTakeSpare: mayTakeSpare(batch), overloadMs };
       type Receipts = { tasks: { id: string; error?: Problem }[] };
       const { tasks } = (await this.#transport.request<Receipts>('POST', '/tasks/batch', request)).body;
+      if (tasks.some(({ error }) => !error)) this.#storedAt = performance.now();
       for (const [index, task] of batch.entries()) {
         const receipt = tasks[index];
         if (!receipt) throw new OutcomeUnknownError('the response lists too few tasks');
         const error = receipt.error && errorFromProblem(receipt.error);
         task.maybeStored ||= error instanceof OutcomeUnknownError;
         if (!error) task.resolve(receipt.id);
-        else if (error instanceof UnavailableError && performance.now() < task.deadline) again.add(task);
+        else if (error instanceof UnavailableError && this.#stalledMs(task) < (error.code === 'overloaded' ? overloadMs : timeoutMs)) again.add(task);
         else if (receipt.error?.code === 'unknown_type' && !task.declared) unknown.set(task, error);
         else fail(task, error);
       }
     } catch (error) {
       if (batch.length > 1 && error instanceof ApiError && ['malformed', 'invalid', 'too_large'].includes(error.code)) {
         // One task that the node cannot parse voids the whole request.
-        await this.#send(batch.slice(0, batch.length >> 1));
-        return this.#send(batch.slice(batch.length >> 1));
+        await this.#send(batch.slice(0, batch.length >> 1), overloadMs);
+        return this.#send(batch.slice(batch.length >> 1), overloadMs);
       }
       for (const task of batch) fail(task, error);
       if (error instanceof UnavailableError) {
         // Tasks that waited behind this request for about their whole timeout fail with it.
-        const expired = this.#take((task) => task.deadline <= performance.now() + this.#transport.timeoutMs / 2);
+        const expired = this.#take((task) => this.#stalledMs(task) >= timeoutMs / 2);
         for (const task of expired) task.reject(new UnavailableError(error.message, error.code));
       }
       return;
@@ -171,7 +182,7 @@ export class Submitter {
     }
     // Later submits wait for this, or they would overtake the refused ones.
     if (unknown.size) await Promise.all([...unknown].map(([task, error]) => this.#declareFor(task, error, again)));
-    if (again.size) await this.#send(batch.filter((task) => again.has(task)));
+    if (again.size) await this.#send(batch.filter((task) => again.has(task)), overloadMs);
   }
 
   async #declareFor(task: Pending, refusal: unknown, again: Set<Pending>): Promise<void> {

@@ -10,6 +10,7 @@ import type { ApiError, Problem } from './errors';
 import { MOST_START_MS, ProcessPool } from './processes';
 import { type Identity, NOT_STARTED, Session, type SessionListener } from './protocol';
 import { SharedResults } from './shared-results';
+import { TransientMap } from './transient-map';
 import type { Settings } from './transport';
 import { PINNING_NEEDS_UPGRADE } from './worker-version';
 
@@ -46,7 +47,7 @@ export type FromSupervisor =
   | { kind: 'refused'; problem: Problem };
 
 class Supervisor implements SessionListener {
-  readonly #running = new Map<string, { attempt: Attempt; timer?: NodeJS.Timeout }>();
+  readonly #running = new TransientMap<string, { attempt: Attempt; timer?: NodeJS.Timeout }>();
   readonly #processTypes: Set<string>;
   readonly #session: Session;
   readonly #processes: ProcessPool;
@@ -182,9 +183,9 @@ class Supervisor implements SessionListener {
   #receive(report: Report): void {
     const attempt = this.#running.get(report.key)?.attempt;
     if (report.kind === 'end') this.#end(report.key, report.outcome);
-    else if (report.kind === 'progress') attempt?.setProgress(report.percent, report.message);
-    else if (attempt) this.#session.log(attempt, report.entries);
-    else this.onWarning(`attempt ${report.key} logged after it ended: ${report.entries}`);
+    else if (attempt && report.kind === 'log') this.#session.log(attempt, report.entries);
+    else if (attempt && report.kind === 'progress') this.#session.progress(attempt, report.percent, report.message);
+    else if (report.kind === 'log') this.onWarning(`attempt ${report.key} logged after it ended: ${report.entries}`);
   }
 
   #end(key: string, outcome: Outcome, hung = false): Attempt | undefined {

@@ -1,15 +1,16 @@
-// Waits for many tasks over a few connections. The first callers get a long poll each, which takes one round trip. The
-// others form groups, each with one request to `POST /tasks/wait`. If the node refuses that, a group polls.
+// Waits for many tasks over a few connections. The callers of one turn of the event loop form a group, which has one
+// request: a long poll for a single task, and otherwise `POST /tasks/wait`. If the node refuses that, the group polls.
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ApiError } from './errors';
 import { fromApi, pathOf } from './fields';
 import { encode } from './json';
 import { Semaphore } from './sync';
+import { TransientMap } from './transient-map';
 import type { RequestOptions, Transport } from './transport';
 import type { TaskInfo } from './types';
 
-const LONG_POLLS = 8;
+const SEPARATE_GROUPS = 8; // further ones gather for longer, and merge with others
 const READS = 16;
 const WAIT_MS = 5000;
 const GROUP_IDS = 10_000; // the limit of the route
@@ -20,46 +21,73 @@ const IDS_PER_MS = 100; // a group pauses in proportion to its size before it se
 const FIRST_PAUSE_MS = 10;
 const LAST_PAUSE_MS = 250;
 const LAST_READ_MS = 1000;
+const OLD_NODE_MS = 60_000; // for which a node that has refused to send results is not asked for them
 
-interface Waiter {
-  resolve(task: TaskInfo): void;
-  reject(error: unknown): void;
+/** What the response for many tasks has of a completed one. */
+export interface Completion {
+  status: 'completed';
+  result: unknown;
 }
+
+type Waiter = PromiseWithResolvers<TaskInfo | Completion>;
 
 interface Group {
   /** By task id. */
-  readonly waiters: Map<string, Set<Waiter>>;
+  readonly waiters: Map<string, Waiter[]>;
   readonly stop: AbortController;
 }
 
+interface WaitReply {
+  finished: string[];
+  missing: string[];
+  results?: { id: string; result: unknown }[];
+}
+
 /** Whether waiting for the task is over. */
-export const isSettled = ({ status, held }: TaskInfo): boolean => held || ['completed', 'failed', 'cancelled'].includes(status);
+const isSettled = ({ status, held }: TaskInfo): boolean => held || ['completed', 'failed', 'cancelled'].includes(status);
 
 export class TaskWaits {
   readonly #reads = new Semaphore(READS);
   readonly #lastReads = new Semaphore(READS);
-  readonly #groups = new Set<Group>();
-  readonly #groupOf = new Map<string, Group>();
+  readonly #groups = new TransientMap<Group, true>();
+  readonly #groupOf = new TransientMap<string, Group>();
   /** The group that takes new ids. It has no request yet. */
   #gathering: Group | undefined;
-  #longPolls = 0;
+  #asksForResultsFrom = 0;
 
   constructor(private readonly transport: Transport) {}
 
-  /** Returns the task when it is settled. Rejects with the signal's reason after an abort. */
-  async settled(id: string, signal: AbortSignal): Promise<TaskInfo> {
-    while (this.#longPolls < LONG_POLLS) {
-      this.#longPolls++;
-      const task = await this.#read(id, { waitMs: WAIT_MS, signal }).finally(() => this.#longPolls--);
-      if (isSettled(task)) return task;
-    }
-    return this.#join(id.toLowerCase(), signal); // as the node spells it
+  /** Returns the task when it is settled, or only its result. Rejects with the signal's reason after an abort. */
+  outcome(taskId: string, signal: AbortSignal | undefined): Promise<TaskInfo | Completion> {
+    if (signal?.aborted) return Promise.reject(signal.reason);
+    const id = taskId.toLowerCase(); // as the node spells it
+    const group = this.#groupOf.get(id) ?? this.#openGroup();
+    const waiters = group.waiters.getOrInsert(id, []);
+    const waiter: Waiter = Promise.withResolvers();
+    waiters.push(waiter);
+    this.#groupOf.set(id, group);
+    if (!signal) return waiter.promise;
+    const leave = () => {
+      const index = waiters.indexOf(waiter);
+      if (index >= 0) waiters.splice(index, 1);
+      if (index >= 0 && !waiters.length) this.#remove(id);
+      waiter.reject(signal.reason);
+    };
+    signal.addEventListener('abort', leave);
+    return waiter.promise.finally(() => signal.removeEventListener('abort', leave));
   }
 
-  /** Reads a task whose caller's time is up, because its turn may not have come. Returns nothing if that fails. */
-  lastRead(id: string): Promise<TaskInfo | undefined> {
+  /** Like `outcome`, but always returns the whole task. */
+  async settled(id: string, signal: AbortSignal | undefined): Promise<TaskInfo> {
+    const task = await this.outcome(id, signal);
+    return 'id' in task ? task : this.#reads.run(() => this.#read(id, { signal }), signal);
+  }
+
+  /** Reads a task whose caller's time is up, because its turn may not have come. Returns it if it is settled and meets the condition. */
+  async lastRead(id: string, condition: (task: TaskInfo) => boolean): Promise<TaskInfo | undefined> {
     const signal = AbortSignal.timeout(LAST_READ_MS);
-    return this.#lastReads.run(() => this.#read(id, { signal, retry: false }), signal).catch(() => undefined);
+    const task = await this.#lastReads.run(() => this.#read(id, { signal, retry: false }), signal).catch(() => undefined);
+    return task && isSettled(task) && condition(task) ? task : undefined;
   }
 
   async #read(id: string, options: RequestOptions): Promise<TaskInfo> {
@@ -67,51 +95,44 @@ export class TaskWaits {
     return fromApi((await this.transport.request('GET', path, options)).body);
   }
 
-  #join(id: string, signal: AbortSignal): Promise<TaskInfo> {
-    signal.throwIfAborted();
-    const group = this.#groupOf.get(id) ?? this.#openGroup();
-    const waiters = group.waiters.getOrInsertComputed(id, () => new Set());
-    this.#groupOf.set(id, group);
-    return new Promise((resolve, reject) => {
-      const waiter = { resolve, reject };
-      const leave = () => {
-        if (waiters.delete(waiter) && !waiters.size) this.#remove(id);
-        reject(signal.reason);
-      };
-      waiters.add(waiter);
-      signal.addEventListener('abort', leave, { once: true });
-    });
-  }
-
   /** Returns the callers that have waited for the task. */
   #remove(id: string): Waiter[] {
     const group = this.#groupOf.get(id);
-    const waiters = [...(group?.waiters.get(id) ?? [])];
-    group?.waiters.get(id)?.clear();
-    group?.waiters.delete(id);
+    if (!group) return [];
+    const waiters = group.waiters.get(id)?.splice(0) ?? [];
+    group.waiters.delete(id);
     this.#groupOf.delete(id);
-    if (group && !group.waiters.size && group !== this.#gathering) this.#close(group);
+    if (!group.waiters.size && group !== this.#gathering) this.#close(group);
     return waiters;
+  }
+
+  #resolve(id: string, task: TaskInfo | Completion): void {
+    for (const waiter of this.#remove(id)) waiter.resolve(task);
   }
 
   #close(group: Group): void {
     this.#groups.delete(group);
-    group.stop.abort();
+    group.stop.abort('closed'); // the default reason costs a stack trace
   }
 
   #openGroup(): Group {
     if (this.#gathering && this.#gathering.waiters.size < GROUP_IDS) return this.#gathering;
     const group: Group = { waiters: new Map(), stop: new AbortController() };
-    setTimeout(() => {
+    const begin = () => {
       if (this.#gathering === group) this.#gathering = undefined;
-      if (group.waiters.size) void this.#serve(this.#absorbOthers(group));
-    }, GATHER_MS);
+      if (!group.waiters.size) return;
+      if (this.#groups.size >= SEPARATE_GROUPS) this.#absorbOthers(group);
+      this.#groups.set(group, true);
+      void this.#serve(group);
+    };
+    if (this.#groups.size < SEPARATE_GROUPS) setImmediate(begin);
+    else setTimeout(begin, GATHER_MS);
     this.#gathering = group;
     return group;
   }
 
-  #absorbOthers(group: Group): Group {
-    for (const other of [...this.#groups].sort((a, b) => a.waiters.size - b.waiters.size)) {
+  #absorbOthers(group: Group): void {
+    for (const other of [...this.#groups.keys()].sort((a, b) => a.waiters.size - b.waiters.size)) {
       const [own, added] = [group.waiters.size, other.waiters.size];
       if (added > Math.max(SMALL_GROUP_IDS, own * MERGE_RATIO) || own + added > GROUP_IDS) break;
       this.#close(other);
@@ -120,17 +141,15 @@ export class TaskWaits {
         this.#groupOf.set(id, group);
       }
     }
-    this.#groups.add(group);
-    return group;
   }
 
   async #serve(group: Group): Promise<void> {
     const { signal } = group.stop;
     try {
       for (let pauseMs = FIRST_PAUSE_MS; !signal.aborted; ) {
-        const listed = await this.#ask(group);
+        const listed = await (group.waiters.size > 1 ? this.#waitForAny(group) : this.#waitForOne(group));
         const startedAt = performance.now();
-        const unsettled = await this.#readAll(listed ?? [...group.waiters.keys()], signal);
+        const unsettled = listed.length && (await this.#readAll(listed, signal));
         // Polling takes at most half of the time.
         const idleMs = unsettled ? Math.max(pauseMs, performance.now() - startedAt) : group.waiters.size / IDS_PER_MS;
         if (unsettled) pauseMs = Math.min(2 * pauseMs, LAST_PAUSE_MS);
@@ -142,16 +161,28 @@ export class TaskWaits {
     }
   }
 
-  /** Returns the ids that are worth reading, or nothing if the node refuses the request. */
-  async #ask({ waiters, stop: { signal } }: Group): Promise<string[] | undefined> {
-    const options = { body: encode({ ids: [...waiters.keys()], wait: WAIT_MS / 1000 }), waitMs: WAIT_MS, signal };
+  /** It leaves nothing to read. */
+  async #waitForOne({ waiters, stop: { signal } }: Group): Promise<string[]> {
+    const [id = ''] = waiters.keys();
+    const task = await this.#read(id, { waitMs: WAIT_MS, signal });
+    if (isSettled(task)) this.#resolve(id, task);
+    return [];
+  }
+
+  /** Returns the ids that are worth reading. */
+  async #waitForAny({ waiters, stop: { signal } }: Group): Promise<string[]> {
+    const results = performance.now() >= this.#asksForResultsFrom || undefined;
+    const options = { body: encode({ ids: [...waiters.keys()], wait: WAIT_MS / 1000, results }), waitMs: WAIT_MS, signal };
     try {
-      const { body } = await this.transport.request<Record<'finished' | 'missing', string[]>>('POST', '/tasks/wait', options);
-      return [...body.finished, ...body.missing];
+      const { body } = await this.transport.request<WaitReply>('POST', '/tasks/wait', options);
+      for (const { id, result } of body.results ?? []) this.#resolve(id, { status: 'completed', result });
+      return [...body.finished, ...body.missing].filter((id) => waiters.has(id));
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
       // An invalid id concerns only its own caller, who gets the error from the read.
-      return undefined;
+      if (!results || !error.errors.some(({ field }) => field === '/results')) return [...waiters.keys()];
+      this.#asksForResultsFrom = performance.now() + OLD_NODE_MS; // it is a node of 0.8.0
+      return [];
     }
   }
 
@@ -161,8 +192,8 @@ export class TaskWaits {
     const readOne = async (id: string) => {
       try {
         const task = await this.#read(id, {});
-        if (!isSettled(task)) unsettled++;
-        else for (const waiter of this.#remove(id)) waiter.resolve(task);
+        if (isSettled(task)) this.#resolve(id, task);
+        else unsettled++;
       } catch (error) {
         if (!(error instanceof ApiError)) throw error;
         for (const waiter of this.#remove(id)) waiter.reject(error);

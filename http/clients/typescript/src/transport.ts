@@ -86,6 +86,8 @@ export interface RequestOptions {
   waitMs?: number;
   /** A response that keeps arriving has so long from its beginning, even beyond the timeout. */
   arrivalMs?: number;
+  /** For so long, each 429 begins the timeout anew. */
+  overloadMs?: number;
   /** See `IdleSockets` for the spare. */
   mayTakeSpare?: boolean;
   signal?: AbortSignal;
@@ -108,6 +110,7 @@ interface Address {
 /** Why one try failed. */
 interface Failure {
   error: UnavailableError;
+  /** Only of a 429. */
   retryAfterMs?: number;
   untrusted?: boolean;
 }
@@ -117,6 +120,7 @@ interface Call {
   readonly method: string;
   readonly path: string;
   readonly options: RequestOptions;
+  readonly began: number;
   deadline: number;
   /** Only its first try does. */
   mayTakeSpare: boolean;
@@ -162,9 +166,10 @@ export class Transport {
   /** Returns the decoded response. Tries the addresses in turn until the timeout. */
   async request<T>(method: string, path: string, options: RequestOptions = {}): Promise<Reply<T>> {
     const { idempotent = true, retry = true, timeoutMs = this.timeoutMs, waitMs = 0, mayTakeSpare = false } = options;
-    const deadline = performance.now() + timeoutMs + waitMs;
+    const began = performance.now();
+    const deadline = began + timeoutMs + waitMs;
     const mayMove = retry && idempotent && this.#addresses.length === 1 && (method === 'GET' || SAFE_WHEN_LATE.test(`${method} ${path}`));
-    const call: Call = { method, path, options, deadline, mayTakeSpare, mayMove, failures: new Map(), code: '' };
+    const call: Call = { method, path, options, began, deadline, mayTakeSpare, mayMove, failures: new Map(), code: '' };
     try {
       const reply = await this.#tryInTurn<T>(call);
       if (reply) return reply;
@@ -181,7 +186,7 @@ export class Transport {
    * repetition ends, because its node may only be slow. Whichever of them gets a response first therefore decides.
    */
   async #tryInTurn<T>(call: Call): Promise<Reply<T> | undefined> {
-    const { idempotent = true, retry = true, timeoutMs = this.timeoutMs, waitMs = 0, arrivalMs = 0, signal } = call.options;
+    const { idempotent = true, retry = true, timeoutMs = this.timeoutMs, waitMs = 0, arrivalMs = 0, overloadMs = 0, signal } = call.options;
     const count = this.#addresses.length;
     const share = retry && idempotent ? timeoutMs / Math.min(count, 3) : timeoutMs; // a frozen node must not use it all
     const third = timeoutMs / 3;
@@ -209,6 +214,9 @@ export class Transport {
       if (repetition || call.ended) return repetition;
       call.failures.set(address.url, result);
       call.code = result.error.code;
+      if (result.retryAfterMs !== undefined) {
+        call.deadline = Math.max(call.deadline, Math.min(performance.now() + result.retryAfterMs + timeoutMs, call.began + overloadMs));
+      }
       this.#avoid(index, connection);
       const backoffMs = isSpare ? 0 : Math.min(50 * 2 ** (tries / count), MAX_PAUSE_MS) * (0.5 + Math.random() / 2);
       const pauseMs = tries % count ? 0 : Math.max(backoffMs, result.retryAfterMs ?? 0);
@@ -250,7 +258,8 @@ export class Transport {
         connection.close();
         resolve(failure);
       };
-      call.abortNewestTry = () => events || abort();
+      const abortUnlessStreaming = () => events || abort(); // not in the assignment; see "Garbage" in the README
+      call.abortNewestTry = abortUnlessStreaming;
       address.pool.send(connection, method, address.prefix + path, body, contentType, {
         onHead(statusCode, lines) {
           status = statusCode;
@@ -291,7 +300,7 @@ export class Transport {
           const error = errorFromProblem(problemOf(status, bytes.toString(), decoded));
           const hasCode = typeof (decoded as { error?: Partial<Problem> } | null | undefined)?.error?.code === 'string';
           if (status !== 413 && (error.constructor === ApiError || !hasCode)) doubtfulRefusals.add(error);
-          const retryAfterMs = status === 429 ? Number(header('retry-after')) * 1000 || 0 : 0;
+          const retryAfterMs = status === 429 ? Number(header('retry-after')) * 1000 || 0 : undefined;
           if (error instanceof UnavailableError) fail({ error, retryAfterMs });
           else reject(error);
         },
