@@ -177,6 +177,9 @@ class _ProxyHandler(http.server.BaseHTTPRequestHandler):
             self.server.requests.append((self.command, path))
             self.server.bodies.append(body)
         fault = self.server.fault(self.command, path, body)
+        if fault == 429:
+            self.respond(429, "application/json", b'{"error": {"code": "overloaded", "message": "try again"}}')
+            return
         if isinstance(fault, int):
             self.send_error(fault)
             return
@@ -213,6 +216,8 @@ class _ProxyHandler(http.server.BaseHTTPRequestHandler):
         self.send_response(status)
         self.send_header("Content-Type", content_type)
         self.send_header("Transfer-Encoding", "chunked")
+        if status == 429:
+            self.send_header("Retry-After", "1")
         self.end_headers()
         for chunk in (content[:7], content[7:], b""):
             self.wfile.write(b"%x\r\n%s\r\n" % (len(chunk), chunk))

@@ -5,7 +5,7 @@ import json
 import time
 from unittest import mock
 
-from support import WAIT, NodeTestCase, Proxy, overwatch
+from support import WAIT, NodeTestCase, Proxy, messages, overwatch
 
 from overwatch import _protocol  # isort: skip
 from overwatch._transport import Settings  # isort: skip
@@ -152,6 +152,31 @@ class SessionTest(NodeTestCase):
                 session.release_waiting(self.clock.monotonic() + 1)
                 await asyncio.sleep(0.02)
             self.assertTrue(any(b'"withdraw"' in body for body in self.proxy.bodies))
+
+        asyncio.run(run())
+
+    def reports(self, member):
+        return [x for body in self.proxy.bodies if body for x in json.loads(body).get(member, ())]
+
+    def test_log_lines_and_progress_do_not_wait_for_a_heartbeat(self):
+        self.enter(mock.patch.object(_protocol.Session, "_heartbeat_seconds", 2 * WAIT))
+
+        async def run():
+            session = await self.open_session("live", "brief")
+            live, brief = self.client.submit("live"), self.client.submit("brief")
+            await until(lambda: len(self.attempts) == 2)
+            session.log(self.attempts["brief"], {"message": "with the outcome"})
+            session.finish(self.attempts["brief"], True, b'"result":null')
+            began, count = time.monotonic(), 0
+            while len(self.reports("heartbeat")) < 5:
+                session.log(self.attempts["live"], {"message": str(count := count + 1)})
+                await asyncio.sleep(0.005)
+            self.assertLessEqual(len(self.reports("heartbeat")), 10 * (time.monotonic() - began) + 1)
+            session.progress(self.attempts["live"], {"progress": 50, "message": "half"})
+            await until(lambda: live.info()["progress"] == {"percent": 50, "message": "half"})
+            await until(lambda: messages(live) == [str(x + 1) for x in range(count)])
+            await until(lambda: messages(brief) == ["with the outcome"])
+            self.assertEqual({x["id"] for x in self.reports("heartbeat")}, {live.id})
 
         asyncio.run(run())
 

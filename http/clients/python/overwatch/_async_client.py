@@ -13,7 +13,7 @@ import time
 from collections.abc import AsyncGenerator, Awaitable, Callable, Iterable, Mapping, Sequence
 from concurrent.futures import Future
 from contextlib import aclosing, suppress
-from typing import TYPE_CHECKING, Any, Generic, TypeVar, cast
+from typing import TYPE_CHECKING, Any, Generic, Literal, TypeVar, cast, overload
 from urllib.parse import quote, urlencode
 
 from ._bridge import AsyncSignal, Call, Signal, call_async, io_loop, wait_at_most
@@ -45,6 +45,7 @@ from ._values import from_json, to_json
 if TYPE_CHECKING:
     from typing_extensions import Unpack
 
+H = TypeVar("H")
 R = TypeVar("R")
 _Deliver = Callable[[Event], Awaitable[object]]
 
@@ -129,10 +130,13 @@ class AsyncTaskHandle(Generic[R]):
             task = await self._client._wait(task_id := replacement, deadline - time.monotonic())
         if task is None:
             raise TimeoutError(f"task {task_id} has not finished after {timeout} s")
+        return await self._result_in(task)
+
+    async def _result_in(self, task: TaskInfo) -> R:
         if task["status"] != "completed":
             await self._client._note_reading(task)
             raise _failure_of(task)
-        return cast(R, from_json(task["result"], self._result_type, f"the result of task {task_id}"))
+        return cast(R, from_json(task["result"], self._result_type, f"the result of task {task['id']}"))
 
     async def published(self, name: str, *, timeout: float | None = None, type: Any = None) -> Any:
         """Waits for a value of `ctx.publish`, and returns its newest version as `type`. It follows a successor.
@@ -234,6 +238,8 @@ class AsyncTaskHandle(Generic[R]):
         while True:
             remaining = None if deadline is None else deadline - time.monotonic()
             task = await self._client._wait(self.id, remaining)
+            if task and "rollback" not in task:  # only its result has come
+                task = await self.info()
             if task and task["status"] in FINAL and task["rollback"] != "running" and not task.get("settling"):
                 await self._client._note_reading(task)
                 return task["rollback"]
@@ -316,6 +322,40 @@ class AsyncClient:
         if errors := [x for x in results if isinstance(x, OverwatchError)]:
             raise BatchError(f"{len(errors)} of {len(results)} submits failed; the first: {errors[0]}", results)
         return [AsyncTaskHandle(self, str(x), spec._result_type) for x, spec in zip(results, specs, strict=True)]
+
+    @overload
+    async def results(
+        self,
+        handles: Iterable[AsyncTaskHandle[R]],
+        timeout: float | None = None,
+        *,
+        return_exceptions: Literal[False] = False,
+    ) -> list[R]: ...
+    @overload
+    async def results(
+        self, handles: Iterable[AsyncTaskHandle[R]], timeout: float | None = None, *, return_exceptions: bool
+    ) -> list[Any]: ...
+    async def results(
+        self, handles: Iterable[AsyncTaskHandle[Any]], timeout: float | None = None, *, return_exceptions: bool = False
+    ) -> list[Any]:
+        """Waits for all of the tasks, and returns their results in order. It needs far fewer requests than a loop.
+
+        Then it raises like `handle.result` for the first task without a result. With `return_exceptions`, the list has
+        each `TaskFailedError` instead. Raises `TimeoutError` after `timeout` seconds, which cancels no task.
+        """
+        handles = check_handles(handles, AsyncTaskHandle)
+        tasks = await self._wait_for_all([x.id for x in handles], timeout)
+        if None in tasks:
+            raise TimeoutError(f"{tasks.count(None)} of {len(tasks)} tasks have not finished after {timeout} s")
+        results = []
+        for handle, task in zip(handles, cast(list[TaskInfo], tasks), strict=True):
+            try:
+                results.append(await handle._result_in(task))
+            except TaskFailedError as error:
+                if not return_exceptions:
+                    raise
+                results.append(error)
+        return results
 
     def handle(self, task_id: str) -> AsyncTaskHandle[Any]:
         """Returns a handle for an existing task. It sends no request."""
@@ -642,12 +682,14 @@ class AsyncClient:
         if isinstance(parameters.get("context"), dict):
             parameters.update({f"context.{name}": value for name, value in parameters.pop("context").items()})
         if parameters:
-            pairs = {name: str(x).lower() if isinstance(x, bool) else x for name, x in parameters.items()}
-            path += "?" + urlencode(pairs, doseq=True, quote_via=quote)
+            path += "?" + urlencode({name: _query_value(x) for name, x in parameters.items()}, True, quote_via=quote)
         return await self._call(self._cluster.request(method, path, b"" if body is None else encode(body), idempotent))
 
     async def _wait(self, task_id: str, timeout: float | None) -> TaskInfo | None:
         return await self._call(self._cluster.waits.wait(task_id, timeout))
+
+    async def _wait_for_all(self, task_ids: Sequence[str], timeout: float | None) -> list[TaskInfo | None]:
+        return await self._call(self._cluster.waits.wait_for_all(task_ids, timeout))
 
     async def _object(self, method: str, path: str, body: object = None, **options: Any) -> dict[str, Any]:
         return cast(dict[str, Any], (await self._send(method, path, body, **options)).body)
@@ -773,6 +815,14 @@ class AsyncClient:
         return Subscription(asyncio.run_coroutine_threadsafe(delivery, io_loop()))
 
 
+def check_handles(handles: Iterable[H], kind: type) -> list[H]:
+    checked = list(handles)
+    for handle in checked:
+        if not isinstance(handle, kind):
+            raise TypeError(f"handles has {handle!r}; give instances of {kind.__name__}, such as client.handle(ID)")
+    return checked
+
+
 def _is_failed(found: Mapping[str, Any]) -> bool:
     return found["status"] in ("failed", "cancelled") and not found.get("replaced_by")
 
@@ -807,6 +857,13 @@ def _path(collection: str, name: str) -> str:
     if not name:
         raise ValueError(f"the name or id for /{collection} is empty")
     return f"/{collection}/{quote(name, safe='')}"
+
+
+def _query_value(value: object) -> object:
+    """The commas in the elements of a list are escaped, or the node would split those."""
+    if isinstance(value, list | set | frozenset):
+        return [x.replace(",", "\\,") if isinstance(x, str) else x for x in value]
+    return str(value).lower() if isinstance(value, bool) else value
 
 
 def _is_unknown_type(result: object) -> bool:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-import json
+import math
 from collections import deque
 from collections.abc import Mapping
 from typing import Any
@@ -23,7 +23,7 @@ class Attempt:
     def __init__(self, fields: Mapping[str, Any], claimed_at: float) -> None:
         self.fields = fields
         self.key = key_of(fields)
-        self.name = f'"id":{json.dumps(fields["id"])},"token":{json.dumps(fields["token"])}'.encode()
+        self.name = b'"id":"%s","token":%s' % (fields["id"].encode(), encode(fields["token"]))
         self.exclusive: bool = fields["exclusive"]  # it must never run twice at once
         self.renewed_at = claimed_at  # when the request that last extended its lease was sent
         self.stop_reason: str | None = None
@@ -37,6 +37,7 @@ class Attempt:
         self.sending = False  # a request with its log lines or its outcome is in flight
         self.refused = False  # the node has refused its first outcome
         self.lines: deque[bytes] = deque()
+        self.news_since = math.inf  # when its oldest log line or progress that has been in no request was added
         self._line_bytes = 0
         self._dropped_lines = 0
 

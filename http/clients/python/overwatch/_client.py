@@ -8,9 +8,9 @@ import functools
 import inspect
 import os
 from collections.abc import AsyncGenerator, Callable, Coroutine, Generator, Iterable, Mapping, Sequence
-from typing import TYPE_CHECKING, Any, Concatenate, Generic, ParamSpec, TypeVar
+from typing import TYPE_CHECKING, Any, Concatenate, Generic, Literal, ParamSpec, TypeVar, overload
 
-from ._async_client import AsyncClient, AsyncTaskHandle, Subscription
+from ._async_client import AsyncClient, AsyncTaskHandle, Subscription, check_handles
 from ._bridge import BlockingSignal, call_blocking, run_inline
 from ._records import Event, LogEntry, RollbackStatus, SignalReceipt, Step, TaskInfo, Workflow
 from ._spec import Duration, TaskOptions, TaskSpec
@@ -193,6 +193,29 @@ class Client:
 
     def _submit_one(self, spec: TaskSpec) -> TaskHandle[Any]:
         return TaskHandle(run_inline(self._core._submit_one(spec)))
+
+    @overload
+    def results(
+        self,
+        handles: Iterable[TaskHandle[R]],
+        timeout: float | None = None,
+        *,
+        return_exceptions: Literal[False] = False,
+    ) -> list[R]: ...
+    @overload
+    def results(
+        self, handles: Iterable[TaskHandle[R]], timeout: float | None = None, *, return_exceptions: bool
+    ) -> list[Any]: ...
+    def results(
+        self, handles: Iterable[TaskHandle[Any]], timeout: float | None = None, *, return_exceptions: bool = False
+    ) -> list[Any]:
+        """Waits for all of the tasks, and returns their results in order. It needs far fewer requests than a loop.
+
+        Then it raises like `handle.result` for the first task without a result. With `return_exceptions`, the list has
+        each `TaskFailedError` instead. Raises `TimeoutError` after `timeout` seconds, which cancels no task.
+        """
+        cores = [x._core for x in check_handles(handles, TaskHandle)]
+        return run_inline(self._core.results(cores, timeout, return_exceptions=return_exceptions))
 
     def handle(self, task_id: str) -> TaskHandle[Any]:
         """Returns a handle for an existing task. It sends no request."""

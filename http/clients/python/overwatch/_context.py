@@ -130,7 +130,7 @@ class Context:
         return self._result
 
     def progress(self, percent: float, message: str = "") -> None:
-        """Reports progress, clamped to 0..100. The newest value is sent with the next heartbeat."""
+        """Reports progress, clamped to 0..100. The newest value leaves within 0.1 s."""
         percent = 0 if math.isnan(percent) else min(max(float(percent), 0), 100)
         self._report("progress", {"progress": percent, "message": _text.shorten(str(message))})
 

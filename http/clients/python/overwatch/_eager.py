@@ -130,6 +130,9 @@ class EagerClient(AsyncClient):
     async def _wait(self, task_id: str, timeout: float | None) -> TaskInfo | None:
         return self._tasks.find(task_id)[0]
 
+    async def _wait_for_all(self, task_ids: Sequence[str], timeout: float | None) -> list[TaskInfo | None]:
+        return [await self._wait(x, timeout) for x in task_ids]
+
     async def _wait_for_value(self, path: str, after: int, seconds: float) -> dict[str, Any]:
         """The task has ended, so its values have one version."""
         page = await self._object("GET", path)

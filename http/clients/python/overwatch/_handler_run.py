@@ -42,7 +42,7 @@ async def with_handler(app: Registry, ctx: Context, action: Callable[[Handler, C
 
     async def choose_and_act() -> bytes:
         for handler in registration.handlers:
-            if await call_any(handler.can_handle, ctx):
+            if isinstance(handler, FunctionHandler) or await call_any(handler.can_handle, ctx):
                 if isinstance(ctx._steps.rules, LenientRules):
                     converted = handler.converted(ctx.payload) if isinstance(handler, FunctionHandler) else {}
                     await ctx._steps.choose_values(functools.partial(handler.execute, ctx), ctx.payload, converted)

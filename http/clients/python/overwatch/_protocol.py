@@ -13,6 +13,7 @@ from urllib.parse import quote
 from ._attempt import TOO_OLD, Attempt, failure, key_of
 from ._errors import ApiError, InvalidRequestError, OutcomeUnknownError, OverwatchError, UnavailableError
 from ._failures import log_loss
+from ._live_reports import LiveReports
 from ._slots import Claim, Slots
 from ._standing_claims import StandingClaims
 from ._text import encode
@@ -84,6 +85,7 @@ class Session:
             TurnTakingSlots(types, concurrency, process_types) if concurrency else Slots(types, None, process_types)
         )
         self._standing = StandingClaims(self._slots, types, process_types)
+        self._live = LiveReports(self.attempts, self._heartbeat_all)
         self._unsent: dict[Attempt, None] = {}  # attempts whose outcome is in no request, in order
         self._claims: set[asyncio.Task[None]] = set()
         # The node does not know that attempts of earlier registrations occupy slots, so they rule out prefetching.
@@ -106,13 +108,14 @@ class Session:
     async def run(self) -> None:
         """Runs until it is cancelled. It waits for an unreachable cluster, but raises `ApiError` if it is refused."""
         await self._register()
+        self._start(self._live.run())
         while self._id:
             await asyncio.sleep(self._heartbeat_seconds)
             # It does not wait for earlier heartbeats, so that one frozen node behind a proxy cannot use up a lease.
-            attempts = list(self.attempts.values())
-            for first in range(0, len(attempts), _HEARTBEAT_ATTEMPTS):
-                self._start(self._heartbeat(attempts[first : first + _HEARTBEAT_ATTEMPTS]))
-            if self._registered and not (attempts or self._claims or self._leaving):  # it waits for a child process
+            if self.attempts:
+                self._live.note_heartbeat()
+                self._start(self._heartbeat_all(list(self.attempts.values())))
+            elif self._registered and not (self._claims or self._leaving):  # it waits for a child process
                 self._start(self._heartbeat([]))
 
     @property
@@ -132,8 +135,13 @@ class Session:
 
     def log(self, attempt: Attempt, line: Mapping[str, Any]) -> None:
         attempt.log(line)
+        self._live.note_news(attempt)
         if attempt.has_backlog:
             self._send_logs_soon()
+
+    def progress(self, attempt: Attempt, fields: Mapping[str, Any]) -> None:
+        attempt.set_progress(fields)
+        self._live.note_news(attempt)
 
     def stop(self, attempt: Attempt, reason: str, loss: str | None = None) -> None:
         """`loss` explains a stop that neither the task nor this worker's shutdown has caused."""
@@ -494,6 +502,10 @@ class Session:
             self._sending_logs = True
             self._start(send())
 
+    async def _heartbeat_all(self, attempts: list[Attempt]) -> None:
+        starts = range(0, len(attempts), _HEARTBEAT_ATTEMPTS)
+        await asyncio.gather(*(self._heartbeat(attempts[x : x + _HEARTBEAT_ATTEMPTS]) for x in starts))
+
     async def _heartbeat(self, attempts: list[Attempt]) -> bool:
         """Returns whether a node received it."""
         attempts.sort(key=lambda x: len(x.lines))  # a noisy attempt must not starve the others
@@ -507,6 +519,8 @@ class Session:
             reports.append(report)
             sent.append((attempt, attempt.progress, count))
             attempt.sending = count > 0
+            if count == len(attempt.lines):
+                attempt.news_since = math.inf
             size += len(report)
         sent_at = time.monotonic()
         try:

@@ -6,7 +6,6 @@ import contextlib
 import hashlib
 import threading
 import uuid
-from collections import Counter
 from collections.abc import Iterator
 from contextvars import ContextVar
 from typing import NamedTuple
@@ -19,7 +18,7 @@ class Place(NamedTuple):
     owner: object  # the history of the attempt
     description: str
     key: str | None
-    sends: Counter[str]  # of signals and tasks, by digest
+    sends: dict[str, int]  # of signals and tasks, by digest
     task_ids: set[str]  # of the tasks and workflows that it has submitted, until it reads their failure
 
 
@@ -31,7 +30,7 @@ _counting = threading.Lock()
 @contextlib.contextmanager
 def inside(owner: object, description: str | None, key: str | None = None) -> Iterator[None]:
     """Refuses steps in the block, unless `description` is None."""
-    token = _place.set(Place(owner, description, key, Counter(), set()) if description else None)
+    token = _place.set(Place(owner, description, key, {}, set()) if description else None)
     try:
         yield
     finally:
@@ -41,7 +40,7 @@ def inside(owner: object, description: str | None, key: str | None = None) -> It
 @contextlib.contextmanager
 def in_handler(owner: object, scope: str) -> Iterator[None]:
     """Marks one run of a handler from its top. `scope` is that of its task's idempotency keys."""
-    token = _handler.set(Place(owner, "handler", scope, Counter(), set()))
+    token = _handler.set(Place(owner, "handler", scope, {}, set()))
     try:
         with inside(owner, None):
             yield
@@ -89,5 +88,5 @@ def new_task_ids(place: Place, content: object) -> Iterator[str]:
 def _next_send(place: Place, *content: object) -> str:
     send = digest([place.key, place.description, *content])
     with _counting:
-        place.sends[send] += 1
+        place.sends[send] = place.sends.get(send, 0) + 1
         return f"{send}-{place.sends[send]}"

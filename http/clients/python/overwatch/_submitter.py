@@ -20,6 +20,8 @@ _BATCH_TASKS = 1000
 _BATCH_BYTES = 1_000_000  # below the default body limit of nginx
 _SPARE_BYTES = 10_000  # a larger batch would take too long to detect a dropped connection
 _RETRY_SECONDS = 0.2
+_IMPORT_TASKS = 100  # from here on, or from half of `_BATCH_BYTES`, a batch is part of an import
+_IMPORT_TIMEOUTS = 20  # for so many timeouts, such a batch waits for an overloaded cluster
 
 # Tasks with one of these fields are stored in partition 0, or are best kept with those that are.
 _PARTITION_ZERO_FIELDS = {"unique_key", "concurrency", "resources", "snapshot", "rate", "cache", "depends_on"}
@@ -65,7 +67,7 @@ class Ticket:
 @dataclass
 class _Pending:
     task: Submission
-    deadline: float
+    submitted_at: float
     ticket: Ticket
     index: int
 
@@ -88,6 +90,7 @@ class Submitter:
         self._awake = False  # the sender will look at the queue again
         self._partitions = 0  # not known yet
         self._counter = 0
+        self._stored_at = 0.0  # when the cluster last accepted a task
 
     def new_id(self, partition: int = 0, random_bytes: bytes = b"") -> str:
         self._counter = max(self._counter + 1, time.time_ns() // 1_000_000 << 12)
@@ -96,8 +99,8 @@ class Submitter:
     def submit(self, tasks: Sequence[Submission], on_done: Callable[[], object]) -> Ticket:
         """Queues one or more tasks. Thread-safe. While a batch is in flight, it does not wake the I/O loop."""
         ticket = Ticket(len(tasks), on_done)
-        deadline = time.monotonic() + self._transport.settings.timeout
-        self._queue.extend([_Pending(task, deadline, ticket, index) for index, task in enumerate(tasks)])
+        now = time.monotonic()
+        self._queue.extend([_Pending(task, now, ticket, index) for index, task in enumerate(tasks)])
         if not self._awake:
             io_loop().call_soon_threadsafe(self._start_sender)
         return ticket
@@ -107,13 +110,20 @@ class Submitter:
             self._awake = True
             self._sender = asyncio.create_task(self._send_all())
 
+    def _stalled_seconds(self, entry: _Pending) -> float:
+        """How long the task has waited while no other one was stored. The time behind a moving queue does not count."""
+        return time.monotonic() - max(entry.submitted_at, self._stored_at)
+
     async def _send_all(self) -> None:
+        timeout = self._transport.settings.timeout
         while batch := self._next_batch():
+            is_import = len(batch) >= _IMPORT_TASKS or sum(len(x.task.body) for x in batch) >= _BATCH_BYTES / 2
+            overload = timeout * _IMPORT_TIMEOUTS if is_import else timeout
             try:
-                results = await self._send([entry.task for entry in batch])
+                results = await self._send([entry.task for entry in batch], overload)
             except UnavailableError as error:
                 # Tasks that waited behind this request for their whole timeout fail with it.
-                while self._queue and self._queue[0].deadline <= time.monotonic() + 2 * _RETRY_SECONDS:
+                while self._queue and self._stalled_seconds(self._queue[0]) >= timeout - 2 * _RETRY_SECONDS:
                     self._fail(self._queue.popleft(), UnavailableError(str(error), error.code))
                 for entry in batch:
                     self._fail(entry, error)
@@ -123,9 +133,13 @@ class Submitter:
                 for entry in batch:
                     self._fail(entry, refusal)
                 continue
+            if any(isinstance(result, str) for result in results):
+                self._stored_at = time.monotonic()
             again = []
             for entry, result in zip(batch, results, strict=True):
-                if isinstance(result, UnavailableError) and time.monotonic() < entry.deadline:
+                if isinstance(result, UnavailableError) and self._stalled_seconds(entry) < (
+                    overload if result.code == "overloaded" else timeout
+                ):
                     entry.task.maybe_stored |= isinstance(result, OutcomeUnknownError)
                     again.append(entry)
                 elif isinstance(result, OverwatchError):
@@ -149,7 +163,7 @@ class Submitter:
                 batch.append(entry)
         return batch
 
-    async def _send(self, tasks: Sequence[Submission]) -> list[str | OverwatchError]:
+    async def _send(self, tasks: Sequence[Submission], overload: float) -> list[str | OverwatchError]:
         if not self._partitions:
             try:
                 cluster = await self._transport.request("GET", "/cluster", may_take_spare=True)
@@ -165,7 +179,7 @@ class Submitter:
         lines = b"\n".join(x.body for x in tasks)  # the node splits these faster than an array
         spare = may_take_spare(lines, tasks)
         response = await self._transport.request(
-            "POST", "/tasks/batch", lines, may_take_spare=spare, content_type="application/x-ndjson"
+            "POST", "/tasks/batch", lines, overload=overload, may_take_spare=spare, content_type="application/x-ndjson"
         )
         replies = zip(tasks, response.body["tasks"], strict=True)
         return [error_from_problem(reply["error"]) if reply.get("error") else reply["id"] for _, reply in replies]

@@ -290,7 +290,7 @@ class Supervisor:
             elif kind == "log":
                 self._session.log(assignment.attempt, arguments[1])
             else:
-                assignment.attempt.set_progress(arguments[1])
+                self._session.progress(assignment.attempt, arguments[1])
 
     def on_child_ready(self) -> None:
         self._place()

@@ -6,6 +6,8 @@ import asyncio
 import itertools
 import math
 import time
+from collections.abc import Sequence
+from contextlib import suppress
 from typing import cast
 from urllib.parse import quote
 
@@ -27,14 +29,32 @@ _GATHER_SECONDS_PER_ID = 0.000_05  # keeps the cost per second of repeating the 
 _LATE_RESPONSE_SECONDS = 2.0
 _FIRST_POLL_SECONDS = 0.1
 _POLLS_PER_SECOND = 500
+_OLD_NODE_SECONDS = 60.0  # for which a node that has refused to send results is not asked for them
+
+_Reports = dict[str, TaskInfo | None]
+"""By id, the tasks that need no further waiting. None means that one is worth reading."""
 
 
 def is_settled(task: TaskInfo) -> bool:
     return task["status"] in FINAL or task.get("held", False)
 
 
+class _Listener:
+    """One caller. `done` has its result when each of its tasks has been reported."""
+
+    def __init__(self, count: int) -> None:
+        self.reports: _Reports = {}
+        self.done: asyncio.Future[None] = asyncio.get_running_loop().create_future()
+        self._count = count
+
+    def add(self, task_id: str, task: TaskInfo | None) -> None:
+        self.reports[task_id] = task
+        if len(self.reports) == self._count and not self.done.done():
+            self.done.set_result(None)
+
+
 class TaskWaits:
-    """Belongs to the I/O loop."""
+    """Belongs to the I/O loop. Of a completed task, it may return only `id`, `status` and `result`."""
 
     def __init__(self, transport: Transport) -> None:
         self._transport = transport
@@ -42,11 +62,12 @@ class TaskWaits:
         self._callers = 0
         self._own_waits = 0
         self._responses = 0
-        self._listeners: dict[str, set[asyncio.Future[None]]] = {}  # by task
+        self._listeners: dict[str, set[_Listener]] = {}  # by task
         self._unasked: dict[str, None] = {}  # the tasks with listeners that are in no request, oldest first
         self._asked: set[str] = set()
         self._requests: set[asyncio.Task[None]] = set()
         self._gathering: asyncio.TimerHandle | None = None
+        self._asks_for_results_from = 0.0
 
     async def wait(self, task_id: str, timeout: float | None) -> TaskInfo | None:
         """Returns the task once it has ended or is held, or None if it has not after `timeout` seconds."""
@@ -65,8 +86,32 @@ class TaskWaits:
             self._callers -= 1
             waiting.cancel()
 
+    async def wait_for_all(self, task_ids: Sequence[str], timeout: float | None) -> list[TaskInfo | None]:
+        """Like `wait` for each of the tasks. Only those whose results do not come with the wait are read one by one."""
+        deadline = time.monotonic() + (math.inf if timeout is None else timeout)
+        ids = list(dict.fromkeys(x.lower() for x in task_ids))
+        tasks = await self._until_reported(ids, deadline)
+        late = [x for x in ids if x not in tasks]  # their turn may not have come
+        with suppress(asyncio.TimeoutError):
+            for first in range(0, len(late), _IDS_PER_WAIT):
+                request = self._request_reports(late[first : first + _IDS_PER_WAIT], 0)
+                tasks |= await asyncio.wait_for(request, _LATE_RESPONSE_SECONDS)
+
+        async def read(task_id: str) -> None:
+            async with self._reads:
+                task = await self._read(_path(task_id), 0)
+            tasks[task_id] = task if is_settled(task) else await self.wait(task_id, deadline - time.monotonic())
+
+        reads = [asyncio.create_task(read(x)) for x, task in tasks.items() if task is None]
+        try:
+            await asyncio.gather(*reads)
+        finally:
+            for each in reads:
+                each.cancel()
+        return [tasks.get(x.lower()) for x in task_ids]
+
     async def _wait(self, task_id: str, deadline: float) -> TaskInfo | None:
-        path, pause = f"/tasks/{quote(task_id, safe='')}", 0.0
+        path, pause = _path(task_id), 0.0
         while True:
             if self._own_waits < _OWN_WAITS:
                 self._own_waits += 1
@@ -78,8 +123,8 @@ class TaskWaits:
             else:
                 if pause:
                     await asyncio.sleep(min(pause, deadline - time.monotonic()))
-                if time.monotonic() < deadline:
-                    await self._until_reported(task_id.lower(), deadline)
+                if completed := (await self._until_reported([task_id.lower()], deadline)).get(task_id.lower()):
+                    return completed
                 async with self._reads:
                     task = await self._read(path, 0)
                 longest = max(self._callers / _POLLS_PER_SECOND, _CROWDED_WAIT_SECONDS)
@@ -94,22 +139,28 @@ class TaskWaits:
         self._responses += 1
         return cast(TaskInfo, response.body)
 
-    async def _until_reported(self, task_id: str, deadline: float) -> None:
-        """Returns when the task is worth reading."""
-        reported: asyncio.Future[None] = asyncio.get_running_loop().create_future()
-        self._listeners.setdefault(task_id, set()).add(reported)
-        if task_id not in self._asked:
-            self._unasked[task_id] = None
-            self._ask_soon()
+    async def _until_reported(self, ids: Sequence[str], deadline: float) -> _Reports:
+        """Returns when all of these distinct tasks have been reported, or at the deadline."""
+        if not ids or time.monotonic() >= deadline:
+            return {}
+        listener = _Listener(len(ids))
+        for task_id in ids:
+            self._listeners.setdefault(task_id, set()).add(listener)
+            if task_id not in self._asked:
+                self._unasked[task_id] = None
+        self._ask_soon()
         try:
-            await asyncio.wait([reported], timeout=None if deadline == math.inf else deadline - time.monotonic())
-            if reported.done():
-                reported.result()
+            await asyncio.wait([listener.done], timeout=None if deadline == math.inf else deadline - time.monotonic())
+            if listener.done.done():
+                listener.done.result()
+            return listener.reports
         finally:
-            self._listeners[task_id].remove(reported)
-            if not self._listeners[task_id]:
-                del self._listeners[task_id]
-                self._unasked.pop(task_id, None)
+            for task_id in ids:
+                if listeners := self._listeners.get(task_id):
+                    listeners.discard(listener)
+                if not listeners:
+                    self._listeners.pop(task_id, None)
+                    self._unasked.pop(task_id, None)
 
     def _ask_soon(self) -> None:
         if self._unasked and not self._gathering and len(self._requests) < _SHARED_WAITS:
@@ -132,20 +183,33 @@ class TaskWaits:
             self._ask_soon()
 
     async def _ask(self, ids: list[str], wait: float) -> None:
-        reported, failure = set(ids), None
+        reports: _Reports = dict.fromkeys(ids)
         try:
-            request = self._transport.request("POST", "/tasks/wait", encode({"ids": ids, "wait": wait}), wait=wait)
-            reply = (await request).body
-            reported = {*reply["finished"], *reply["missing"]}
+            reports = await self._request_reports(ids, wait)
         except UnavailableError as error:
-            failure = error
-        except ApiError:  # such as an invalid id, which its own read reports
-            pass
+            for listener in [x for task_id in ids for x in self._listeners.get(task_id, ())]:
+                if not listener.done.done():
+                    listener.done.set_exception(UnavailableError(str(error), error.code))
         finally:
             self._asked.difference_update(ids)
-            self._unasked.update({x: None for x in ids if x not in reported and x in self._listeners})
-            for listener in [x for task_id in reported for x in self._listeners.get(task_id, ()) if not x.done()]:
-                if failure:
-                    listener.set_exception(UnavailableError(str(failure), failure.code))
-                else:
-                    listener.set_result(None)
+            for task_id, task in reports.items():
+                for listener in self._listeners.pop(task_id, ()):
+                    listener.add(task_id, task)
+            self._unasked.update({x: None for x in ids if x in self._listeners})
+
+    async def _request_reports(self, ids: list[str], wait: float) -> _Reports:
+        asks_for_results = time.monotonic() >= self._asks_for_results_from
+        body = encode({"ids": ids, "wait": wait} | ({"results": True} if asks_for_results else {}))
+        try:
+            reply = (await self._transport.request("POST", "/tasks/wait", body, wait=wait)).body
+        except ApiError as error:
+            if asks_for_results and any(x["field"] == "/results" for x in error.errors):  # a node of 0.8.0
+                self._asks_for_results_from = time.monotonic() + _OLD_NODE_SECONDS
+                return await self._request_reports(ids, wait)
+            return dict.fromkeys(ids)  # such as for an invalid id, which its own read reports
+        results = {x["id"]: cast(TaskInfo, {**x, "status": "completed"}) for x in reply.get("results", ())}
+        return dict.fromkeys([*reply["finished"], *reply["missing"]]) | results
+
+
+def _path(task_id: str) -> str:
+    return f"/tasks/{quote(task_id, safe='')}"

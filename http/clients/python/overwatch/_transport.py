@@ -131,6 +131,7 @@ class _Call:
     retry: bool = True
     wait: float = 0
     arrival: float = 0
+    overload_end: float = 0  # until then, each 429 begins the timeout anew
     stream: bool = False
     may_take_spare: bool = False  # only its first try does
     may_move: bool = False  # away from a silent connection to the only address; it does so once
@@ -172,6 +173,7 @@ class Transport:
         timeout: float | None = None,
         wait: float = 0,
         arrival: float = 0,
+        overload: float = 0,
         may_take_spare: bool = False,
         content_type: str = "application/json",
     ) -> Response:
@@ -180,9 +182,10 @@ class Transport:
         A request that is not `idempotent` is repeated only if it certainly had no effect. `wait` is how long the node
         may hold the request on purpose. Without `retry`, only one address is tried, once. A response that keeps
         arriving has `arrival` seconds from its beginning, even beyond the timeout. See `IdleConnections` for the spare.
+        For `overload` seconds, each 429 begins the timeout anew.
         """
         call = _Call(method, path, timeout or self.settings.timeout, body, content_type, idempotent, retry, wait)
-        call.arrival, call.may_take_spare = arrival, may_take_spare
+        call.arrival, call.may_take_spare, call.overload_end = arrival, may_take_spare, time.monotonic() + overload
         _, response = await self._send(call)
         return response
 
@@ -248,8 +251,11 @@ class Transport:
             is_overloaded = isinstance(cause, UnavailableError) and cause.code == "overloaded"
             if not is_overloaded:
                 connection.close()
-            elif connection.status == 429 and connection.headers.get("retry-after", "").isdecimal():
-                retry_after = float(connection.headers["retry-after"])
+            elif connection.status == 429:
+                header = connection.headers.get("retry-after", "")
+                retry_after = float(header) if header.isdecimal() else 0
+                renewed = min(time.monotonic() + retry_after + call.timeout, call.overload_end)
+                call.deadline = max(call.deadline, renewed)
             # A new connection's failure says nothing about the open ones: a proxy that is stopping still serves those.
             self._avoid(address, connection, keeps_connections=is_overloaded or not is_reused)
             tries += 1

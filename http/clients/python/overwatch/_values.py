@@ -108,7 +108,7 @@ def plain_text(value: object) -> bytes | None:
 
 def to_result(value: object, annotation: Any, what: str, omits_unset: bool = False) -> bytes:
     """Like `to_json_as`, but it returns JSON text. Raises `NonRetryableError` if that has more than 1 MiB."""
-    if keeps_json(annotation) and (text := plain_text(value)):
+    if keeps_json(annotation) and (text := b"null" if value is None else plain_text(value)):
         return check_result_size(text, what)
     return encode_result(to_json_as(value, annotation, what, omits_unset), what)
 
