@@ -66,6 +66,7 @@ export function clusterChecks({ call }) {
         await new Promise((go) => setTimeout(go, 50));
     };
     await call("POST", resume, { values, expect: 409 });
+    await call("DELETE", "/api/overwatch/gates/{name}", { values: ["never"], expect: 409 });
     for (const path of [cancel, resume, cancel]) {
       await call("POST", path, { values, content: { why: 1 }, expect: 422 });
       await call("POST", path, { values, body: "{", expect: 400 });
