@@ -48,8 +48,9 @@ inline bool is_read(const settings_request& x) { return x.set.empty(); }
 /// Whether a client may send the request again after it got no response.
 template <class Request>
 bool is_idempotent(const Request& x) {
-  return is_read(x) || is_any_of<Request, import_request, cancel_request, write_steps_request, heartbeat_request,
-                                 finish_request, leave_request>;
+  return is_read(x) ||
+         is_any_of<Request, import_request, cancel_request, write_steps_request, heartbeat_request, finish_request,
+                   leave_request, unpin_request, retire_version_request, drain_worker_request>;
 }
 inline bool is_idempotent(const signal_request& x) { return !x.message_id.empty(); }
 

@@ -108,10 +108,9 @@ std::string program_address(const std::string& host, long process, const std::st
 
 worker_identity identity_in_address(std::string_view address) {
   worker_identity result;
-  if (const auto found = address.find(address_version); found != std::string_view::npos) {
-    result.version = address.substr(found + address_version.size());
-    address = address.substr(0, found);
-  }
+  if (const auto found = address.find(address_version); found != std::string_view::npos)
+    if (const auto version = address.substr(found + address_version.size()); is_worker_version(version))
+      result.version = version;
   result.host = address.substr(0, address.find(address_process));
   return result;
 }

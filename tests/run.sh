@@ -224,6 +224,8 @@ run_release() (
   say "the wheel and the npm package"
   check "$root/tests/clients/typescript/run.sh" pack "$work/typescript"
   check python3 -B "$root/tests/package/wrapped_test.py" "${tarball:-$node}" "$work/typescript"
+  say "the rehearsal of a deploy"
+  check python3 -B "$root/tests/rehearsal/deploy.py" "$node" 1000
   say "the rehearsal of routine operations"
   check python3 -B "$root/tests/rehearsal/rehearsal.py" "$node" "$work/typescript" one_node three_nodes \
     reboots quorum ${previous_file:+--previous "$previous_file"}

@@ -1,4 +1,6 @@
 #include "actors/execution/worker_sessions.hpp"
+#include "messages/front_bytes.hpp"
+#include "messages/worker_identity.hpp"
 
 #include <caf/event_based_actor.hpp>
 #include <caf/typed_response_promise.hpp>
@@ -48,6 +50,11 @@ failure check_terms(const attach_request& x) {
   if (x.capacity.concurrency > limits::slots)
     return {ec::invalid, "/concurrency",
             std::to_string(x.capacity.concurrency) + " is not between 1 and " + std::to_string(limits::slots)};
+  if (auto fault = check_session_text("/host", x.host, 0, limits::host_bytes))
+    return fault;
+  if (!x.version.empty() && !is_worker_version(x.version))
+    return {ec::invalid, "/version",
+            '"' + x.version + "\" is not a valid version: use " + std::string{worker_version_rule}};
   const auto& labels = x.capacity.labels;
   if (labels.size() > task_limits::list_entries)
     return {ec::invalid, "/labels",
@@ -82,6 +89,13 @@ failure check_registration(const register_worker_request& x) {
       return {ec::invalid, field, "is listed twice"};
   }
   return {};
+}
+
+worker_identity identity_of_registration(const attach_request& x) {
+  const auto& worker = x.registration.worker;
+  const auto in_address = identity_in_address(worker.address);
+  return {worker.name, x.host.empty() ? std::string{front_bytes(in_address.host, limits::host_bytes)} : x.host,
+          x.version.empty() ? in_address.version : x.version};
 }
 
 } // namespace
@@ -196,7 +210,7 @@ void worker_sessions_state::open(const attach_request& x, caf::typed_response_pr
   auto id = options_.node + ':' + prefetch_marker(x.prefetch) + text;
   auto is_restricted = !subsystems.empty() || !x.capacity.empty() || x.capacity.concurrency > 0;
   if (!ends_with_node(worker))
-    id += key_marker(x.key_tag) + id_suffix_of({lease, is_restricted});
+    id += identity_marker(identity_of_registration(x)) + key_marker(x.key_tag) + id_suffix_of({lease, is_restricted});
   auto& session = sessions_[id];
   session.id = id;
   session.what = worker;

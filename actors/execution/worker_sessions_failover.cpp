@@ -1,5 +1,7 @@
 #include "actors/execution/worker_sessions.hpp"
 
+#include "messages/worker_identity.hpp"
+
 #include <caf/event_based_actor.hpp>
 #include <caf/typed_response_promise.hpp>
 
@@ -113,7 +115,8 @@ void worker_sessions_state::resume(const exchange_ptr& x) {
     } else {
       auto& session = sessions_[id];
       session.id = id;
-      session.what.name = "(failed over)";
+      const auto name = identity_of(id).name;
+      session.what.name = name.empty() ? "(failed over)" : name;
       session.lease = terms.lease;
       session.until = self_->clock().now() + terms.lease;
       session.resumed = true;

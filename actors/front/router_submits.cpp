@@ -158,6 +158,7 @@ caf::result<task_statuses_reply> router_state::statuses(const task_statuses_requ
     all->tasks.insert(all->tasks.end(), one.tasks.begin(), one.tasks.end());
     all->held.insert(all->held.end(), one.held.begin(), one.held.end());
     all->results.merge(one.results);
+    all->workers.merge(one.workers);
     if (*missing > 0 && --*missing == 0)
       promise.deliver(std::move(*all));
   };
@@ -168,7 +169,8 @@ caf::result<task_statuses_reply> router_state::statuses(const task_statuses_requ
   const auto share = static_cast<uint32_t>(std::min(x.result_bytes, max_status_result_bytes) / parts.size());
   for (auto& [partition, ids] : parts)
     ask_leader<task_statuses_reply>(operation_of(partition, effect::none),
-                                    std::make_shared<task_statuses_request>(std::move(ids), share), add, fail);
+                                    std::make_shared<task_statuses_request>(std::move(ids), share, x.with_workers), add,
+                                    fail);
   return promise;
 }
 

@@ -14,7 +14,6 @@ namespace overwatch {
 
 namespace {
 
-constexpr size_t worker_bytes = 256;
 constexpr std::chrono::seconds longest_execution{10'000'000'000};
 constexpr size_t log_bytes = 1024 * 1024;
 
@@ -28,7 +27,7 @@ failure check_outcome(const imported_task& x) {
   for (const auto& [field, text, limit] : {std::tuple{"/message", &state.message, task_limits::message_bytes},
                                            {"/error", &state.error.message, task_limits::message_bytes},
                                            {"/reason", &state.cancel_reason, task_limits::message_bytes},
-                                           {"/worker", &state.worker, worker_bytes},
+                                           {"/worker", &state.worker, worker_limits::id_bytes},
                                            {"/result", &x.result, task_limits::result_bytes}})
     if (auto fault = check_text(field, *text, limit))
       return fault;

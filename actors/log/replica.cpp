@@ -422,7 +422,14 @@ replica_interface::behavior_type replica(replica_pointer self, replica_options o
         return task_record{*task->spec, std::move(task->state), {}, {}};
       return no_task(x.id);
     },
-    [=](const task_statuses_request& x) { return self->state.machine->tasks().statuses_of(x.ids, x.result_bytes); },
+    [=](const task_statuses_request& x) {
+      const auto& tasks = self->state.machine->tasks();
+      auto reply = tasks.statuses_of(x.ids, x.result_bytes);
+      if (x.with_workers)
+        for (const auto& task : reply.tasks)
+          reply.workers[task.id] = tasks.peek(task.id)->state.worker;
+      return reply;
+    },
     [=](const wait_request& x) { return wait_for(self, x); },
     [=](const type_health_request& x) {
       return self->state.machine->type_health(self->state.options.clock(), x.owed_by);

@@ -28,8 +28,8 @@ constexpr size_t max_named = 1'000;             // ids
 constexpr size_t shown_failures = 100;          // the others are counted
 constexpr std::chrono::seconds longest_work{5}; // then the client asks for the rest
 
-enum class bulk_action : uint8_t { cancel, retry, remove, set_priority, run_now };
-constexpr std::array<std::string_view, 5> action_names{"cancel", "retry", "delete", "priority", "run_now"};
+enum class bulk_action : uint8_t { cancel, retry, remove, set_priority, run_now, unpin };
+constexpr std::array<std::string_view, 6> action_names{"cancel", "retry", "delete", "priority", "run_now", "unpin"};
 
 struct bulk_request {
   std::optional<bulk_action> action;
@@ -213,6 +213,9 @@ std::vector<change_outcome> act(service& s, const request& x, const bulk_request
   if (what.action == bulk_action::run_now)
     return ask_each<task_record>(
       s, tasks, [](const bulk_task& task) { return run_now_request{task.id}; }, accept);
+  if (what.action == bulk_action::unpin)
+    return ask_each<task_record>(
+      s, tasks, [](const bulk_task& task) { return unpin_request{task.id}; }, accept);
   auto patch = [&](const bulk_task& task) {
     patch_request change;
     change.id = task.id;
@@ -373,7 +376,8 @@ caf::error act_on_matching(service& s, const request& x, const bulk_request& wha
       break; // what was done is told; the client meets the error when it goes on
     std::vector<bulk_task> tasks;
     for (const auto& task : page->tasks)
-      tasks.emplace_back(task.spec);
+      if (what.action != bulk_action::unpin || task.spec.further.get(pinned_version))
+        tasks.emplace_back(task.spec);
     act_on(s, x, what, tasks, out);
     list.before = page->next;
   } while (list.before && out.matched < most && std::chrono::steady_clock::now() < end);
@@ -445,6 +449,8 @@ caf::error act_on_filter(service& s, const request& x, const bulk_request& what,
     return {};
   if (what.action == bulk_action::run_now) // no counter tells which tasks are delayed
     return act_oldest_first(s, x, what, std::move(list), out);
+  if (what.action == bulk_action::unpin) // nor which are pinned
+    return act_on_matching(s, x, what, std::move(list), out);
   const auto retries = what.action == bulk_action::retry;
   if (what.dry_run && !what.before && !what.resume_at && what.group.empty()) // only the tasks show what a retry skips
     if (auto count = count_at_once(s, list.filter); count && (!retries || *count > max_acted_on)) {
@@ -541,9 +547,10 @@ response retry_group(service& s, const request& x) {
 std::vector<route> bulk_routes() {
   std::vector<route> rows{
     route{"POST", "/api/overwatch/tasks/bulk", needs::task_operator, change_tasks}
-      .named("changeTasks", "Cancel, retry, delete or run many tasks, or change their priority")
+      .named("changeTasks", "Cancel, retry, delete, run or unpin many tasks, or change their priority")
       .details("Applies to the listed tasks, or to all that match the filter and whose status allows the action: "
-               "unfinished tasks for `cancel` and `priority`, finished tasks for `retry` and `delete`, and for "
+               "unfinished tasks for `cancel` and `priority`, pinned ones for `unpin`, finished tasks for `retry` and "
+               "`delete`, and for "
                "`run_now` those that wait for their start time or a backoff, oldest first. One request handles up to "
                "10,000 tasks (100,000 with `dry_run`) and stops after a few seconds. A retry that matches over 200,000 "
                "tasks handles up to five times as many. It takes the oldest tasks first, and also resumes held tasks "

@@ -1,4 +1,5 @@
 #include "config/text/run_note.hpp"
+#include "http/api/failure_workers.hpp"
 #include "http/api/retries.hpp"
 #include "http/api/shared_parameters.hpp"
 #include "http/json/json_text.hpp"
@@ -39,7 +40,7 @@ bool read_failure_query(const query& parameters, failures_request& out, error_li
   return errors.empty();
 }
 
-void append_failure_group(std::string& out, const failure_group& x, uint64_t held) {
+void append_failure_group(std::string& out, const failure_group& x, uint64_t held, const failure_workers& workers) {
   object_writer json{out};
   json.text("id", x.id)
     .text("task_type", x.task_type)
@@ -59,6 +60,7 @@ void append_failure_group(std::string& out, const failure_group& x, uint64_t hel
     .close();
   append_array(json.member("task_ids"), x.newest,
                [&](const failed_task& task) { append_quoted(out, to_string(task.id)); });
+  workers.append(json.member("workers"), x);
   json.close();
 }
 
@@ -171,10 +173,11 @@ response list_failures(service& s, const request& x) {
     total += group.count;
   const auto total_groups = groups.size();
   groups.resize(std::min(total_groups, static_cast<size_t>(limit)));
+  const failure_workers workers{s, groups};
   response out;
   object_writer json{out.body};
   append_array(json.member("groups"), groups,
-               [&](const failure_group& one) { append_failure_group(out.body, one, held[one.id]); });
+               [&](const failure_group& one) { append_failure_group(out.body, one, held[one.id], workers); });
   json.integer("total", total)
     .integer("total_groups", total_groups)
     .time("time", search.time)

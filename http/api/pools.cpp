@@ -1,6 +1,7 @@
 #include "http/api/definitions.hpp"
 #include "http/api/described_bodies.hpp"
 #include "http/api/shared_parameters.hpp"
+#include "messages/worker_identity.hpp"
 
 #include <algorithm>
 
@@ -59,15 +60,30 @@ response put_pool(service& s, const request& x) {
   return out;
 }
 
+void add_attached_worker(object_writer& json, const worker_status& x, const worker_versions_reply& known) {
+  const auto identity = identity_of(x.id);
+  const auto version = known.versions.find(identity.version);
+  json.text("name", x.name)
+    .text("address", x.address)
+    .text_or_null("host", identity.host)
+    .text_or_null("version", identity.version)
+    .integer("running", x.running)
+    .boolean("drained", known.drained_workers.contains(identity.name))
+    .boolean("retired", version != known.versions.end() && version->second.retired_types.contains(x.task_type));
+}
+
 response workers(service& s, const request&) {
   auto reply = s.ask<workers_reply>(workers_request{});
   if (!reply)
     return error_response(reply.error());
-  return list_response("workers", reply->workers, [](std::string& out, const worker_status& x) {
+  // Like the list itself, this needs no leader.
+  auto excluded = s.ask<worker_versions_reply>(worker_versions_request{consistency::local});
+  const auto known = excluded ? std::move(*excluded) : worker_versions_reply{};
+  return list_response("workers", reply->workers, [&known](std::string& out, const worker_status& x) {
     object_writer worker{out};
     add_fields(worker, fields::worker_fields(), x);
     if (!x.name.empty())
-      worker.text("name", x.name).text("address", x.address).integer("running", x.running);
+      add_attached_worker(worker, x, known);
     worker.close();
   });
 }

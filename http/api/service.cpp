@@ -12,7 +12,7 @@ const std::vector<route>& native_routes() {
                        resource_routes,  cluster_routes,   event_routes,       metrics_routes,  health_summary_routes,
                        health_routes,    access_routes,    door_routes,        vehicle_routes,  bulk_routes,
                        task_type_routes, step_routes,      failure_routes,     edge_routes,     rollout_routes,
-                       task_wait_routes, limit_routes,     incident_routes,    actor_routes})
+                       task_wait_routes, limit_routes,     incident_routes,    actor_routes,    worker_version_routes})
       for (auto& row : rows())
         out.push_back(row);
     return out;

@@ -183,6 +183,7 @@ std::vector<route> gate_routes();
 std::vector<route> key_routes();
 std::vector<route> limit_routes();
 std::vector<route> incident_routes();
+std::vector<route> worker_version_routes();
 std::vector<route> access_routes();
 std::vector<route> schedule_routes();
 std::vector<route> rule_routes();

@@ -115,6 +115,7 @@ inline std::vector<parameter> task_filter_parameters() {
     in_query("required_gate", "string", "Only tasks that require this gate."),
     in_query("unique_key", "string", "Only tasks with this unique key."),
     in_query("fairness_key", "string", "Only tasks with this fairness key."),
+    in_query("pinned_version", "string", "Only tasks that are pinned to this version of their workers.").at_most(64),
     in_query("origin_id", "string", "Id of the rule, schedule, alert or task that created the task."),
     in_query("workflow", "TaskId", "Workflow id."),
     in_query("created_from", "TimeInput", "Created at or after this time."),

@@ -60,6 +60,7 @@ constexpr std::array<field_rule<step_write>, 3> own_step_members{{
 struct step_item {
   write_steps_request request;
   std::optional<uint32_t> after;
+  bool pins = false;
 };
 
 void read_step_writes(const input& in, step_item& x) {
@@ -75,10 +76,11 @@ void read_step_writes(const input& in, step_item& x) {
   }
 }
 
-constexpr std::array<field_rule<step_item>, 4> step_item_rules{{
+constexpr std::array<field_rule<step_item>, 5> step_item_rules{{
   {"id", [](const input& in, step_item& x) { read_claimed_id(in, x.request.id); }},
   {"token", [](const input& in, step_item& x) { read_attempt_token(in, x.request.fence); }},
   {"steps", read_step_writes},
+  {"pin", [](const input& in, step_item& x) { read_boolean(in, x.pins); }},
   {"after", [](const input& in, step_item& x) { read_unsigned(in, 0, UINT32_MAX, x.after.emplace()); }},
 }};
 
@@ -152,9 +154,11 @@ response exchange_steps(service& s, const request& x) {
     auto& error = list->listed[i].error;
     item.request.limits = limits_of_caller(x.who);
     item.request.worker_role = x.who.role == access_role::worker;
-    for (auto& step : item.request.steps)
+    for (auto& step : item.request.steps) {
+      step.pins = item.pins;
       if (step.task.spec && !error)
         error = limit_task(x.who, step.task);
+    }
   }
   response out;
   out.later = [&s, list, who = x.who](const client_ptr& client) {
@@ -162,7 +166,7 @@ response exchange_steps(service& s, const request& x) {
     for (size_t i = 0; i < list->items.size(); ++i) {
       const auto& named = list->items[i].request;
       auto send = [&s, list, client, replies, i](const std::optional<problem>& refusal) {
-        auto& [message, after] = list->items[i];
+        auto& [message, after, pins] = list->items[i];
         auto add = [replies, i, id = message.id](const caf::expected<step_page>& page) { replies->add(i, id, page); };
         if (refusal)
           replies->refuse(i, message.id, *refusal);

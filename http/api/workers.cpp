@@ -10,6 +10,7 @@
 #include "messages/earlier_failures.hpp"
 #include "messages/exclusive_names.hpp"
 #include "messages/settlement.hpp"
+#include "messages/worker_versions.hpp"
 
 #include <boost/json/monotonic_resource.hpp>
 
@@ -78,7 +79,7 @@ constexpr std::array<field_rule<worker_capacity>, 1> worker_resource_rules{{
   {"memory_mb", [](const input& in, worker_capacity& x) { read_unsigned(in, 0, UINT32_MAX, *x.memory_mb); }},
 }};
 
-constexpr std::array<field_rule<new_worker>, 9> worker_rules{{
+constexpr std::array<field_rule<new_worker>, 11> worker_rules{{
   {"name",
    [](const input& in, new_worker& x) { read_text(in, 1, worker_limits::name_bytes, x.registration.worker.name); }},
   {"subsystems",
@@ -86,6 +87,8 @@ constexpr std::array<field_rule<new_worker>, 9> worker_rules{{
      read_texts(in, worker_limits::subsystems, task_limits::label_bytes, x.registration.subsystems);
    }},
   {"app", read_app_name},
+  {"host", [](const input& in, new_worker& x) { read_text(in, 1, worker_limits::host_bytes, x.host); }},
+  {"version", [](const input& in, new_worker& x) { read_text(in, 1, worker_limits::version_bytes, x.version); }},
   {"types", read_served_types},
   {"lease", [](const input& in,
                new_worker& x) { read_duration(in, worker_limits::min_lease, worker_limits::max_lease, x.lease); }},
@@ -137,6 +140,7 @@ response create_worker(service& s, const request& x) {
   object_writer{out.body}
     .text("id", id)
     .seconds("lease", reply->lease)
+    .text_or_null("version", whole.version)
     .boolean("sync", true)
     .integer("prefetch", prefetch_of(reply->worker))
     .integer("concurrency", whole.capacity.concurrency)
@@ -208,6 +212,8 @@ void append_claimed(std::string& out, const claimed_attempt& x) {
     .integer("max_attempts", spec.retry.max_attempts);
   if (!spec.rate.key.empty())
     json.boolean("can_return_rate", true);
+  if (spec.further.get(accepts_pins))
+    json.boolean("can_pin", true);
   if (holds_when_exhausted(spec))
     json.text("on_exhausted", name_of(exhaustion_policy::hold));
   json.close();
@@ -494,7 +500,7 @@ void read_claims(const input& in, worker_report_body& x) {
 }
 
 constexpr std::array<field_rule<worker_report_body>, 6> sync_rules{{
-  {"worker", [](const input& in, worker_report_body& x) { read_text(in, 1, 2 * task_limits::label_bytes, x.worker); }},
+  {"worker", [](const input& in, worker_report_body& x) { read_text(in, 1, worker_limits::id_bytes, x.worker); }},
   {"finish", read_listed_outcomes},
   {"heartbeat", read_listed_beats},
   {"claim", read_claims},

@@ -2,6 +2,7 @@
 
 #include "config/text/percent.hpp"
 #include "messages/held_tasks.hpp"
+#include "messages/worker.hpp"
 
 namespace overwatch::http {
 
@@ -66,6 +67,9 @@ bool read_conditions(const query& parameters, task_filter& filter, error_list& e
   filter.unique_key = parameters.text("unique_key");
   filter.fairness_key = parameters.text("fairness_key");
   filter.required_gate = parameters.text("required_gate");
+  if (const auto* version = parameters.find("pinned_version"))
+    read_text({json::value(*version), root.child("pinned_version"), errors}, 1, worker_limits::version_bytes,
+              filter.pinned_version);
   read_text({json::value(parameters.text("search")), root.child("search"), errors}, 0, max_search_text_bytes,
             filter.search);
   if (const auto* workflow = parameters.find("workflow")) {

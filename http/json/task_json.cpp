@@ -9,6 +9,8 @@
 #include "messages/retry.hpp"
 #include "messages/owed_undo.hpp"
 #include "messages/task_history.hpp"
+#include "messages/worker_identity.hpp"
+#include "messages/worker_versions.hpp"
 
 namespace overwatch::http {
 
@@ -56,6 +58,8 @@ void append_links(object_writer& json, const task_spec& spec) {
     json.array("running_steps", *steps, [](std::string& out, const running_step& x) {
       object_writer{out}.text("name", x.name).time("since", x.since).close();
     });
+  if (const auto version = further.get(pinned_version))
+    json.text("pinned_version", *version);
   if (const auto loss = further.get(cancel_discards))
     object_writer{json.member("discards")}.boolean("state", loss->state).integer("signals", loss->signals).close();
 }
@@ -73,6 +77,13 @@ void append_outline(object_writer& json, const task_spec& spec, const task_state
 void append_attempt(std::string& out, const attempt_record& x) {
   object_writer json{out};
   append_error(add_fields(json, fields::attempt_fields(), x).member("error"), x.error);
+  const auto [name, host, version] = identity_of(x.worker);
+  if (!name.empty())
+    json.text("worker_name", name);
+  if (!host.empty())
+    json.text("worker_host", host);
+  if (!version.empty())
+    json.text("worker_version", version);
   json.close();
 }
 

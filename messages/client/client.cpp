@@ -7,6 +7,7 @@
 #include "messages/replacement.hpp"
 #include "messages/task_spread.hpp"
 #include "messages/tls_transport.hpp"
+#include "messages/worker_identity.hpp"
 
 #include <caf/actor_system.hpp>
 #include <caf/actor_system_config.hpp>
@@ -46,10 +47,10 @@ struct client_config : caf::actor_system_config {
   }
 };
 
-std::string host_and_process() {
+std::string host_and_process(const std::string& version = {}) {
   char host[256] = {};
   auto known = ::gethostname(host, sizeof(host) - 1) == 0;
-  return std::string{known ? host : "localhost"} + " pid " + std::to_string(::getpid());
+  return program_address(known ? host : "localhost", ::getpid(), version);
 }
 
 client_options checked(client_options options) {
@@ -66,6 +67,13 @@ client_options checked(client_options options) {
        {std::pair{"/certificate", options.certificate}, {"/key", options.key}, {"/ca", options.ca}})
     if (tls && ::access(path.c_str(), R_OK) != 0)
       throw client_error{{ec::invalid, field, "cannot read \"" + path + "\": specify a readable file in PEM form"}};
+  constexpr auto version_variable = "OVERWATCH_WORKER_VERSION";
+  const auto* inherited = options.version.empty() ? std::getenv(version_variable) : nullptr;
+  if (inherited != nullptr)
+    options.version = inherited;
+  if (!options.version.empty() && !is_worker_version(options.version))
+    throw client_error{{ec::invalid, inherited != nullptr ? version_variable : "/version",
+                        '"' + options.version + "\" is not a valid version: use " + std::string{worker_version_rule}}};
   options.timeout = bounded_wait(options.timeout);
   if (options.name.empty())
     options.name = host_and_process();
@@ -361,13 +369,17 @@ subscription client::watch(event_request filter, std::function<void(const event&
 
 // -- executing -------------------------------------------------------------------
 
-void client::serve(std::string task_type, uint32_t slots, remote_handler handler, std::vector<std::string> subsystems) {
+void client::serve(std::string task_type, uint32_t slots, remote_handler handler, std::vector<std::string> subsystems,
+                   pinning pin) {
   if (slots < 1 || slots > worker_limits::slots)
     throw client_error{
       {ec::invalid, "/slots",
        std::to_string(slots) + " slots; 1 to " + std::to_string(worker_limits::slots) + " are allowed"}};
-  remote_service_options x{options_.name,      host_and_process(),    {std::move(task_type)}, slots,
-                           std::move(handler), std::move(subsystems), options_.lease,         options_.capacity};
+  remote_service_options x{options_.name,          host_and_process(options_.version),
+                           {std::move(task_type)}, slots,
+                           std::move(handler),     std::move(subsystems),
+                           options_.lease,         options_.capacity,
+                           pin == pinning::on};
   auto service = std::make_shared<remote_service>(std::move(x), connection_->poster());
   auto registered = std::make_shared<std::promise<failure>>();
   auto answer = registered->get_future();

@@ -30,7 +30,11 @@ struct client_options {
   // For `serve`. If either is set, nodes before protocol 6 count as not answering.
   milliseconds lease{0};      ///< 1 s to 1 h; 0: the node's `workers.lease`
   worker_capacity capacity{}; ///< labels and resources, for each call of `serve` separately
+  std::string version{};      ///< of this program's handlers; empty: OVERWATCH_WORKER_VERSION, or none
 };
+
+/// With `on`, a task that has stored a step, a wait or a child runs only on workers of the same version from then on.
+enum class pinning : uint8_t { off, on };
 
 /// Why a call failed. `what().code`: see `ec`.
 class client_error : public std::runtime_error {
@@ -168,7 +172,8 @@ public:
   /// Executes tasks of a type, up to `slots` at once, each on a thread. See `remote_handler`. Returns once it is
   /// attached. Throws when the registration is refused; a cluster that does not answer is waited for. `subsystems`:
   /// whose tasks it takes, at most 64; none: of all. Nodes that do not know of this yet count as not answering.
-  void serve(std::string task_type, uint32_t slots, remote_handler handler, std::vector<std::string> subsystems = {});
+  void serve(std::string task_type, uint32_t slots, remote_handler handler, std::vector<std::string> subsystems = {},
+             pinning pin = pinning::off);
 
   /// Takes nothing new; returns when everything that runs has ended and its fate is known, or `limit` has passed: then
   /// tells handlers to stop. True when nothing was left.

@@ -1,7 +1,11 @@
 #include "messages/client/remote_service.hpp"
 
+#include "messages/worker_identity.hpp"
+#include "messages/worker_versions.hpp"
+
 #include <algorithm>
 #include <future>
+#include <iostream>
 
 namespace overwatch {
 
@@ -181,10 +185,28 @@ void remote_service::claim_from(const std::string& task_type, task_queue& x) {
                                   });
 }
 
+bool remote_service::should_pin(const task_spec& task) {
+  if (!options_.pins || task.further.get(accepts_pins))
+    return options_.pins;
+  if (!std::exchange(has_warned_of_pins_, true))
+    std::cerr << "overwatch: tasks of type " << task.task_type << " are not pinned: "
+              << (identity_in_address(options_.address).version.empty()
+                    ? "set client_options::version or OVERWATCH_WORKER_VERSION\n"
+                    : "pinning needs a newer Overwatch on all servers\n");
+  return false;
+}
+
 void remote_service::execute(claimed_attempt what) {
   auto key = key_of(what.task.spec->id, what.fence);
   auto send = [post = post_](const auto& request) { return request_steps(post, request); };
-  auto attempt = std::make_shared<remote_attempt>(std::move(what), step_transport{send, send});
+  step_transport transport{send, send};
+  if (should_pin(*what.task.spec))
+    transport.write = [send](write_steps_request request) {
+      for (auto& step : request.steps)
+        step.pins = true;
+      return send(request);
+    };
+  auto attempt = std::make_shared<remote_attempt>(std::move(what), std::move(transport));
   auto [place, fresh] = running_.try_emplace(key);
   if (!fresh)
     return;

@@ -14,6 +14,7 @@ struct remote_service_options {
   std::vector<std::string> subsystems; ///< whose tasks it takes; none: of all
   milliseconds lease{0};               ///< 0: the node's
   worker_capacity capacity{};
+  bool pins = false; ///< see `pinning`
 };
 
 /// Serves task types as an attached worker: registers, claims, reports, finishes; registers again when the node has
@@ -66,6 +67,7 @@ private:
   void claim(time_point time);
   void claim_from(const std::string& task_type, task_queue& x);
   void execute(claimed_attempt what);
+  bool should_pin(const task_spec& task);
   void ended(const attempt_key& key, std::optional<worker_outcome> how);
   void forget(const attempt_key& key);
   void send_heartbeat(time_point time);
@@ -86,6 +88,7 @@ private:
   time_point next_beat_;
   bool beating_ = false;
   bool leaving_ = false;
+  bool has_warned_of_pins_ = false;
   std::map<std::string, task_queue> queues_; // by task type; never loses one
   time_point next_claim_;
   std::map<attempt_key, running> running_;

@@ -132,7 +132,8 @@ const table<pool_status>& pool_fields() {
 
 const table<worker_status>& worker_fields() {
   static const auto rows = {
-    field<&worker_status::id>("id", "`<node>/<task type>/<number>`, or `<node>:<random>` for an attached worker."),
+    field<&worker_status::id>("id",
+                              "`<node>/<task type>/<number>`, or `<node>:` and an opaque rest for an attached worker."),
     field<&worker_status::task_type>("task_type", "The task type that it serves."),
     field<&worker_status::node>("node", "The node that it belongs to."),
     field<&worker_status::busy>("busy", "The worker is running an attempt."),

@@ -187,6 +187,8 @@ overwatch_test(actors
     scheduling/lock_rebuild_test.cpp
     state/shared_offers_test.cpp
     automation/generator_lua_test.cpp
+    state/task_pins_test.cpp
+    scheduling/worker_versions_test.cpp
     scheduling/edge_scheduling_test.cpp
   LINK overwatch::actors overwatch::rules overwatch::http overwatch_test_support overwatch::replication dep::rapidcheck)
 set_source_files_properties(automation/generator_lua_test.cpp scheduling/edge_scheduling_test.cpp

@@ -19,6 +19,7 @@ const std::vector<std::pair<std::string, std::vector<std::string>>> groups{
   {"gates", {"list", "show", "open", "close", "set", "delete", "history"}},
   {"keys", {"list", "get", "put", "delete"}},
   {"limits", {"list", "set", "pause", "resume", "reset"}},
+  {"workers", {"versions", "retire", "restore", "drain", "resume"}},
   {"workflow", {"list", "submit", "show", "cancel"}},
   {"schedules", {"list", "show", "set", "update", "delete", "pause", "resume", "run", "next", "nodes"}},
   {"rules", {"list", "show", "set", "delete", "enable", "disable", "test"}},

@@ -167,6 +167,11 @@ add_test(NAME cluster.incidents
   COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/incidents_test.py $<TARGET_FILE:overwatch>)
 set_tests_properties(cluster.incidents PROPERTIES LABELS process TIMEOUT 600)
 
+# The versions of attached workers, pins and drains, through REST and the command line.
+add_test(NAME cluster.worker_versions
+  COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/worker_versions_test.py $<TARGET_FILE:overwatch>)
+set_tests_properties(cluster.worker_versions PROPERTIES LABELS process TIMEOUT 600)
+
 # Durable steps in named commands, the command line and MCP.
 add_test(NAME cluster.command_steps
   COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/command_steps_test.py $<TARGET_FILE:overwatch>)

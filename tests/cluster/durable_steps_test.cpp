@@ -96,6 +96,34 @@ TEST_F(AttachedStepsTest, StepsRunOnceAcrossAFailureSuspensionsAndAKilledNode) {
   EXPECT_EQ(cluster_->steps(id, 4).steps.at(0).status, step_status::timed_out);
 }
 
+TEST_F(AttachedStepsTest, APinnedTaskFinishesOnTheVersionThatBeganIt) {
+  const auto serve_as = [this](const std::string& version) {
+    client_options options;
+    options.addresses = {"127.0.0.1:" + std::to_string(node_->caf_port())};
+    options.version = version;
+    auto worker = std::make_unique<client>(options);
+    const auto handler = [version](durable_steps& steps) {
+      steps.wait_for_signal("go");
+      return '"' + version + '"';
+    };
+    worker->serve(
+      "flow", 1, [handler](remote_attempt& attempt) { return attempt.with_steps(handler); }, {}, pinning::on);
+    return worker;
+  };
+  EXPECT_THAT([&] { serve_as("v 1"); }, ThrowsMessage<client_error>(HasSubstr("is not a valid version")));
+  const auto old = serve_as("v1");
+  const auto first = cluster_->submit(*step_test_task("flow").spec).id;
+  ASSERT_TRUE(support::eventually([&] { return cluster_->get(first).spec.further.get(pinned_version) == "v1"; }));
+  const auto next = serve_as("v2");
+  ASSERT_TRUE(
+    support::eventually([&] { return !cluster_->request(retire_version_request{"v1"}).retired_types.empty(); }));
+  const auto second = cluster_->submit(*step_test_task("flow").spec).id;
+  for (const auto& id : {first, second})
+    cluster_->signal(id, "go");
+  EXPECT_EQ(ended(first).result, R"("v1")");
+  EXPECT_EQ(ended(second).result, R"("v2")");
+}
+
 TEST_F(AttachedStepsTest, ARepeatedChildHoldsTheTaskUntilItsAdviceIsFollowed) {
   cluster_->serve("pay", 1, [this](remote_attempt& attempt) { return std::to_string(record(attempt.payload())); });
   auto is_fixed = std::make_shared<std::atomic<bool>>(false);

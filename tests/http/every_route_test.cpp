@@ -56,6 +56,8 @@ std::string body_of(const http::route& x) {
     {"PUT /api/overwatch/cluster/nodes/{name}", R"({"address":"127.0.0.1:7701"})"},
     {"POST /api/overwatch/workers", R"({"name":"n","types":{"resize":1}})"},
     {"POST /api/overwatch/workers/sync", R"({"worker":"test:1"})"},
+    {"POST /api/overwatch/workers/drain", R"({"name":"n"})"},
+    {"POST /api/overwatch/workers/resume", R"({"name":"n"})"},
     {"POST /api/overwatch/workers/steps",
      R"({"attempts":[{"id":"01935000-0000-7000-8000-00000000002a","token":"1.1","after":0}]})"},
     {"POST /api/overwatch/workers/{worker}/finish",

@@ -12,5 +12,6 @@ overwatch_test(messages
     task_id_test.cpp
     task_spread_test.cpp
     time_test.cpp
+    worker_identity_test.cpp
   LINK overwatch::client dep::json)
 target_compile_definitions(test_messages PRIVATE STEP_CASES_FILE="${PROJECT_SOURCE_DIR}/tests/clients/step_cases.json")

@@ -218,6 +218,33 @@ export function controlChecks({ api, call, create, ended }) {
     await ended(delayed.id);
   }
 
+  async function checkWorkerVersions() {
+    const version = root + "/worker-versions/{version}";
+    const workers = [];
+    for (const name of ["v1", "v2"]) {
+      const content = { name, host: "web-3", version: name, types: { versioned: 1, also_versioned: 1 } };
+      workers.push((await call("POST", root + "/workers", { content })).value);
+    }
+    const versions = async () => (await call("GET", root + "/worker-versions")).value.versions;
+    while ((await versions()).length < workers.length) continue;
+    await call("POST", version + "/retire", { values: ["v1"] });
+    await call("POST", version + "/retire", { values: ["v3"], expect: 404 });
+    await call("POST", root + "/workers/drain", { content: { name: "v2" } });
+    await call("POST", root + "/workers/drain", { content: { name: "v3" }, expect: 404, valid: true });
+    await versions();
+    await call("GET", root + "/workers");
+    await call("POST", root + "/workers/resume", { content: { name: "v2" } });
+    await call("POST", version + "/restore", { values: ["v1"] });
+    for (const worker of workers) await call("DELETE", root + "/workers/{worker}", { values: [worker.id] });
+    const unpin = root + "/tasks/{id}/unpin";
+    const delayed = await create({ name: "d", task_type: "noop", scheduled_at: "+1h" });
+    await call("POST", unpin, { values: [delayed.id] });
+    await call("POST", root + "/tasks/{id}/run-now", { values: [delayed.id] });
+    await ended(delayed.id);
+    await call("POST", unpin, { values: [delayed.id], expect: 409 });
+    await call("POST", unpin, { values: [nobody], expect: 404 });
+  }
+
   async function checkKeys() {
     const one = root + "/keys/{key}";
     const path = root + "/keys";
@@ -341,7 +368,7 @@ export function controlChecks({ api, call, create, ended }) {
       await call(method, path, { values: ["fixed"], expect: 404 });
   }
 
-  const flowControl = [checkLimits, checkIncidentActions];
+  const flowControl = [checkLimits, checkIncidentActions, checkWorkerVersions];
   return [checkTaskControl, checkWorkflows, checkGates, checkKeys, ...flowControl, checkSchedules, checkRules];
 }
 

@@ -158,4 +158,16 @@ test("a held task is listed under failures, and is resumed from its page", async
   await page.locator(".page-header .status", { hasText: "completed" }).waitFor();
 });
 
+test("a worker's name, host and version are shown with it, its attempts and its failures", async () => {
+  const worker = await Worker.attach(site, { label: 1 }, "labeller", { host: "web-3", version: "v2" });
+  const { id } = await site.create({ name: "Label 9", task_type: "label" });
+  await worker.run("label", 1, () => ({ status: "failed", message: "No space left on device" }));
+  for (const view of [`#/tasks/${id}`, "#/failures?task_type=label"]) {
+    await look(page, site, view);
+    await page.getByText("labeller on web-3, version v2").first().waitFor();
+  }
+  await look(page, site, "#/nodes/workers");
+  await page.getByRole("row", { name: /labeller on web-3.* v2/ }).waitFor();
+});
+
 test("nothing went wrong on the way", () => strictEqual(ann.problems.join("\n"), ""));

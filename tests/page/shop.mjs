@@ -24,8 +24,8 @@ export async function listen(handler) {
 
 // An attached worker that the test drives by hand.
 export class Worker {
-  static async attach(site, types, name = "shop-1") {
-    const { id } = await site.call("POST", "workers", { name, types, lease: "1h" });
+  static async attach(site, types, name = "shop-1", identity = {}) {
+    const { id } = await site.call("POST", "workers", { name, types, lease: "1h", ...identity });
     return Object.assign(new Worker(), { site, path: `workers/${id}` });
   }
 

@@ -2,6 +2,7 @@
 #include "http/json/task_reader.hpp"
 #include "messages/front_bytes.hpp"
 #include "messages/task_fields.hpp"
+#include "messages/worker.hpp"
 
 #include <algorithm>
 
@@ -94,7 +95,7 @@ void read_overwatch_task(const foreign_object& x, import_draft& out) {
   if (auto seconds = x.number("execution_time"); seconds && *seconds >= 0 && *seconds < 1e10)
     state.execution = std::chrono::microseconds{static_cast<int64_t>(*seconds * 1e6)};
   state.node = x.text("node", task_limits::label_bytes);
-  state.worker = x.text("worker", task_limits::label_bytes);
+  state.worker = x.text("worker", worker_limits::id_bytes);
   state.cancel_reason = x.text("cancel_reason", task_limits::message_bytes);
   state.rollback = x.name<rollback_status>("rollback", rollback_status_names).value_or(rollback_status::none);
   state.rollback_message = x.text("rollback_message", task_limits::message_bytes);

@@ -14,6 +14,7 @@ void add_edge_commands(CLI::App* group, command_context& context);
 void add_rollout_commands(CLI::App& app, command_context& context);
 void add_run_command(CLI::App& app, command_context& context);
 void add_pool_commands(CLI::App& app, command_context& context);
+void add_worker_commands(CLI::App& app, command_context& context);
 void add_create_command(CLI::App& app, command_context& context);
 void add_list_command(CLI::App& app, command_context& context);
 void add_task_commands(CLI::App& app, command_context& context);

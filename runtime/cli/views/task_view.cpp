@@ -1,6 +1,7 @@
 #include "runtime/cli/views/task_view.hpp"
 
 #include "messages/task_fields.hpp"
+#include "messages/worker_identity.hpp"
 #include "runtime/cli/render/field_text.hpp"
 #include "runtime/cli/views/backup_view.hpp"
 #include "runtime/cli/render/json_fields.hpp"
@@ -207,6 +208,12 @@ bool was_suspended(const boost::json::value& task, const boost::json::value& att
          });
 }
 
+std::string shown_worker(const boost::json::value& x) {
+  const auto id = text_of(x, "worker");
+  const auto described = describe_worker(id);
+  return described.empty() ? id : described;
+}
+
 // One attempt is told by the facts of its task.
 void print_attempts(const console& console, const boost::json::value& task) {
   const auto& attempts = list_of(task, "attempts");
@@ -221,7 +228,7 @@ void print_attempts(const console& console, const boost::json::value& task) {
                {"ERROR"}}};
   for (const auto& attempt : attempts)
     tried.add(
-      {text_of(attempt, "attempt"), text_of(attempt, "node"), text_of(attempt, "worker"),
+      {text_of(attempt, "attempt"), text_of(attempt, "node"), shown_worker(attempt),
        short_time(text_of(attempt, "started_at")), duration_field(attempt, "execution_time"),
        text_of(attempt, "log_lines"),
        was_suspended(task, attempt) ? table::cell{"(suspended)"} : table::cell{error_of(attempt), colour::red}});
@@ -381,7 +388,8 @@ void print_task(const console& console, const boost::json::value& task) {
   facts.add("finished", short_time(text_of(task, "finished_at")));
   facts.add("took", duration_field(task, "execution_time"));
   facts.add("node", text_of(task, "node"));
-  facts.add("worker", text_of(task, "worker"));
+  facts.add("worker", shown_worker(task));
+  facts.add("pinned to", text_of(task, "pinned_version"));
   facts.add("requested", asked_of(task));
   facts.add("used", usage_of(task));
   facts.print(console);

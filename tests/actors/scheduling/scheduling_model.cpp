@@ -4,6 +4,7 @@
 #include "messages/lock_order.hpp"
 #include "messages/replacement.hpp"
 #include "messages/task_rank.hpp"
+#include "messages/worker_versions.hpp"
 #include "tests/support/exhaustive.hpp"
 
 #include <algorithm>
@@ -68,7 +69,7 @@ bool has_same_class(const task_spec& x, const task_spec& y) {
     return std::tie(z.task_type, z.subsystem, z.placement.node, z.placement.labels, z.required_gates, z.resources.cpu,
                     z.resources.io, z.resources.memory_mb);
   };
-  return fields(x) == fields(y);
+  return fields(x) == fields(y) && x.further.get(pinned_version) == y.further.get(pinned_version);
 }
 
 std::pair<uint64_t, uint64_t> scheduling_seeds(uint64_t usual, uint64_t exhaustive) {
@@ -174,6 +175,9 @@ bool scheduling_model::fits(const task& x, const worker& on) const {
   const auto& where = x.spec.placement;
   if (x.spec.task_type != on.task_type || (!on.subsystem.empty() && on.subsystem != x.spec.subsystem) ||
       (!where.node.empty() && where.node != on.node) || !std::ranges::includes(on.labels, where.labels))
+    return false;
+  const auto pin = x.spec.further.get(pinned_version);
+  if (on.is_drained || (pin ? *pin != on.version : on.is_retired))
     return false;
   auto sum = x.spec.resources;
   if (sum.cpu == 0 && sum.io == 0 && sum.memory_mb == 0)

@@ -28,6 +28,9 @@ struct scheduling_model {
     uint64_t memory_mb = 0;
     std::optional<task_id> reserved_for;
     std::set<task_id> running;
+    std::string version;
+    bool is_retired = false;
+    bool is_drained = false;
   };
 
   struct departure {

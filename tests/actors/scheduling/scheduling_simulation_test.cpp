@@ -4,6 +4,7 @@
 #include "actors/state/values/constraint_class.hpp"
 #include "actors/state/values/shared_limit.hpp"
 #include "actors/state/values/wait_reason.hpp"
+#include "actors/state/values/worker_exclusions.hpp"
 #include "messages/exclusive_names.hpp"
 #include "messages/lock_order.hpp"
 #include "messages/task_rank.hpp"
@@ -11,6 +12,7 @@
 #include "tests/actors/scheduling/control_node.hpp"
 #include "tests/actors/scheduling/scheduling_model.hpp"
 #include "tests/support/file_content.hpp"
+#include "tests/support/worker_ids.hpp"
 
 #include <spdlog/fmt/fmt.h>
 
@@ -127,9 +129,11 @@ constexpr std::string_view irrelevant_fields =
   " records_paths cause_of_undo has_restored_keys latest_undo workflow_ancestor works_for_ancestor"
   " submit_signal keep_locks has_kept_locks unsettled accepts_settlement may_owe signal_successor"
   " unfit_signal restarts_children outdated_attempt last_held_attempt dropped_by home_of_schedule"
-  " pinned_version pin_is_due accepts_pins"
   " checks_gates cancel_requested_at"
   " replaced_by first_replaced key_version earlier_failures ";
+
+// No client sets them; `store_pinning_step` does.
+constexpr std::string_view fields_of_pins = "pinned_version pin_is_due accepts_pins ";
 
 class SchedulingSimulationTest : public control_node {
 protected:
@@ -147,6 +151,7 @@ protected:
     dice = {std::mt19937_64{seed}};
     model = {};
     played.clear();
+    exclusions.clear();
     parked_at_start.clear();
     history.clear();
     uniform = seed % 4 == 0;
@@ -198,7 +203,7 @@ protected:
   }
 
   void act() {
-    const auto kind = dice.below(uniform ? 80 : 112);
+    const auto kind = dice.below(uniform ? 80 : has_versions ? 130 : 112);
     note("action " + std::to_string(kind));
     if (kind < 20)
       submit_some();
@@ -218,8 +223,12 @@ protected:
       change_limit();
     else if (kind < 106)
       switch_tenant(dice.name("tenant", 3), dice.below(2) == 0);
-    else
+    else if (kind < 112)
       run_now();
+    else if (kind < 122)
+      unpin_task();
+    else
+      switch_exclusion();
     wait(5ms);
     is_recovering = false;
     EXPECT_EQ(model.stalled(), "");
@@ -267,10 +276,59 @@ protected:
       outcome_of(played[node].attempts.at(id), dice.below(5) == 0 ? violation::exception : violation::none);
     outcome.requeue = !uniform && dice.below(10) == 0;
     outcome.result = std::make_shared<const std::string>("1");
+    auto pin = model.tasks.at(id).spec.further.get(pinned_version).value_or("");
+    if (has_versions && model.tasks.at(id).spec.snapshot.keys.empty() && dice.below(2) == 0) {
+      store_pinning_step(outcome);
+      pin = model.workers[node].version;
+    }
     played[node].attempts.erase(id);
     model.workers[node].running.erase(id);
     report(played[node].pool, std::move(outcome));
     observe();
+    if (const auto& task = model.tasks.at(id); !is_terminal(task.state.status)) {
+      EXPECT_EQ(task.spec.further.get(pinned_version).value_or(""), pin) << "task " << task.spec.name;
+    }
+  }
+
+  // The attempt is handed back, so that its task goes on. A task with a snapshot can have no steps.
+  void store_pinning_step(attempt_outcome& outcome) {
+    step_write step{step_kind::run, std::to_string(outcome.fence.attempt), "1"};
+    step.pins = true;
+    EXPECT_FALSE(propose(write_steps_request{outcome.id, outcome.fence, {step}}).error);
+    outcome.requeue = true;
+  }
+
+  void unpin_task() {
+    std::vector<task_id> pinned;
+    for (const auto& [id, task] : model.tasks)
+      if (task.spec.further.get(pinned_version))
+        pinned.push_back(id);
+    if (pinned.empty())
+      return;
+    const auto id = pinned[dice.below(pinned.size())];
+    model.tasks.at(id).moved = true;
+    EXPECT_FALSE(propose(unpin_request{id}).error);
+    observe();
+  }
+
+  void switch_exclusion() {
+    const auto key = dice.below(2) == 0 ? std::string{retired_versions_setting} + dice.name("v", 2)
+                                        : std::string{drained_workers_setting} + dice.name("n", 4);
+    const auto excludes = exclusions.erase(key) == 0 && exclusions.insert(key).second;
+    note(key + (excludes ? " set" : " cleared"));
+    for (auto& [node, worker] : model.workers) {
+      const auto before = worker;
+      follow_exclusions(worker);
+      if (worker.is_drained && !before.is_drained)
+        model.departures.push_back({before, time()});
+    }
+    propose(setting_command{key, excludes ? encode_exclusion({time(), {"noop", "other"}}) : ""});
+    observe();
+  }
+
+  void follow_exclusions(scheduling_model::worker& x) const {
+    x.is_retired = exclusions.contains(std::string{retired_versions_setting} + x.version);
+    x.is_drained = exclusions.contains(std::string{drained_workers_setting} + x.node);
   }
 
   void wait(milliseconds duration) {
@@ -293,6 +351,8 @@ protected:
       x.slots = 1 + dice.below(3);
       x.prefetch = dice.below(4) == 0 ? 2 : 0;
       x.memory_mb = 500 * (1 + dice.below(3));
+      x.version = has_versions && dice.below(5) > 0 ? dice.name("v", 2) : "";
+      follow_exclusions(x);
       connect(model.workers[node] = x);
     } else if (may_disconnect && dice.below(2) == 0) {
       disconnect(node);
@@ -300,9 +360,12 @@ protected:
   }
 
   void connect(const scheduling_model::worker& x) {
-    note(fmt::format("worker {} slots {} prefetch {} memory {}", x.node, x.slots, x.prefetch, x.memory_mb));
+    note(
+      fmt::format("worker {} {} slots {} prefetch {} memory {}", x.node, x.version, x.slots, x.prefetch, x.memory_mb));
     pool_offer first{x.task_type, x.node, x.slots + x.prefetch, true};
     first.name = x.prefetch > 0 ? x.node + ':' + prefetch_marker(x.prefetch) : "";
+    if (has_versions)
+      first.name = attached_worker_id(x.node, {x.node, {}, x.version}, x.prefetch);
     for (const auto& [id, attempt] : played[x.node].attempts)
       first.held.push_back({id, attempt.fence, false, attempt.task.spec->deadline});
     caf::anon_send(links.scheduler, node_capacity{x.node, 1'000, 4, x.memory_mb, x.labels});
@@ -321,7 +384,7 @@ protected:
     model.workers.erase(node);
     settle();
     observe();
-    wait(6s); // its attempts are lost by then
+    wait(has_versions ? 8s : 6s); // its attempts are lost by then
   }
 
   // The next leader has only the store and the log. It recovers until the timers of the downtime have fired, in the
@@ -447,6 +510,8 @@ protected:
     const auto prefix = keys::prefix(control_partition, 'W');
     const auto left = db->scan(key_space::state, prefix, keys::after_prefix(prefix));
     EXPECT_FALSE(left->valid()) << left->key();
+    for (const auto& [version, usage] : ask<worker_versions_reply>(links.replica, worker_versions_request{}).versions)
+      EXPECT_EQ(usage.pinned, 0U) << version;
   }
 
   // -- checks
@@ -466,7 +531,8 @@ protected:
     auto text = "task " + spec.name + ' ' + std::string{name_of(state.status)} + " '" + state.waits_for + "' " +
                 spec.task_type + ' ' + std::string{name_of(spec.importance)} + ' ' + spec.fairness_key + " order " +
                 std::to_string(state.order) + " due " + milliseconds_of(state.due.value_or(timestamp{})) + " class " +
-                std::to_string(constraint_class_of(spec) % 1'000) + ' ' + state.node;
+                std::to_string(constraint_class_of(spec) % 1'000) + ' ' + state.node + ' ' +
+                spec.further.get(pinned_version).value_or("");
     if (const auto& size = spec.resources; size.cpu + size.io > 0 || size.memory_mb > 0)
       text += fmt::format(" cpu {} io {} memory {}", size.cpu, size.io, size.memory_mb);
     for (const auto& limit : shared_limits_of(spec))
@@ -608,6 +674,8 @@ protected:
   std::vector<uint32_t> odds;                  // of each generated field, in quarters
   task_spec common;
   bool uniform = false;
+  bool has_versions = false;        // without them, the kept seeds draw the same numbers
+  std::set<std::string> exclusions; // the settings of retired versions and drained workers
   bool is_recovering = false;
   bool has_earlier_format = false;
   std::map<std::pair<task_id, std::optional<timestamp>>, std::set<task_id>> parked_at_start; // by id and `queued_at`
@@ -624,6 +692,16 @@ TEST_F(SchedulingSimulationTest, TheSchedulerFollowsTheModel) {
     run_seed(seed);
   }
   EXPECT_TRUE(HasFailure() || starts >= last - first) << "hardly anything ran";
+}
+
+TEST_F(SchedulingSimulationTest, TheSchedulerFollowsTheModelWithWorkerVersions) {
+  has_versions = true;
+  replication.standalone = true; // so that it can pin from its first log entry on
+  const auto [first, last] = scheduling_seeds(16, 200);
+  for (auto seed = first; seed <= last && !HasFailure(); ++seed) {
+    SCOPED_TRACE("seed " + std::to_string(seed));
+    run_seed(seed);
+  }
 }
 
 // They found a retry that a closed gate put in front of older tasks, released attempts that lost their positions under
@@ -665,7 +743,7 @@ TEST(SchedulingFieldsTest, EveryTaskFieldIsGeneratedOrListedAsIrrelevant) {
         text.contains("constexpr further_field<"))
       collect(text, std::regex{R"(constexpr further_field<.*> (\w+)\{)"});
   ASSERT_GT(fields.size(), 50u);
-  std::string known{irrelevant_fields};
+  auto known = std::string{irrelevant_fields}.append(fields_of_pins);
   for (const auto& field : generated_fields())
     for (const auto& name : field.names)
       known += name + ' ';

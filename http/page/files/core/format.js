@@ -27,3 +27,6 @@ export const failureTitle = (group) => (group.count === 1 && group.example.messa
  */
 export const alertTitle = ({message, monitor, resource_type: type, resource_id: id}) =>
   (monitor && monitor !== type && monitor !== id ? `${monitor}: ${message}` : message);
+
+/** Describes an attached worker. @type {(name?: string, host?: string | null, version?: string | null) => string | undefined} */
+export const workerText = (name, host, version) => name && `${name}${host ? ` on ${host}` : ''}${version ? `, version ${version}` : ''}`;

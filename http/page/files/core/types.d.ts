@@ -10,6 +10,9 @@ export interface Attempt {
   finished_at: string | null;
   error: TaskError | null;
   log_lines: number | null;
+  worker_name?: string;
+  worker_host?: string;
+  worker_version?: string;
 }
 
 export interface Task {
@@ -41,6 +44,7 @@ export interface Task {
   workflow: string | null;
   unique_key: string | null;
   generation?: number;
+  pinned_version?: string;
   snapshot: object | null;
   snapshot_until: string | null;
   required_gates: string[];
@@ -99,6 +103,7 @@ export interface FailureGroup {
   trend: number[];
   example: {id: string; name: string; message: string; workflow: string | null};
   task_ids: string[];
+  workers?: {name: string; host: string | null; version: string | null; count: number}[];
 }
 
 export interface FailurePage { groups: FailureGroup[]; total: number; total_groups: number; time: string; examined: number; complete: boolean }

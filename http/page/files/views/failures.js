@@ -2,7 +2,7 @@
 // Failed tasks that have not recovered, grouped by the node by task type and normalized error.
 import {get} from '../core/api.js';
 import {Sparkline, TimeChart} from '../core/charts.js';
-import {count, failureTitle, plural} from '../core/format.js';
+import {count, failureTitle, plural, workerText} from '../core/format.js';
 import {Empty, Notice, PageHeader, Panel, Stat} from '../core/layout.js';
 import {go, link} from '../core/route.js';
 import {SearchBox} from '../core/search.js';
@@ -50,7 +50,8 @@ function Groups({query}) {
   /** @type {Column<FailureGroup>[]} */
   const columns = [
     {name: 'Error', sort: (group) => group.pattern, of: (group) => html`<a class="pattern" href=${link(['failures', group.id], filter)}>${failureTitle(group)}</a>
-      <small class="quiet clip">Latest: <a href=${link(['tasks', group.example.id])}>${group.example.name}</a> · ${group.kind.replace('_', ' ')}</small>`},
+      <small class="quiet clip">Latest: <a href=${link(['tasks', group.example.id])}>${group.example.name}</a> · ${group.kind.replace('_', ' ')}</small>
+      ${group.workers?.slice(0, 1).map((x) => html`<small class="quiet clip">${x.count} of the newest ${group.task_ids.length}: ${workerText(x.name, x.host, x.version)}</small>`)}`},
     {name: 'Type', class: 'tight bare', sort: (group) => group.task_type, of: (group) => html`<span class="tag">${group.task_type}</span>`},
     {name: 'Tasks', class: 'number', sort: (group) => group.count, of: (group) => html`<b>${count(group.count)}</b>${
       group.retrying > 0 && html` <${Status} value="retrying" word="${count(group.retrying)} retrying" />`}${

@@ -103,7 +103,7 @@ function Workers({path, query}) {
   const may = useMay('operator');
   const workers = useData((signal) => get('workers', {}, signal), [], {every: 3000});
   const all = query.has('all');
-  const rows = (workers.data?.workers || []).filter((x) => (all || x.busy || x.attached) && matches(query.get('find'), x.id, x.name, x.task_type, x.node, x.address))
+  const rows = (workers.data?.workers || []).filter((x) => (all || x.busy || x.attached) && matches(query.get('find'), x.id, x.name, x.task_type, x.node, x.address, x.host, x.version))
     .sort((a, b) => b.busy - a.busy || b.attached - a.attached || a.id.localeCompare(b.id));
   const detach = (x) => async () => {
     await remove(`workers/${encodeURIComponent(x.id)}`);
@@ -111,8 +111,9 @@ function Workers({path, query}) {
     workers.reload();
   };
   const columns = [
-    {name: 'Worker', sort: (x) => x.name || x.id, of: (x) => html`<${Named} name=${x.name || x.id} detail=${x.attached && `${x.id}, from ${x.address}`} />`},
-    {name: 'State', class: 'bare', sort: (x) => Number(!x.busy), of: (x) => html`<${Status} value=${x.busy ? 'running' : 'pending'} word=${x.busy ? 'busy' : 'idle'} />`},
+    {name: 'Worker', sort: (x) => x.name || x.id, of: (x) => html`<${Named} name=${x.name || x.id} detail=${x.attached && `on ${x.host ?? x.address}, via ${x.node}`} />`},
+    {name: 'Version', sort: (x) => x.version, of: (x) => x.version ?? '–'},
+    {name: 'State', class: 'bare', sort: (x) => Number(!x.busy), of: (x) => html`<${Status} value=${x.busy ? 'running' : 'pending'} word=${(x.busy ? 'busy' : 'idle') + (x.drained ? ', drained' : x.retired ? ', retired' : '')} />`},
     {name: 'Task type', sort: (x) => x.task_type, of: (x) => x.task_type},
     {name: 'Running', of: (x) => (x.task ? html`<a href=${link(['tasks', x.task])}>View task</a>` : x.attached ? `${x.running} of ${x.slots} slots` : '–')},
     {name: 'Since', class: 'tight', sort: (x) => x.since, of: (x) => html`<${Time} value=${x.since} />`},

@@ -13,7 +13,7 @@ import {exactDuration} from './inputs.js';
 import {Log} from './logs.js';
 import {awaited, cancelTask, deleteTask, isSuspended, retryTask, retryVerb} from './task_actions.js';
 import {after, awaitedSignals, ended, isChange, isRetried, priorities, Progress} from './task_parts.js';
-import {failedStep, TaskTimeline, useHistory} from './task_timeline.js';
+import {failedStep, TaskTimeline, useHistory, workerOf} from './task_timeline.js';
 import {Remedy, WaitReason} from './waits.js';
 
 const task = (id, name = id) => html`<a href=${link(['tasks', id])}>${name}</a>`;
@@ -142,7 +142,7 @@ function Facts({task: x}) {
     ['Started', x.started_at && html`<${Time} value=${x.started_at} />`],
     ['Finished', x.finished_at && html`<${Time} value=${x.finished_at} />`], ['Duration', x.finished_at && x.started_at && length(x.execution_time)],
     ['Deadline', x.deadline && html`<${Time} value=${x.deadline} />`],
-    ['Node', x.node], ['Worker', x.worker !== x.task_type && x.worker],
+    ['Node', x.node], ['Worker', x.worker !== x.task_type && x.attempts?.slice(-1).map(workerOf)[0]], ['Pinned to version', x.pinned_version],
     ['Attempts', attemptsOf(x)], ['Timeout', exactDuration(x.timeout)],
     ['Tags', x.tags.length > 0 && many(x.tags.map((y) => html`<a href=${link(['tasks'], y.includes(',') ? {search: y} : {tags: y})}>${y}</a>`))],
     ['Assigned to', x.assigned_to], ['Subsystem', x.subsystem !== 'core' && x.subsystem], ['Context', object(x.context)],

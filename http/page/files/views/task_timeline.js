@@ -1,7 +1,7 @@
 // @ts-check
 // The timeline of one task: waits, attempts, durable steps, signals, child tasks and rollback.
 import {get, getExisting} from '../core/api.js';
-import {count, plural} from '../core/format.js';
+import {count, plural, workerText} from '../core/format.js';
 import {Notice, Panel} from '../core/layout.js';
 import {link} from '../core/route.js';
 import {html, Json, Time, useData, useState} from '../core/ui.js';
@@ -10,9 +10,12 @@ import {SendSignal} from './task_actions.js';
 import {ended, isChange} from './task_parts.js';
 import {Timeline, timeOf} from './timeline.js';
 
-/** @import {Data, Step, StepPage, Task} from '../core/types.js' */
+/** @import {Attempt, Data, Step, StepPage, Task} from '../core/types.js' */
 /** @import {Span} from './timeline.js' */
 /** @typedef {{steps: Step[], total: number, spawned: Task[]}} History `spawned` are the tasks that exist because of this one. */
+
+/** @param {Attempt} x */
+export const workerOf = (x) => workerText(x.worker_name, x.worker_host, x.worker_version) ?? x.worker;
 
 const shortWait = 500; // ms; shorter waits between attempts get no row
 const lastSteps = 200; // loaded besides the first pages
@@ -89,7 +92,7 @@ function attemptSpans(task) {
       id: `attempt ${attempt.attempt}`, name: `Attempt ${attempt.attempt}`, status, word: released ? 'released its slot' : attempt.error?.kind.replace('_', ' '),
       start: timeOf(attempt.started_at), end: timeOf(attempt.finished_at), note: attempt.node,
       detail: () => html`${attempt.error && html`<pre class="problem">${attempt.error.message}</pre>`}
-        <p class="row"><span class="quiet">${[attempt.node, attempt.worker].filter(Boolean).join(', ')}</span>${attempt.log_lines !== 0 && html`
+        <p class="row"><span class="quiet">${[attempt.node, workerOf(attempt)].filter(Boolean).join(', ')}</span>${attempt.log_lines !== 0 && html`
           <a href=${link(['tasks', task.id], {line: firstLine(attempt.attempt)})}>${attempt.log_lines ? plural(attempt.log_lines, 'log line') : 'View log'}</a>`}</p>`,
     };
   });

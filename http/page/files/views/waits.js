@@ -65,6 +65,7 @@ export function Remedy({task, why, done}) {
     say(text);
     done();
   }}>${label}</${Action}>`;
+  if (why.kind === 'handler_missing' && why.data.pinned_version) return mayChange && button('Unpin', `tasks/${task.id}/unpin`, 'Unpinned');
   if (isSuspended(task))
     return signals.map((x) => html`<${SendSignal} key=${x} class=${signals.length > 1 ? '' : 'main'} isNamed=${signals.length > 1} task=${task} signal=${x} done=${done} />`);
   if (gate?.kind === 'approval') return mayChange && html`<${Approve} id=${task.id} task=${task.name} gate=${gate.name} done=${done} class="main" />`;

@@ -79,6 +79,8 @@ void add_bulk_command(CLI::App& app, command_context& context) {
   retry->add_option("--spread", options->spread, "Start the retries evenly over this time")->type_name("DURATION");
   add_action("run-now", "End the delay or backoff of the tasks that match, oldest first", {"queue", "queued"},
              "--status retrying --type mail");
+  add_action("unpin", "Let workers of any version run the pinned tasks that match", {"unpin", "unpinned"},
+             "--pinned-version v1");
   add_action("delete", "Delete the finished tasks that match", {"delete", "deleted"}, "--status cancelled --tag test");
   add_action("priority", "Change the priority of the unfinished tasks that match", {"change", "changed"},
              "low --tag import")

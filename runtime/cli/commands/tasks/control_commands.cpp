@@ -15,7 +15,7 @@
 #include <memory>
 #include <ostream>
 
-/// Commands that steer one task: approve, rollback, snapshot, patch, run-now.
+/// Commands that steer one task: approve, rollback, snapshot, patch, run-now, unpin.
 namespace overwatch::cli {
 
 namespace {
@@ -159,10 +159,10 @@ exit_code patch_task(const command_context& context, const patch_options& option
   });
 }
 
-exit_code run_task_now(const command_context& context, const std::string& given) {
+exit_code release_task(const command_context& context, const std::string& given, const char* action) {
   const auto client = context.client();
   const auto id = whole_id(client, given);
-  return answer(context, client.request("POST", path_of_task(id) + "/run-now", "{}"), [&](const json::value& task) {
+  return answer(context, client.request("POST", path_of_task(id) + action, "{}"), [&](const json::value& task) {
     const auto waits_for = text_of(task, "waits_for");
     context.console.out << printable(id) << "  " << printable(text_of(task, "status"))
                         << (waits_for.empty() ? "" : ", waits for " + printable(waits_for)) << '\n';
@@ -216,7 +216,13 @@ void add_control_commands(CLI::App& app, command_context& context) {
   run_now->add_option("TASK", *id, "Task id")->required()->type_name("ID");
   run_now->footer("Dependencies, gates, limits and pauses still apply. For many tasks, use `overwatch bulk run-now`.\n"
                   "Example:\n  overwatch run-now 019ab3d2-8f41-7c05-a3e1-5d0c9f2b7a64");
-  runs(run_now, context, [&context, id] { return run_task_now(context, *id); });
+  runs(run_now, context, [&context, id] { return release_task(context, *id, "/run-now"); });
+
+  auto* unpin = app.add_subcommand("unpin", "Let workers of any version run a task");
+  unpin->add_option("TASK", *id, "Task id")->required()->type_name("ID");
+  unpin->footer("For many tasks, use `overwatch bulk unpin`.\n"
+                "Example:\n  overwatch unpin 019ab3d2-8f41-7c05-a3e1-5d0c9f2b7a64");
+  runs(unpin, context, [&context, id] { return release_task(context, *id, "/unpin"); });
 
   auto* snapshot = app.add_subcommand("snapshot", "Show the snapshot captured before a task's latest attempt");
   snapshot->add_option("TASK", *id, "Task id")->required()->type_name("ID");

@@ -1,3 +1,4 @@
+#include "messages/worker_identity.hpp"
 #include "runtime/cli/client/command.hpp"
 #include "runtime/cli/commands/command_tree.hpp"
 
@@ -52,6 +53,16 @@ std::string failure_trend(const boost::json::array& hours) {
   return out;
 }
 
+// The most frequent one, with its share of the listed tasks.
+std::string main_worker_of(const boost::json::value& group) {
+  const auto& workers = list_of(group, "workers");
+  if (workers.empty())
+    return {};
+  const auto& x = workers.front();
+  return text_of(x, "count") + '/' + std::to_string(list_of(group, "task_ids").size()) + ' ' +
+         describe_worker(text_of(x, "id"));
+}
+
 void print_failure_groups(const console& console, const boost::json::value& page) {
   const auto& groups = list_of(page, "groups");
   table result{{{"GROUP", false, true},
@@ -63,6 +74,7 @@ void print_failure_groups(const console& console, const boost::json::value& page
                 {"LAST SEEN", false, true, 1},
                 {"EXAMPLE", false, true, 4},
                 {"TYPE"},
+                {"WORKER", false, false, 2},
                 {"ERROR"}}};
   for (const auto& group : groups) {
     const auto* example = find_field(group, "example");
@@ -76,6 +88,7 @@ void print_failure_groups(const console& console, const boost::json::value& page
                 short_time(text_of(group, "last_seen")),
                 example != nullptr ? text_of(*example, "id") : "",
                 text_of(group, "task_type"),
+                main_worker_of(group),
                 {pattern.empty() ? text_of(group, "kind") : pattern, colour::red}});
   }
   const auto complete = is_true(page, "complete");

@@ -52,42 +52,6 @@ exit_code show_pools(const command_context& context) {
   return exit_code::good;
 }
 
-exit_code show_workers(const command_context& context) {
-  const auto reply = context.client().request("GET", "/workers");
-  if (context.options.json) {
-    context.print_raw(reply.body);
-    return exit_code::good;
-  }
-  const auto content = content_of(reply);
-  const auto& workers = list_of(content, "workers");
-  if (workers.empty()) {
-    context.console.out << "no workers\n";
-    return exit_code::good;
-  }
-  table result{{{"WORKER"},
-                {"STATE", false, true},
-                {"TASK", false, true},
-                {"TYPE", false, false, 3},
-                {"FOR", true, true},
-                {"COMPLETED", true, true, 1},
-                {"FAILED", true, true, 2}}};
-  const auto tasks = shown_ids(context.console, texts_of(workers, "task"));
-  for (size_t i = 0; i < workers.size(); ++i) {
-    const auto& worker = workers[i];
-    const bool busy = is_true(worker, "busy");
-    const auto since = parse_api_time(text_of(worker, "since"));
-    result.add({text_of(worker, "id"),
-                {busy ? "busy" : "idle", busy ? colour::cyan : colour::plain},
-                tasks[i],
-                text_of(worker, "task_type"),
-                since ? format_duration(std::chrono::duration<double>(now() - *since).count()) : "",
-                text_of(worker, "completed"),
-                text_of(worker, "failed")});
-  }
-  result.print(context.console);
-  return exit_code::good;
-}
-
 exit_code show_resources(const command_context& context) {
   const auto reply = context.client().request("GET", "/resources");
   return answer(context, reply, [&](const boost::json::value& content) {
@@ -136,9 +100,7 @@ void add_pool_commands(CLI::App& app, command_context& context) {
   pools->footer("Example:\n  overwatch pools");
   runs(pools, context, [&context] { return show_pools(context); });
 
-  auto* workers = app.add_subcommand("workers", "List workers and their current tasks");
-  workers->footer("Example:\n  overwatch workers");
-  runs(workers, context, [&context] { return show_workers(context); });
+  add_worker_commands(app, context);
 
   auto* resources =
     app.add_subcommand("resources", "Show each node's resource capacity and how much running tasks hold");

@@ -41,6 +41,8 @@ void task_filter_flags::add_to(CLI::App* command) {
   command->add_option("--required-gate", required_gate, "Filter by a gate that the task requires")->type_name("NAME");
   command->add_option("--unique-key", unique_key, "Filter by unique key")->type_name("KEY");
   command->add_option("--fairness-key", fairness_key, "Filter by fairness key")->type_name("KEY");
+  command->add_option("--pinned-version", pinned_version, "Filter by the worker version that tasks are pinned to")
+    ->type_name("VERSION");
   command->add_option("--workflow", workflow, "Filter by workflow id")->type_name("ID");
   command->add_option("--from", from, "Created at or after this time; -1h means one hour ago")
     ->type_name("TIME|-DURATION");
@@ -79,6 +81,7 @@ std::vector<task_filter_flags::condition> task_filter_flags::conditions(const re
   add("required_gate", required_gate);
   add("unique_key", unique_key);
   add("fairness_key", fairness_key);
+  add("pinned_version", pinned_version);
   add("workflow", whole_id(client, workflow, "workflows"));
   add("created_from", past_time_text(from, "--from"));
   add("created_to", past_time_text(to, "--to"));

@@ -15,7 +15,7 @@ struct task_filter_flags {
 
   std::vector<std::string> statuses, types, priorities, tags, assigned_to, subsystems, context;
   std::string origin, origin_id, workflow, from, to, text, unique_key, fairness_key, search;
-  std::string required_gate;
+  std::string required_gate, pinned_version;
   bool held = false;
 
   /// The flags must outlive `command`.
