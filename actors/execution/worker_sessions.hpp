@@ -234,7 +234,7 @@ private:
   void renew_at_leaders(const exchange_ptr& x, const std::vector<const attempt_beat*>& beats);
   void finish_at_leaders(const exchange_ptr& x, const std::vector<size_t>& positions);
   void resume(const exchange_ptr& x);
-  void add_output(worker_report& to, const attempt_beat& beat, bool renews) const;
+  attempt_progress add_output(worker_report& to, const attempt_beat& beat) const;
   void send_report(worker_report x, report_taker then);
   void pursue(const report_ptr& x);
   void pursue_reports();

@@ -46,7 +46,7 @@ void worker_sessions_state::renew_at_leaders(const exchange_ptr& x, const std::v
   std::vector<attempt_name> listed;
   for (const auto* beat : beats) {
     listed.push_back({beat->id, beat->fence});
-    add_output(report, *beat, true);
+    report.running.attempts.push_back(add_output(report, *beat));
   }
   send_report(std::move(report), [this, x, listed, may_be_unknown](const worker_report_reply& reply, bool complete) {
     auto renewed = by_attempt(reply.renewed);
@@ -75,11 +75,14 @@ void worker_sessions_state::finish_at_leaders(const exchange_ptr& x, const std::
   for (auto position : positions) {
     auto& reported = x->request.outcomes[position];
     auto& how = reported.how;
-    add_output(report, {how.id, how.fence, {}, {}, std::exchange(how.lines, {})}, false);
+    auto last = add_output(
+      report, {how.id, how.fence, reported.percent, reported.progress_message, std::exchange(how.lines, {})});
     auto ends = outcome_of(reported);
     auto& outcome = report.output.ended.outcomes.emplace_back(outcome_for({how.id, how.fence}, ends));
     outcome.requeue = ends.released;
     outcome.execution = how.execution;
+    outcome.percent = last.percent;
+    outcome.progress = std::move(last.message);
   }
   report.output.pack_delays();
   send_report(std::move(report), [this, x, positions](const worker_report_reply& reply, bool) {
@@ -127,18 +130,15 @@ void worker_sessions_state::resume(const exchange_ptr& x) {
   });
 }
 
-// This node does not know how much the attempt has logged, so its chunks are appended.
-void worker_sessions_state::add_output(worker_report& to, const attempt_beat& beat, bool renews) const {
+// This node does not know how much the attempt has logged, so its chunks are appended. Returns the live values.
+attempt_progress worker_sessions_state::add_output(worker_report& to, const attempt_beat& beat) const {
   auto limit = options_.pool.output_limit;
   auto collected = std::make_shared<attempt_report>(limit, options_.pool.clock);
   report({nullptr, nullptr, beat.fence, nullptr, collected}, beat);
   while (auto chunk = collected->take_output())
     to.output.chunks.push_back({beat.id, beat.fence.attempt, limit, true, std::move(*chunk)});
-  if (!renews)
-    return;
   auto live = collected->take();
-  to.running.attempts.push_back(
-    {beat.id, beat.fence, live.has_progress, live.percent, std::move(live.message), std::move(live.lines)});
+  return {beat.id, beat.fence, live.has_progress, live.percent, std::move(live.message), std::move(live.lines)};
 }
 
 // -- reports to the leaders ------------------------------------------------------

@@ -198,7 +198,8 @@ void worker_sessions_state::pass_outcomes_on(const std::set<std::string>& owners
 }
 
 void worker_sessions_state::begin_finish(const attempt_name& which, attempt& x, worker_outcome& how) {
-  report(*x.context, {which.id, which.fence, {}, {}, std::exchange(how.how.lines, {})});
+  report(*x.context, {which.id, which.fence, how.percent, std::exchange(how.progress_message, {}),
+                      std::exchange(how.how.lines, {})});
   auto spent = std::max(std::chrono::microseconds{0}, options_.pool.clock() - x.claimed_at);
   how.how.execution = std::min<std::chrono::microseconds>(how.how.execution, task_limits::max_timeout);
   auto execution = how.how.execution.count() > 0 ? how.how.execution : spent;

@@ -162,14 +162,16 @@ void read_reported_lines(const input& in, std::vector<log_entry>& out) {
     out.push_back(reported_line((*array)[i]));
 }
 
+template <class Report>
+void read_percent(const input& in, Report& x) {
+  if (auto percent = number_of(in.value))
+    x.percent = std::clamp(*percent, 0.0, 100.0);
+}
+
 constexpr std::array<field_rule<attempt_beat>, 5> beat_rules{{
   {"id", [](const input& in, attempt_beat& x) { read_claimed_id(in, x.id); }},
   {"token", [](const input& in, attempt_beat& x) { read_attempt_token(in, x.fence); }},
-  {"progress",
-   [](const input& in, attempt_beat& x) {
-     if (auto percent = number_of(in.value))
-       x.percent = std::clamp(*percent, 0.0, 100.0);
-   }},
+  {"progress", read_percent<attempt_beat>},
   {"message", [](const input& in, attempt_beat& x) { read_diagnostic(in, x.message); }},
   {"log", [](const input& in, attempt_beat& x) { read_reported_lines(in, x.lines); }},
 }};
@@ -197,7 +199,7 @@ void read_retry_after(const input& in, worker_outcome& x) {
     x.retry_after = delay;
 }
 
-constexpr std::array<field_rule<worker_outcome>, 9> outcome_rules{{
+constexpr std::array<field_rule<worker_outcome>, 11> outcome_rules{{
   {"id", [](const input& in, worker_outcome& x) { read_claimed_id(in, x.how.id); }},
   {"token", [](const input& in, worker_outcome& x) { read_attempt_token(in, x.how.fence); }},
   {"status", read_outcome_status},
@@ -209,6 +211,8 @@ constexpr std::array<field_rule<worker_outcome>, 9> outcome_rules{{
    }},
   {"retryable", [](const input& in, worker_outcome& x) { read_boolean(in, x.how.retryable); }},
   {"retry_after", read_retry_after},
+  {"progress", read_percent<worker_outcome>},
+  {"progress_message", [](const input& in, worker_outcome& x) { read_diagnostic(in, x.progress_message); }},
   {"execution_time", [](const input& in, worker_outcome& x) { read_execution_time(in, x.how.execution); }},
   {"log", [](const input& in, worker_outcome& x) { read_reported_lines(in, x.how.lines); }},
 }};

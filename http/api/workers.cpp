@@ -9,6 +9,7 @@
 #include "http/api/worker_reports.hpp"
 #include "messages/earlier_failures.hpp"
 #include "messages/exclusive_names.hpp"
+#include "messages/outcome_request.hpp"
 #include "messages/settlement.hpp"
 #include "messages/worker_versions.hpp"
 
@@ -439,7 +440,7 @@ response heartbeat(service& s, const request& x) {
 
 // The worker's node may be an older one, so `sync_request` is used only where it is needed.
 caf::expected<finish_reply> send_outcomes(service& s, std::string worker, std::vector<worker_outcome> outcomes) {
-  if (std::any_of(outcomes.begin(), outcomes.end(), [](const auto& x) { return x.released || x.retry_after; })) {
+  if (std::any_of(outcomes.begin(), outcomes.end(), needs_sync)) {
     auto reply = s.ask<sync_reply>(sync_request{std::move(worker), std::move(outcomes)});
     if (!reply)
       return std::move(reply.error());

@@ -21,6 +21,7 @@ void remote_attempt::progress(double percent, std::string message) {
   percent = std::clamp(percent, 0.0, 100.0);
   percent_ = is_sendable(percent) ? percent : 0;
   message_ = std::move(message);
+  has_new_progress_ = true;
 }
 
 void remote_attempt::log(log_level level, std::string message, std::string data) {
@@ -49,8 +50,10 @@ attempt_beat remote_attempt::take_beat() {
   beat.id = task().id;
   beat.fence = fence();
   std::lock_guard lock{mutex_};
-  beat.percent = std::exchange(percent_, std::nullopt);
-  beat.message = std::exchange(message_, {});
+  if (std::exchange(has_new_progress_, false)) {
+    beat.percent = percent_;
+    beat.message = message_;
+  }
   beat.lines.assign(std::make_move_iterator(lines_.begin()), std::make_move_iterator(lines_.end()));
   lines_.clear();
   if (auto dropped = std::exchange(dropped_lines_, 0)) { // the notice replaces one more line
@@ -61,6 +64,13 @@ attempt_beat remote_attempt::take_beat() {
     notice.data.clear();
   }
   return beat;
+}
+
+// Also what a heartbeat has carried, because the node that gets the outcome may be another one.
+void remote_attempt::add_last_progress(worker_outcome& to) const {
+  std::lock_guard lock{mutex_};
+  to.percent = percent_;
+  to.progress_message = message_;
 }
 
 void remote_attempt::stop(stop_reason why) {

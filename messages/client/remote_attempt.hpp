@@ -54,6 +54,7 @@ public:
 
   /// For the connection: what is to be told, and how it is told to stop.
   attempt_beat take_beat();
+  void add_last_progress(worker_outcome& to) const;
   void stop(stop_reason why);
 
 private:
@@ -64,6 +65,7 @@ private:
   std::optional<stop_reason> stop_;
   std::optional<double> percent_;
   std::string message_;
+  bool has_new_progress_ = false; // since the last heartbeat
   std::deque<log_entry> lines_;
   uint64_t dropped_lines_ = 0;
 };

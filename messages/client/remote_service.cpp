@@ -1,5 +1,6 @@
 #include "messages/client/remote_service.hpp"
 
+#include "messages/outcome_request.hpp"
 #include "messages/worker_identity.hpp"
 #include "messages/worker_versions.hpp"
 
@@ -22,7 +23,7 @@ constexpr size_t bytes_under_way = 1 << 20;     // of outcomes: more would hold 
 
 size_t bytes_of(const worker_outcome& outcome) {
   const auto& x = outcome.how;
-  auto bytes = x.result.size() + x.message.size();
+  auto bytes = x.result.size() + x.message.size() + outcome.progress_message.size();
   for (const auto& line : x.lines)
     bytes += line.message.size() + line.data.size();
   return bytes;
@@ -57,6 +58,7 @@ std::optional<worker_outcome> run(const remote_handler& handler, remote_attempt&
   auto spent = std::chrono::steady_clock::now() - begin;
   how.execution = std::max(std::chrono::microseconds{1}, std::chrono::duration_cast<std::chrono::microseconds>(spent));
   how.lines = attempt.take_beat().lines;
+  attempt.add_last_progress(outcome);
   return outcome;
 }
 
@@ -226,6 +228,7 @@ void remote_service::ended(const attempt_key& key, std::optional<worker_outcome>
   auto& x = running_.at(key);
   if (how && !failover_terms_of(worker_).has_value() && !worker_.empty()) { // its node may not know `sync_request`
     how->retry_after.reset();
+    how->percent.reset();
     if (how->released)
       how.reset();
   } else if (how && !how->how.completed && x.attempt->reason() == stop_reason::shutdown) {
@@ -308,7 +311,7 @@ void remote_service::send_outcomes(time_point time) {
       break;
     bytes += more;
     x.sent = true;
-    if (x.how->released || x.how->retry_after) {
+    if (needs_sync(*x.how)) {
       extended.outcomes.push_back(*x.how);
       in_extended.push_back(key);
     } else {

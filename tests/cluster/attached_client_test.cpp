@@ -55,6 +55,17 @@ TEST_F(AttachedClientTest, ServedTasksHaveResultProgressAndLog) {
   EXPECT_EQ(workers[0].at("completed").to_number<int>(), 1);
 }
 
+TEST_F(AttachedClientTest, TheLastProgressIsStoredWithAFailure) {
+  program->serve("fails", 1, [](remote_attempt& x) -> std::string {
+    x.progress(80, "almost");
+    throw attempt_failed{"broken", false};
+  });
+  const auto ended = program->wait(program->submit(task("fails")).id, patience);
+  EXPECT_EQ(ended.state.error.message, "broken");
+  EXPECT_EQ(ended.state.percent, 80);
+  EXPECT_EQ(ended.state.message, "almost");
+}
+
 TEST_F(AttachedClientTest, FailuresAreRetriedUnlessTheySayNo) {
   std::atomic<int> calls{0};
   program->serve("fails", 1, [&](remote_attempt& x) -> std::string {
