@@ -10,6 +10,7 @@ overwatch_library(actors_automation
     named_event_fields.cpp
     named_metrics.cpp
     open_hours.cpp
+    removed_servers.cpp
     rule_book.cpp
     rule_keeper.cpp
     rule_view.cpp

@@ -42,10 +42,15 @@ void generator_state::set_up(pointer self, generator_options options, scheduler_
   types_ = options_.task_types;
   interval_ = options_.interval;
   ids_ = task_id_generator{options_.seed};
-  schedules_.emplace(make_schedule_links());
+  const auto links = make_schedule_links();
+  schedules_.emplace(links);
   rules_.emplace(make_rule_links());
-  for (const auto& x : options_.default_rules)
+  std::set<std::string> built_in;
+  for (const auto& x : options_.default_rules) {
     rules_->ship(x);
+    built_in.insert(x.name);
+  }
+  removed_.emplace(std::move(built_in), removed_servers::links{links.list_tasks, links.propose});
   for (const auto& x : options_.native_rules)
     rules_->ship(x);
   start_worker();
@@ -243,7 +248,8 @@ void generator_state::load() {
     declare_types(declared_types(settings));
     for (const auto& [key, value] : settings)
       schedules_->set_setting(key, value);
-    load_all({document_kind::schedule, document_kind::rule, document_kind::gate, document_kind::edge});
+    load_all(
+      {document_kind::schedule, document_kind::rule, document_kind::gate, document_kind::edge, document_kind::node});
   };
   self_->request(scheduler_, load_timeout, settle_request{})
     .then(
@@ -285,6 +291,8 @@ void generator_state::take_document(document_kind kind, const document& x) {
   schedule_record schedule;
   if (kind == document_kind::edge)
     schedules_->load_edge(x.name, *x.value);
+  else if (kind == document_kind::node)
+    removed_->load(x.name, x.value.get());
   else if (kind == document_kind::gate)
     rules_->load(read_gate(x.name, *x.value));
   else if (kind == document_kind::rule && decode(*x.value, rule))
@@ -300,6 +308,7 @@ void generator_state::go() {
   arm_interval();
   rules_->begin();
   schedules_->begin();
+  removed_->catch_up();
 }
 
 // -- what happens --------------------------------------------------------------
@@ -325,6 +334,7 @@ void generator_state::applied(const applied_entry& entry) {
     }
     for (const auto& x : entry.documents)
       schedules_->applied(x);
+    removed_->applied(entry);
   }
   if (schedules_are_due)
     schedules_->look();
@@ -354,6 +364,7 @@ void generator_state::timer(uint64_t number) {
       ask_nodes(done);
   else if (number == interval_timer_) {
     rules_->generate({});
+    removed_->catch_up();
     arm_interval();
   }
 }

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "actors/automation/generator_options.hpp"
+#include "actors/automation/removed_servers.hpp"
 #include "actors/automation/rule_keeper.hpp"
 #include "actors/automation/schedule_keeper.hpp"
 #include "actors/interfaces/actors.hpp"
@@ -59,6 +60,7 @@ private:
   task_id_generator ids_{1};
   std::optional<schedule_keeper> schedules_;
   std::optional<rule_keeper> rules_;
+  std::optional<removed_servers> removed_;
   std::chrono::seconds interval_{60}; // in force
   bool loaded_ = false;
   uint64_t last_timer_ = 0;
