@@ -44,7 +44,8 @@ void add_global_options(CLI::App& app, command_context& context) {
   auto& options = context.options;
   app
     .add_option("--url", options.url,
-                "Node URL; falls back to OVERWATCH_API (set for named commands), then the local service's address")
+                "Node URL, or several with commas; falls back to OVERWATCH_API (set for named commands), then the "
+                "local service's address")
     ->type_name("URL")
     ->envname("OVERWATCH_URL")
     ->capture_default_str();
@@ -217,6 +218,8 @@ int run_arguments(const std::vector<std::string>& arguments, const cli_hooks& ho
   }
   context.options.url_given = app.get_option("--url")->count() > 0;
   find_url(context.options);
+  context.nodes = std::make_shared<node_addresses>(split_urls(context.options.url));
+  context.options.url = context.nodes->urls.front();
   console.colours = console.colours && !context.options.no_colour;
   try {
     const auto code = context.action();

@@ -10,12 +10,20 @@
 
 namespace overwatch::cli {
 
-rest_client command_context::client() const {
-  return client(milliseconds{std::llround(options.timeout_seconds * 1000)});
-}
+namespace {
+
+milliseconds timeout_of(const global_options& x) { return milliseconds{std::llround(x.timeout_seconds * 1000)}; }
+
+} // namespace
+
+rest_client command_context::client() const { return client(timeout_of(options)); }
 
 rest_client command_context::client(milliseconds timeout) const {
-  return {options.url, timeout, find_access_key(options.key_file), options.ca_file};
+  return {nodes, timeout, find_access_key(options.key_file), options.ca_file};
+}
+
+rest_client command_context::first_node() const {
+  return {options.url, timeout_of(options), find_access_key(options.key_file), options.ca_file};
 }
 
 void command_context::print_raw(const std::string& body) const {

@@ -15,10 +15,10 @@ namespace overwatch::cli {
 
 /// The options that every command has.
 struct global_options {
-  std::string url = "http://127.0.0.1:8765";
-  bool url_given = false; ///< by flag or environment
-  std::string key_file;   ///< with the access key; empty: see `find_access_key`
-  std::string ca_file;    ///< of who vouches for nodes
+  std::string url = "http://127.0.0.1:8765"; ///< the first, if a list was given
+  bool url_given = false;                    ///< by flag or environment
+  std::string key_file;                      ///< with the access key; empty: see `find_access_key`
+  std::string ca_file;                       ///< of who vouches for nodes
   double timeout_seconds = 30;
   bool json = false;
   bool no_colour = false;
@@ -28,11 +28,15 @@ struct command_context {
   cli::console& console;
   const cli_hooks& hooks;
   global_options options;
-  std::function<exit_code()> action;    ///< of the command that was named; runs when all is parsed
-  std::vector<std::string> arguments{}; ///< the command line as it was given
+  std::function<exit_code()> action;       ///< of the command that was named; runs when all is parsed
+  std::vector<std::string> arguments{};    ///< the command line as it was given
+  std::shared_ptr<node_addresses> nodes{}; ///< all URLs; set before `action` runs
 
   rest_client client() const;
   rest_client client(milliseconds timeout) const; ///< with another limit of each request
+
+  /// For what concerns the first node or its machine, for which no other node may stand in.
+  rest_client first_node() const;
 
   /// Writes an answer as the node sent it, with a final newline.
   void print_raw(const std::string& body) const;

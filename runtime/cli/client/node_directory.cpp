@@ -19,7 +19,7 @@ std::string find_data_dir(const command_context& context, const node_choice& cho
     if (!choice.config_file.empty() || read_pid_file(pid_file_of(loaded.values.node.data_dir)))
       return loaded.values.node.data_dir;
   }
-  const auto status = content_of(context.client().request("GET", "/status"));
+  const auto status = content_of(context.first_node().request("GET", "/status"));
   const auto* node = find_field(status, "node");
   const auto directory = node == nullptr ? std::string{} : text_of(*node, "data_dir");
   if (directory.empty())

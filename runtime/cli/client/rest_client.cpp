@@ -5,8 +5,10 @@
 #include "runtime/cli/render/text.hpp"
 #include "runtime/platform/system/curl_setup.hpp"
 
+#include <algorithm>
 #include <chrono>
 #include <cstdlib>
+#include <optional>
 
 namespace overwatch::cli {
 
@@ -109,20 +111,82 @@ command_failure transport_failure(const std::string& url, CURLcode code, bool co
           "cannot connect to a node at " + url + ": start one with `overwatch start`, or specify another with --url"};
 }
 
+std::string base_url_of(std::string url) {
+  if (url.find("://") == std::string::npos)
+    url = "http://" + url;
+  url.erase(url.find_last_not_of('/') + 1);
+  return url;
+}
+
+// Not the time of the connect: that is 0 when a connection was used again.
+bool has_begun_transfer(CURL* handle) {
+  curl_off_t begin_us = 0;
+  curl_easy_getinfo(handle, CURLINFO_PRETRANSFER_TIME_T, &begin_us);
+  return begin_us > 0;
+}
+
+// 429 and 503 mean that nothing was done. After 502 and 504, the outcome is unknown.
+bool suggests_another_node(const rest_reply& x, bool is_read) {
+  return x.status == 429 || x.status == 503 || (is_read && (x.status == 502 || x.status == 504));
+}
+
 } // namespace
 
 void rest_client::handle_closer::operator()(void* handle) const { curl_easy_cleanup(handle); }
 
 rest_client::rest_client(std::string url, milliseconds timeout, std::string key, std::string ca_file)
-  : url_{std::move(url)}, timeout_{timeout}, key_{std::move(key)}, ca_file_{std::move(ca_file)} {
-  if (url_.find("://") == std::string::npos)
-    url_ = "http://" + url_;
-  url_.erase(url_.find_last_not_of('/') + 1);
-  if (parsed_url{url_}.host().empty())
-    throw transport_failure(url_, CURLE_URL_MALFORMAT, false);
+  : rest_client{std::make_shared<node_addresses>(std::vector{std::move(url)}), timeout, std::move(key),
+                std::move(ca_file)} {}
+
+rest_client::rest_client(std::shared_ptr<node_addresses> nodes, milliseconds timeout, std::string key,
+                         std::string ca_file)
+  : nodes_{std::move(nodes)}, timeout_{timeout}, key_{std::move(key)}, ca_file_{std::move(ca_file)} {
+  for (const auto& one : nodes_->urls)
+    if (const auto url = base_url_of(one); parsed_url{url}.host().empty())
+      throw transport_failure(url, CURLE_URL_MALFORMAT, false);
   handle_.reset(make_curl_handle().release());
   if (!handle_)
     throw command_failure{exit_code::failed, "cannot initialize libcurl"};
+}
+
+std::string rest_client::url() const { return base_url_of(nodes_->urls[nodes_->current]); }
+
+// A frozen node accepts connections, so a change that was sent to it could be repeated nowhere else. A node therefore
+// gets a change only once it has responded, or if it is the last one. For the same reason, only the last try of a read
+// has the whole timeout.
+rest_reply rest_client::try_in_turn(bool is_read, const exchange& send_once) const {
+  const auto count = nodes_->urls.size();
+  const auto share = std::max(milliseconds{1}, timeout_ / static_cast<int64_t>(std::min<size_t>(count, 3)));
+  const size_t first = nodes_->current;
+  std::optional<rest_reply> refusal;
+  std::string failures;
+  for (size_t tries = 1;; ++tries) {
+    const auto node = (first + tries - 1) % count;
+    const auto is_last = tries == count;
+    url_ = base_url_of(nodes_->urls[node]);
+    auto is_begun = false;
+    try {
+      if (!is_read && !is_last && !nodes_->has_responded)
+        transfer("GET", "/health/live", {}, share, json_type, nullptr);
+      is_begun = true;
+      auto reply = send_once(is_read && !is_last ? share : timeout_);
+      if (!suggests_another_node(reply, is_read)) {
+        nodes_->has_responded = !reply.was_cut;
+        return reply;
+      }
+      refusal = std::move(reply);
+      nodes_->leave(node);
+    } catch (const command_failure& failure) {
+      nodes_->leave(node);
+      if (failure.code == exit_code::usage || (!is_read && is_begun && has_begun_transfer(handle_.get())))
+        throw;
+      if (is_last && !refusal)
+        throw command_failure{failure.code, failures + failure.what()};
+      failures += std::string{failure.what()} + "\n  ";
+    }
+    if (is_last)
+      return std::move(*refusal);
+  }
 }
 
 void rest_client::prepare(const std::string& method, const std::string& path) const {
@@ -141,6 +205,13 @@ void rest_client::prepare(const std::string& method, const std::string& path) co
 
 rest_reply rest_client::send(const std::string& method, const std::string& path, const std::string& body,
                              milliseconds longer, const char* media_type, const char* header) const {
+  return try_in_turn(method == "GET", [&](milliseconds timeout) {
+    return transfer(method, path, body, timeout + longer, media_type, header);
+  });
+}
+
+rest_reply rest_client::transfer(const std::string& method, const std::string& path, const std::string& body,
+                                 milliseconds timeout, const char* media_type, const char* header) const {
   prepare(method, path);
   auto* handle = handle_.get();
   rest_reply reply;
@@ -149,7 +220,7 @@ rest_reply rest_client::send(const std::string& method, const std::string& path,
   const auto headers = make_curl_list({std::string{"Content-Type: "} + media_type, "Expect:"});
   if (header != nullptr)
     curl_slist_append(headers.get(), header);
-  curl_easy_setopt(handle, CURLOPT_TIMEOUT_MS, static_cast<long>((timeout_ + longer).count()));
+  curl_easy_setopt(handle, CURLOPT_TIMEOUT_MS, static_cast<long>(timeout.count()));
   if (method != "GET") {
     curl_easy_setopt(handle, CURLOPT_HTTPHEADER, headers.get());
     set_request_body(handle, body);
@@ -158,12 +229,8 @@ rest_reply rest_client::send(const std::string& method, const std::string& path,
   if (code == CURLE_SSL_CACERT_BADFILE && !ca_file_.empty())
     if (const auto error = pem_file_error(ca_file_); !error.empty())
       throw command_failure{exit_code::unreachable, "--ca-file '" + printable(ca_file_) + "' " + error};
-  if (code != CURLE_OK) {
-    // Not the time of the connect: that is 0 when a connection was used again.
-    curl_off_t begin_us = 0;
-    curl_easy_getinfo(handle, CURLINFO_PRETRANSFER_TIME_T, &begin_us);
-    throw transport_failure(url_, code, begin_us > 0);
-  }
+  if (code != CURLE_OK)
+    throw transport_failure(url_, code, has_begun_transfer(handle));
   return reply;
 }
 
@@ -177,20 +244,24 @@ rest_reply rest_client::request(const std::string& method, const std::string& pa
 
 rest_reply rest_client::stream(const std::string& path, const std::function<bool(std::string_view)>& on_data,
                                const std::atomic<bool>& stop, milliseconds silence) const {
-  prepare("GET", path);
-  return read_stream(on_data, stop, silence);
+  // Like a change, it is not repeated once it has begun, because `on_data` would get a part twice.
+  return try_in_turn(false, [&](milliseconds) {
+    prepare("GET", path);
+    return read_stream(on_data, stop, silence);
+  });
 }
 
 rest_reply rest_client::post_and_stream(const std::string& path, const std::string& body,
                                         const std::function<bool(std::string_view)>& on_data,
                                         const std::atomic<bool>& stop, milliseconds silence) const {
-  prepare("POST", path);
-  auto* handle = handle_.get();
   const auto headers = make_curl_list(
     {std::string{"Content-Type: "} + json_type, "Accept: application/json, text/event-stream", "Expect:"});
-  curl_easy_setopt(handle, CURLOPT_HTTPHEADER, headers.get());
-  set_request_body(handle, body);
-  return read_stream(on_data, stop, silence);
+  return try_in_turn(false, [&](milliseconds) {
+    prepare("POST", path);
+    curl_easy_setopt(handle_.get(), CURLOPT_HTTPHEADER, headers.get());
+    set_request_body(handle_.get(), body);
+    return read_stream(on_data, stop, silence);
+  });
 }
 
 rest_reply rest_client::read_stream(const std::function<bool(std::string_view)>& on_data, const std::atomic<bool>& stop,
@@ -201,6 +272,7 @@ rest_reply rest_client::read_stream(const std::function<bool(std::string_view)>&
   const auto code = perform_into(handle, into);
   if (into.ended_here)
     return reply;
+  reply.was_cut = code != CURLE_OK;
   // A node that stops ends its streams without a last chunk: for the reader that is an end like any other.
   // So it is for one that fell silent: its machine may be gone.
   const bool node_ended = code == CURLE_PARTIAL_FILE || code == CURLE_RECV_ERROR || code == CURLE_GOT_NOTHING ||

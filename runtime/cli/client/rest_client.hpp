@@ -1,6 +1,7 @@
 #pragma once
 
 #include "messages/time.hpp"
+#include "runtime/cli/client/node_addresses.hpp"
 #include "runtime/cli/render/console.hpp"
 
 #include <atomic>
@@ -16,11 +17,15 @@ struct rest_reply {
   long status = 0;
   std::map<std::string, std::string> headers; ///< names in lower case
   std::string body;
+  bool was_cut = false; ///< of a stream: the node has stopped or fallen silent
 
   bool good() const { return status >= 200 && status < 300; }
 };
 
-/// Speaks to one node's REST API. Connections are kept between requests. Not thread-safe.
+/// Speaks to the REST API of one node, or of the first of several that responds. Connections are kept between requests.
+/// Not thread-safe.
+///
+/// A request tries each node at most once. One that changes something moves on only if it certainly had no effect.
 ///
 /// All members throw `command_failure`: `unreachable` when nothing answers, `server` when the answer takes
 /// too long, `usage` when the URL is none.
@@ -36,6 +41,7 @@ public:
   /// that goes with each request; may be empty. `ca_file`: who vouches for the node's certificate; empty: those that
   /// this machine trusts.
   rest_client(std::string url, milliseconds timeout, std::string key = {}, std::string ca_file = {});
+  rest_client(std::shared_ptr<node_addresses> nodes, milliseconds timeout, std::string key, std::string ca_file);
 
   /// Sends a request for `path` under `/api/overwatch` and returns any answer, good or bad. `longer` is added
   /// to the timeout, for requests that the node holds back on purpose. `header`: a further line; null: none.
@@ -56,18 +62,26 @@ public:
                              const std::function<bool(std::string_view)>& on_data, const std::atomic<bool>& stop,
                              milliseconds silence = longest_silence) const;
 
-  const std::string& url() const { return url_; }
+  /// Of the node that gets the next request.
+  std::string url() const;
 
 private:
   struct handle_closer {
     void operator()(void* handle) const;
   };
 
+  /// Sends a request to the node at `url_`, with this timeout.
+  using exchange = std::function<rest_reply(milliseconds)>;
+
+  rest_reply try_in_turn(bool is_read, const exchange& send_once) const;
+  rest_reply transfer(const std::string& method, const std::string& path, const std::string& body, milliseconds timeout,
+                      const char* media_type, const char* header) const;
   void prepare(const std::string& method, const std::string& path) const;
   rest_reply read_stream(const std::function<bool(std::string_view)>& on_data, const std::atomic<bool>& stop,
                          milliseconds silence) const;
 
-  std::string url_;
+  std::shared_ptr<node_addresses> nodes_;
+  mutable std::string url_; // of the current try
   milliseconds timeout_;
   std::string key_;
   std::string ca_file_;

@@ -29,6 +29,59 @@ TEST(RestClientTest, ASilentNodeIsATimeout) {
   EXPECT_THAT(run.err, HasSubstr("did not respond in time"));
 }
 
+namespace {
+
+rest_client client_of(std::vector<std::string> urls) {
+  return {std::make_shared<node_addresses>(std::move(urls)), milliseconds{6000}, {}, {}};
+}
+
+} // namespace
+
+TEST(RestClientTest, ARequestPassesDeadAndUnavailableNodesOnce) {
+  const support::reserved_port dead;
+  stub_node unavailable;
+  stub_node healthy;
+  unavailable.on("POST /start", {503, "{}"});
+  healthy.on("POST /start", {200, "{}"});
+  const auto client = client_of({"127.0.0.1:" + dead.text(), unavailable.url(), healthy.url()});
+  EXPECT_TRUE(client.send("POST", "/start").good());
+  const auto refused = unavailable.requests().size();
+  EXPECT_TRUE(client.send("POST", "/start").good());
+  EXPECT_EQ(unavailable.requests().size(), refused);
+  EXPECT_EQ(client.url(), healthy.url());
+}
+
+TEST(RestClientTest, AFrozenNodeGetsNoChange) {
+  stub_node frozen;
+  stub_node healthy;
+  frozen.otherwise([](const auto&) { return stub_node::answer{200, "", "", true}; });
+  healthy.on("POST /start", {200, "{}"});
+  EXPECT_TRUE(client_of({frozen.url(), healthy.url(), healthy.url()}).send("POST", "/start").good());
+  for (const auto& x : frozen.requests())
+    EXPECT_EQ(x.method, "GET");
+}
+
+TEST(RestClientTest, OnlyAReadIsRepeatedAfterAnUnknownOutcome) {
+  stub_node first;
+  stub_node second;
+  first.on("POST /tasks", {200, "", "", true});
+  first.on("POST /start", {504, "{}"});
+  first.on("GET /status", {504, "{}"});
+  second.on("GET /status", {200, "{}"});
+  EXPECT_THROW(client_of({first.url(), second.url()}).send("POST", "/tasks"), command_failure);
+  EXPECT_EQ(client_of({first.url(), second.url()}).send("POST", "/start").status, 504);
+  EXPECT_TRUE(second.requests().empty());
+  EXPECT_TRUE(client_of({first.url(), second.url()}).send("GET", "/status").good());
+}
+
+TEST(RestClientTest, TheErrorNamesEveryNodeOfAList) {
+  const support::reserved_port first;
+  const support::reserved_port second;
+  const auto run = run_command({"stats", "--url", "127.0.0.1:" + first.text() + ",127.0.0.1:" + second.text()});
+  EXPECT_EQ(run.code, 3);
+  EXPECT_THAT(run.err, testing::AllOf(HasSubstr(first.text()), HasSubstr(second.text())));
+}
+
 TEST(RestClientTest, AStreamThatFallsSilentEnds) {
   stub_node node;
   node.on("GET /events", {200, "id: 0.1.0\n\n", "", true}); // as when the machine behind it vanishes

@@ -80,7 +80,7 @@ exit_code run_machine_task(const command_context& context, task_run run,
   if (run.node == every_node)
     return run_on_every_node(context, std::move(run), exit_code_of);
   if (run.node.empty())
-    run.node = asked_node(context.client());
+    run.node = asked_node(context.first_node());
   else
     warn_if_absent(context, run.node);
   if (!context.options.json && !run.detach && !run.node.empty())

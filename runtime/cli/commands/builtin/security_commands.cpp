@@ -92,7 +92,7 @@ exit_code run_scan(const command_context& context, const scan_options& options, 
 // Edge nodes and earlier releases store no report, but their scan's task may still exist.
 exit_code show_last(const command_context& context, std::string node) {
   if (node.empty())
-    node = asked_node(context.client());
+    node = asked_node(context.first_node());
   bool has_report = false;
   for (const auto& report : read_machine_reports(context.client(), node == "all" ? "" : node)) {
     if (text_of(report, "task_type") != "security_scan")

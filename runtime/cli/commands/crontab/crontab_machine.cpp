@@ -48,7 +48,7 @@ ProtectClock=no
 
 // The settings that matter here, as the node reports them. Nothing if no node responds.
 std::optional<settings> running_node_settings(const command_context& context) {
-  const auto client = context.client();
+  const auto client = context.first_node();
   boost::json::value config;
   try {
     config = content_of(client.request("GET", "/config"));

@@ -21,7 +21,8 @@ table::cell state_of_actors(const boost::json::value& group) {
 }
 
 exit_code show_actors(const command_context& context, const std::string& node) {
-  const auto reply = context.client().request("GET", "/actors" + (node.empty() ? "" : "?node=" + percent_encode(node)));
+  const auto reply =
+    context.first_node().request("GET", "/actors" + (node.empty() ? "" : "?node=" + percent_encode(node)));
   return answer(context, reply, [&](const boost::json::value& tree) {
     table rows{{{"ACTOR", false, true},
                 {"COUNT", true, true},

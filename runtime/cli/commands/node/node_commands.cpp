@@ -102,13 +102,14 @@ void add_tenant_facts(fact_list& facts, const command_context& context) {
 }
 
 exit_code show_readiness(const command_context& context) {
-  return answer(context, context.client().request("GET", "/health/ready"),
+  return answer(context, context.first_node().request("GET", "/health/ready"),
                 [&](const boost::json::value&) { context.console.out << "ready\n"; });
 }
 
 exit_code show_status(const command_context& context) {
   const auto client = context.client();
   const auto reply = client.request("GET", "/status");
+  const auto address = client.url();
   const auto status = content_of(reply);
   const auto health = text_of(status, "health_status");
   const auto result = health == "unhealthy" ? exit_code::failed : exit_code::good;
@@ -128,7 +129,7 @@ exit_code show_status(const command_context& context) {
   facts.add("dispatch", running ? "running" : pause, running ? colour::green : colour::yellow);
   if (has_leader)
     add_tenant_facts(facts, context);
-  facts.add("address", context.options.url);
+  facts.add("address", address);
   if (text_of(status, "access") == "open")
     facts.add("access", "open: authentication is disabled; create an access key or run `overwatch access close`",
               colour::yellow);
@@ -264,7 +265,7 @@ exit_code generate_tasks(const command_context& context) {
 }
 
 exit_code show_metrics(const command_context& context) {
-  context.print_raw(context.client().request("GET", "/metrics").body);
+  context.print_raw(context.first_node().request("GET", "/metrics").body);
   return exit_code::good;
 }
 

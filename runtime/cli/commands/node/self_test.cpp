@@ -26,7 +26,7 @@ constexpr const char* no_task = "00000000-0000-7000-8000-000000000000";
 class self_test {
 public:
   self_test(const command_context& context, milliseconds limit)
-    : context_{context}, client_{context.client()}, limit_{limit}, run_{std::to_string(std::random_device{}())} {}
+    : context_{context}, client_{context.first_node()}, limit_{limit}, run_{std::to_string(std::random_device{}())} {}
 
   exit_code run() {
     check("the node is alive and ready", [&] { return node_is_ready(); });
