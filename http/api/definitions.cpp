@@ -104,9 +104,11 @@ caf::expected<Record> store_or_validate(service& s, const request& x, Request pu
   const auto validator = s.options.configuration()->validator;
   if (!validator)
     return make_error(ec::unavailable, "this server cannot validate definitions without storing them");
-  const auto live = s.ask<settings_reply>(settings_request{});
+  auto live = s.ask<settings_reply>(settings_request{});
   if (!live)
     return live.error();
+  for (const auto& task_type : x.parameters.list("assume_task_types"))
+    live->values["task_types." + task_type] = "1";
   return validate(*validator, put, live->values);
 }
 

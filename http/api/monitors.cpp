@@ -492,7 +492,7 @@ std::vector<route> monitor_routes() {
       .named("putMonitor", "Create, replace or update a monitor")
       .details("With `kind`, the body is a complete definition. Otherwise only the given fields change, and an option "
                "or metric that is null is removed.")
-      .takes({dry_run_parameter(), if_match_parameter(), if_none_match_parameter()})
+      .takes({dry_run_parameter(), assumed_types_parameter(), if_match_parameter(), if_none_match_parameter()})
       .needs_body("MonitorChange")
       .example("service", R"({"kind": "service", "target": "http://127.0.0.1:8080/", "interval": "30s",
         "thresholds": {"latency_ms": {"warning": 500, "critical": 2000}}, "repair": {"command": "restart-web"}})")

@@ -154,7 +154,7 @@ std::vector<route> rule_routes() {
       .ignores_reply_fields()
       .named("putRule", "Create, replace or update a rule")
       .details("With `make` or `task`, the body is a complete definition. Otherwise only the given fields change.")
-      .takes({dry_run_parameter(), if_match_parameter(), if_none_match_parameter()})
+      .takes({dry_run_parameter(), assumed_types_parameter(), if_match_parameter(), if_none_match_parameter()})
       .needs_body("RuleChange")
       .example("busy", R"({"condition": "(metrics.cpu_percent or 0) > 90", "for": "1m", "cooldown": "10m",
         "task": {"name": "Why so busy?", "task_type": "performance_check"}})")

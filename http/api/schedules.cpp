@@ -154,7 +154,7 @@ std::vector<route> schedule_routes() {
       .ignores_reply_fields()
       .named("putSchedule", "Create or replace a schedule")
       .details("Runs that were due before the change are not caught up.")
-      .takes({dry_run_parameter(), if_match_parameter(), if_none_match_parameter()})
+      .takes({dry_run_parameter(), assumed_types_parameter(), if_match_parameter(), if_none_match_parameter()})
       .needs_body("NewSchedule")
       .example("cron", R"({"cron": "0 3 * * mon-fri", "time_zone": "Europe/Berlin",
         "task": {"name": "Nightly report", "payload": {"command": "report"}}})")

@@ -22,6 +22,10 @@ inline parameter dry_run_parameter() {
     .by_default("false");
 }
 
+inline parameter assumed_types_parameter() {
+  return in_query("assume_task_types", "string[]", "With `dry_run`: validate as if these task types were declared.");
+}
+
 inline parameter consistency_parameter() {
   return in_query("consistency", R"({"enum": ["current", "local"]})",
                   "`current`: a linearizable read that includes every acknowledged write. `local`: the queried node's "
@@ -113,6 +117,9 @@ inline std::vector<parameter> task_filter_parameters() {
     in_query("origin", R"({"type": "string", "enum": ["api", "rule", "schedule", "alert", "task"]})",
              "Filter by kind of origin."),
     in_query("required_gate", "string", "Only tasks that require this gate."),
+    in_query("waits_for", "string[]",
+             "Only pending tasks that wait for any of these: `approval`, `gate`, `gate:NAME`, `signal` or "
+             "`signal:NAME`. At most 20."),
     in_query("unique_key", "string", "Only tasks with this unique key."),
     in_query("fairness_key", "string", "Only tasks with this fairness key."),
     in_query("pinned_version", "string", "Only tasks that are pinned to this version of their workers.").at_most(64),

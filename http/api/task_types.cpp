@@ -1,6 +1,8 @@
 #include "http/api/described_bodies.hpp"
 #include "http/api/door_limits.hpp"
 #include "http/api/shared_parameters.hpp"
+#include "messages/machine_tasks.hpp"
+#include "messages/vehicle.hpp"
 
 #include <map>
 
@@ -12,14 +14,22 @@ namespace {
 struct type_totals {
   uint64_t slots = 0;
   uint64_t busy = 0;
+  bool is_built_in = false;
 };
 
+std::string declaration_setting(const std::string& task_type) { return "task_types." + task_type; }
 std::string pause_setting(const std::string& task_type) { return "paused_types." + task_type; }
 
 object_writer write_task_type(std::string& out, const std::string& task_type, const settings_reply& settings) {
   object_writer json{out};
   json.text("task_type", task_type).boolean("paused", settings.values.contains(pause_setting(task_type)));
   return json;
+}
+
+// A node accepts these even if it has no handler for them.
+bool is_always_known(const std::string& task_type) {
+  return is_machine_task(task_type) || task_type == vehicle_task_type || task_type == "user_task" ||
+         task_type == "custom";
 }
 
 response list_task_types(service& s, const request& /*unused*/) {
@@ -31,15 +41,17 @@ response list_task_types(service& s, const request& /*unused*/) {
     return error_response(pools.error());
   std::map<std::string, type_totals> types;
   for (const auto& task_type : pools->types_without_handler)
-    types.try_emplace(task_type);
+    types[task_type].is_built_in = is_always_known(task_type);
   for (const auto& pool : pools->pools) {
     types[pool.task_type].slots += pool.slots;
     types[pool.task_type].busy += pool.busy;
+    types[pool.task_type].is_built_in |= pool.worker.empty();
   }
   return list_response("task_types", types, [&](std::string& out, const auto& type) {
     write_task_type(out, type.first, *settings)
       .integer("slots", type.second.slots)
       .integer("busy", type.second.busy)
+      .boolean("declared", !type.second.is_built_in || settings->values.contains(declaration_setting(type.first)))
       .close();
   });
 }
@@ -57,7 +69,7 @@ response change_task_type(service& s, const request& x, const std::string& setti
 }
 
 response declare_task_type(service& s, const request& x) {
-  return change_task_type(s, x, "task_types." + x.values.front(), "1");
+  return change_task_type(s, x, declaration_setting(x.values.front()), "1");
 }
 
 response pause_task_type(service& s, const request& x) {

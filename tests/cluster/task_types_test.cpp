@@ -72,7 +72,7 @@ TEST_F(TaskTypesTest, DeclaredTypeIsAcceptedWithoutAWorker) {
   start();
   EXPECT_EQ(client_->post("/task-types/resize/pause").status, 200);
   EXPECT_THAT(client_->get("/task-types").body,
-              HasSubstr(R"({"task_type":"resize","paused":true,"slots":0,"busy":0})"));
+              HasSubstr(R"({"task_type":"resize","paused":true,"slots":0,"busy":0,"declared":true})"));
   EXPECT_EQ(client_->post("/task-types/resize/resume").status, 200);
   EXPECT_THAT(why(client_->submit(typed_task("resize"))), HasSubstr("No live worker"));
 }

@@ -23,6 +23,7 @@ constexpr size_t max_definition_file_bytes = size_t{64} * 1024 * 1024;
 struct apply_options {
   std::vector<std::string> files;
   bool dry_run = false;
+  bool fails_on_change = false;
   bool prune = false;
   bool prune_last_receiver = false;
 };
@@ -165,7 +166,7 @@ exit_code apply_definitions(const command_context& context, const apply_options&
   if (!options.dry_run)
     send_changes(client, plan.changes);
   print_applied(context, plan, options.dry_run);
-  return exit_code::good;
+  return options.fails_on_change && !plan.changes.empty() ? exit_code::failed : exit_code::good;
 }
 
 } // namespace
@@ -177,6 +178,8 @@ void add_apply_command(CLI::App& app, command_context& context) {
     ->required()
     ->type_name("FILE");
   command->add_flag("--dry-run", options->dry_run, "Validate the files and show a diff, without changing anything");
+  command->add_flag("--exit-code", options->fails_on_change, "Exit with 1 if anything would change")
+    ->needs("--dry-run");
   command->add_flag("--prune", options->prune, "Also delete what the files' sections do not list, except built-ins");
   command->add_flag("--prune-last-receiver", options->prune_last_receiver, "Let --prune leave no active receiver");
   command->footer("If any definition is invalid, nothing is changed and the exit code is 2.\n"

@@ -2,6 +2,7 @@
 
 #include "config/text/json.hpp"
 #include "messages/heartbeat.hpp"
+#include "messages/task.hpp"
 #include "runtime/cli/commands/definitions/gate_relations.hpp"
 #include "runtime/cli/commands/definitions/node_definitions.hpp"
 #include "runtime/cli/render/json_fields.hpp"
@@ -53,6 +54,8 @@ public:
 
   apply_plan run(const definition_files& files) {
     plan_.errors = files.errors;
+    if (const auto found = files.sections.find(task_types_section); found != files.sections.end())
+      plan_task_types(found->second);
     for (const auto section : definition_sections)
       if (const auto found = files.sections.find(section); found != files.sections.end())
         plan_section(section, found->second);
@@ -66,6 +69,41 @@ private:
 
   void fail(const std::string& name, const std::string& message) {
     plan_.errors.push_back(wanted_->at(name).file + ": " + definition_label(section_, name) + ": " + message);
+  }
+
+  void plan_task_types(const std::map<std::string, file_definition>& wanted) {
+    section_ = task_types_section;
+    wanted_ = &wanted;
+    const auto known = known_task_types(client_);
+    for (const auto& [name, definition] : wanted) {
+      if (!definition.body.empty()) {
+        fail(name, R"(an entry of "task_types" has only a "name": remove its other fields)");
+      } else if (known.contains(name)) {
+        ++plan_.unchanged;
+      } else if (name.size() > task_limits::type_bytes ||
+                 name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789_.-") != std::string::npos) {
+        fail(name, "/name: use 1 to 64 characters of a-z, 0-9, '_', '.', '-'");
+      } else {
+        new_types_.insert(name);
+        plan_.changes.push_back({section_, name, {}, boost::json::object{}, {}, false, false});
+      }
+    }
+  }
+
+  // The query that lets the node validate a definition before the types that it names are declared.
+  std::string assumed_types(const boost::json::value& x) const {
+    std::string result;
+    if (const auto* object = x.if_object()) {
+      if (const auto type = text_of(x, "task_type"); new_types_.contains(type))
+        result = "&assume_task_types=" + type;
+      for (const auto& member : *object)
+        if (member.key() != "payload")
+          result += assumed_types(member.value());
+    } else if (const auto* array = x.if_array()) {
+      for (const auto& item : *array)
+        result += assumed_types(item);
+    }
+    return result;
   }
 
   void plan_section(std::string_view section, const std::map<std::string, file_definition>& wanted) {
@@ -136,7 +174,8 @@ private:
 
   // Sets `after` and what follows from it. False if the definition is invalid.
   bool validate(definition_change& change) {
-    const auto reply = client_.send("PUT", change.path() + "?dry_run=true", json_of(change.body));
+    const auto reply =
+      client_.send("PUT", change.path() + "?dry_run=true" + assumed_types(change.body), json_of(change.body));
     if (!reply.good()) {
       add_errors(change.name, reply);
       return false;
@@ -244,6 +283,7 @@ private:
   bool prune_;
   apply_plan plan_;
   std::vector<definition_change> deletions_; // applied last, in reverse
+  std::set<std::string> new_types_;          // that the plan declares
 
   // Of the section that is being planned.
   std::string_view section_;
@@ -254,7 +294,9 @@ private:
 
 } // namespace
 
-std::string definition_change::path() const { return '/' + std::string{section} + '/' + percent_encode(name); }
+std::string definition_change::path() const {
+  return '/' + std::string{section == task_types_section ? "task-types" : section} + '/' + percent_encode(name);
+}
 
 std::string definition_change::state_field() const {
   const std::string field = section == "gates" ? "open" : section == "receivers" ? "paused" : "";

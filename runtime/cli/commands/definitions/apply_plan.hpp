@@ -9,7 +9,7 @@ namespace overwatch::cli {
 
 /// One request that brings a node closer to the files.
 struct definition_change {
-  std::string_view section; ///< one of `definition_sections`
+  std::string_view section; ///< one of `definition_sections`, or `task_types_section`
   std::string name;
   std::optional<boost::json::object> before; ///< none: it is created
   std::optional<boost::json::object> after;  ///< as the node would store it, secrets hidden; none: it is deleted

@@ -41,6 +41,8 @@ std::vector<std::string> repeated_json_keys(std::string_view text) {
 } // namespace
 
 std::string definition_label(std::string_view section, const std::string& name) {
+  if (section == task_types_section)
+    return "task type " + name;
   return std::string{section.substr(0, section.size() - 1)} + ' ' + name;
 }
 
@@ -60,8 +62,9 @@ void definition_files::add(const std::string& file, std::string_view text) {
     fail(message);
   for (const auto& member : document.get_object()) {
     const std::string section{member.key().data(), member.key().size()};
-    if (std::ranges::find(definition_sections, section) == definition_sections.end()) {
-      fail('"' + section + "\" is not a section: expected schedules, monitors, rules, gates, silences or receivers");
+    if (section != task_types_section && !std::ranges::contains(definition_sections, section)) {
+      fail('"' + section +
+           "\" is not a section: expected schedules, monitors, rules, gates, silences, receivers or task_types");
       continue;
     }
     if (!member.value().is_array()) {
@@ -84,7 +87,7 @@ void definition_files::add(const std::string& file, std::string_view text) {
       }
       const auto [place, is_new] = definitions.emplace(name, file_definition{file, item.get_object()});
       place->second.body.erase("name");
-      if (!is_new)
+      if (!is_new && section != task_types_section) // several files may need the same type
         fail(definition_label(section, name) + " is already defined in " + place->second.file);
     }
   }

@@ -15,6 +15,9 @@ namespace overwatch::cli {
 inline constexpr std::array<std::string_view, 6> definition_sections{"gates",    "silences",  "receivers",
                                                                      "monitors", "schedules", "rules"};
 
+/// A further section, which is applied first. Its entries have only a name, and are never deleted.
+inline constexpr std::string_view task_types_section = "task_types";
+
 /// `schedule nightly`, for messages.
 std::string definition_label(std::string_view section, const std::string& name);
 

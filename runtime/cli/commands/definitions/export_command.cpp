@@ -56,11 +56,23 @@ bool exports_receivers(const command_context& context, const node_definitions& n
   return false;
 }
 
+// Without declared types, the file also suits an earlier release.
+void export_task_types(const rest_client& client, bool is_named, boost::json::object& document) {
+  boost::json::array list;
+  for (const auto& [name, is_declared] : known_task_types(client))
+    if (is_declared)
+      list.push_back(boost::json::object{{"name", name}});
+  if (is_named || !list.empty())
+    document[std::string{task_types_section}] = std::move(list);
+}
+
 exit_code export_definitions(const command_context& context, const std::vector<std::string>& wanted,
                              bool with_ping_tokens) {
   const auto client = context.client();
   const node_definitions node{client};
   boost::json::object document;
+  if (wanted.empty() || std::ranges::contains(wanted, task_types_section))
+    export_task_types(client, !wanted.empty(), document);
   for (const auto section : definition_sections) {
     if (!wanted.empty() && std::ranges::find(wanted, section) == wanted.end())
       continue;
@@ -89,9 +101,10 @@ exit_code export_definitions(const command_context& context, const std::vector<s
 void add_export_command(CLI::App& app, command_context& context) {
   auto sections = std::make_shared<std::vector<std::string>>();
   auto* command =
-    app.add_subcommand("export", "Print schedules, monitors, rules, gates, silences and receivers as JSON");
-  command->add_option("SECTION", *sections, "Export only these sections [all]")
-    ->check(CLI::IsMember(texts_of(definition_sections)));
+    app.add_subcommand("export", "Print task types, schedules, monitors, rules, gates, silences and receivers as JSON");
+  auto names = texts_of(definition_sections);
+  names.emplace_back(task_types_section);
+  command->add_option("SECTION", *sections, "Export only these sections [all]")->check(CLI::IsMember(names));
   auto ping_tokens = std::make_shared<bool>(false);
   command->add_flag("--ping-tokens", *ping_tokens,
                     "Include the secret tokens of ping URLs, so that `apply` keeps them");

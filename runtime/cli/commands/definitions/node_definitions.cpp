@@ -96,6 +96,14 @@ boost::json::object node_definitions::body_of(std::string_view section, const bo
   return result;
 }
 
+std::map<std::string, bool> known_task_types(const rest_client& client) {
+  const auto content = content_of(client.request("GET", "/task-types"));
+  std::map<std::string, bool> result;
+  for (const auto& x : list_of(content, "task_types"))
+    result[text_of(x, "task_type")] = is_true(x, "declared");
+  return result;
+}
+
 std::optional<pause_field> pause_field_of(std::string_view section) {
   if (section == "rules")
     return pause_field{"enabled", true};

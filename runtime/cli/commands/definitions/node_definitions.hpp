@@ -34,6 +34,9 @@ private:
   std::map<std::string_view, std::set<std::string>> writable_; // by section
 };
 
+/// The task types that the node accepts, each with whether it is declared instead of built in.
+std::map<std::string, bool> known_task_types(const rest_client& client);
+
 /// The field that pauses a schedule, monitor or rule.
 struct pause_field {
   const char* name;
