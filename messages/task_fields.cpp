@@ -18,6 +18,7 @@
 #include "messages/settlement.hpp"
 #include "messages/task_history.hpp"
 #include "messages/task_rank.hpp"
+#include "messages/task_waits.hpp"
 #include "messages/undo_start.hpp"
 #include "messages/worker_versions.hpp"
 #include "messages/workflow_ancestor.hpp"
@@ -274,6 +275,7 @@ std::vector<task_row> make_task_rows() {
     internal("on_each_node", on_each_node.number, carried),
     internal("home_of_schedule", home_of_schedule.number),
     internal("held_task", held_task.number),
+    internal("several_signals", several_signals.number),
     internal("accepts_step_reports", accepts_step_reports.number),
     internal("succession_of_key", succession_of_key.number),
     internal("unsettled", unsettled.number),

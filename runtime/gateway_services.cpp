@@ -1,4 +1,5 @@
 #include "runtime/gateway_services.hpp"
+#include "runtime/monitoring/monitors/edge_stalls.hpp"
 
 #include <caf/scoped_actor.hpp>
 
@@ -76,6 +77,17 @@ private:
   milliseconds timeout_;
 };
 
+caf::expected<type_health_reply> read_type_health(gateway_services& node) {
+  auto health = node.ask<type_health_reply>(type_health_request{.with_stalls = true});
+  if (!health || health->stalled.empty())
+    return health;
+  const auto edges = node.ask<edges_reply>(edges_request{});
+  if (!edges)
+    return edges.error();
+  monitors::drop_stalls_of_edges(health->stalled, edges->nodes);
+  return health;
+}
+
 } // namespace
 
 std::shared_ptr<node_services> make_gateway_services(caf::actor_system& system, gateway_actor gateway,
@@ -90,7 +102,7 @@ probe_services make_probe_services(caf::actor_system& system, gateway_actor gate
           [node] { return node->ask<cluster_status>(cluster_request{}); },
           [node](const list_request& x) { return node->ask<task_page>(x); },
           [node] { return node->ask<metrics_reply>(metrics_request{true}); },
-          [node] { return node->ask<type_health_reply>(type_health_request{}); },
+          [node] { return read_type_health(*node); },
           [node] { return node->ask<gate_readings_reply>(gate_readings_request{}); }};
 }
 

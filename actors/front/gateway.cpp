@@ -111,9 +111,7 @@ gateway_state::interface::behavior_type gateway(gateway_state::pointer self, gat
       [&state](const search_tasks_request& x) { return state.partition.list(x); },
       [&state](const search_failures_request& x) { return state.partition.failures(x); },
       [&state](const retry_task_request& x) { return state.retries.retry(x); },
-      [&context](const type_health_request& x) {
-        return context.read<type_health_reply>(context.links.replica, x, x.level);
-      },
+      [&state](const type_health_request& x) { return state.partition.type_health(x); },
       [&context](const worker_versions_request& x) { return list_worker_versions(context, x); },
       [&context](const stats_request& x) { return context.read<stats_reply>(context.links.replica, x, x.level); },
       [&state](const status_request&) { return state.node.status(); },

@@ -101,6 +101,21 @@ caf::result<failure_page> partition_answers::failures(const failures_request& x)
   return promise;
 }
 
+caf::result<type_health_reply> partition_answers::type_health(const type_health_request& x) {
+  if (!x.with_stalls)
+    return gateway_.read<type_health_reply>(gateway_.links.replica, x, x.level);
+  auto promise = gateway_.self->make_response_promise<type_health_reply>();
+  auto add_stalls = [this, promise](type_health_reply& health) {
+    auto deliver = [promise, all = std::move(health)](type_health_reply& found) mutable {
+      all.stalled = std::move(found.stalled);
+      promise.deliver(std::move(all));
+    };
+    gateway_.ask(gateway_.links.scheduler, stalls_request{}, std::move(deliver), promise);
+  };
+  gateway_.look_up(gateway_.links.replica, x, add_stalls, promise);
+  return promise;
+}
+
 caf::result<task_record> partition_answers::approve(const approve_request& x) {
   if (!x.gate.empty())
     return change(approve_command{x.id, {x.gate, x.by, x.reason, {}}}, x.id);

@@ -19,6 +19,7 @@ public:
   caf::result<output_page> output(const output_request& x);
   caf::result<task_page> list(const list_request& x);
   caf::result<failure_page> failures(const failures_request& x);
+  caf::result<type_health_reply> type_health(const type_health_request& x);
   caf::result<task_record> approve(const approve_request& x);
   caf::result<task_record> roll_back(const rollback_request& x);
   caf::result<snapshot_record> snapshot(const get_snapshot_request& x);

@@ -6,6 +6,7 @@
 #include "actors/state/documents/awaited_class_setting.hpp"
 #include "actors/state/documents/cancel_setting.hpp"
 #include "actors/state/documents/declared_types.hpp"
+#include "actors/state/documents/stall_setting.hpp"
 #include "actors/state/values/format.hpp"
 #include "actors/state/documents/edge_documents.hpp"
 #include "actors/state/documents/gate_setting.hpp"
@@ -120,7 +121,8 @@ settings_reply setting_answers::in_force(const scheduler_status& status) const {
   for (const auto& [key, value] : status.settings)
     if (key != "dispatch" && key != cancel_running_setting && key != format_setting && key != access_setting &&
         !gate_of_setting(key) && !removed_edge(key) && !tenant_of_setting(key) && !is_rename_setting(key) &&
-        !restoring_node(key) && !awaited_class(key) && !is_exclusion_setting(key))
+        !restoring_node(key) && !awaited_class(key) && !is_exclusion_setting(key) &&
+        !key.starts_with(stall_setting_prefix))
       reply.values[key] = value;
   return reply;
 }

@@ -29,4 +29,5 @@ overwatch_library(actors_log LOOPS
     member_progress.cpp
     replica_catch_up.cpp
     stuck_members.cpp
+    wait_filter.cpp
   LINK overwatch::actors_seams overwatch::actors_state overwatch::actors_interfaces overwatch::messages dep::zlib)

@@ -2,11 +2,13 @@
 
 #include "actors/log/odd_id_search.hpp"
 #include "actors/log/outline_search.hpp"
+#include "actors/log/wait_filter.hpp"
 #include "actors/state/values/keys.hpp"
 #include "actors/state/search/outline_table.hpp"
 #include "actors/state/values/task_codec.hpp"
 #include "actors/state/values/task_filter.hpp"
 #include "messages/front_bytes.hpp"
+#include "messages/task_waits.hpp"
 
 #include <algorithm>
 #include <tuple>
@@ -197,6 +199,16 @@ task_search::task_search(const store_reader& db, partition_id partition, list_re
   : db_{&db}, partition_{partition}, what_{std::move(what)},
     states_{std::make_unique<records>(db, keys::prefix(partition, 't'))}, specs_{std::make_unique<records>(
                                                                             db, keys::prefix(partition, 's'))} {
+  if (auto waits = take_selected_waits(what_.filter); !waits.empty()) {
+    waits_ = std::make_unique<wait_filter>(db, partition, std::move(waits));
+    if (what_.filter.statuses.empty())
+      what_.filter.statuses = {task_status::pending};
+    at_gates_ = waits_->find_at_gates();
+  }
+  if (at_gates_) {
+    std::erase_if(*at_gates_, [&](const task_id& id) { return what_.before && !(id < *what_.before); });
+    return;
+  }
   auto pattern = pattern_of(what_.filter);
   if (!pattern.empty() && has_all_outlines(db, partition)) {
     auto [first, last] = id_range(what_);
@@ -229,7 +241,8 @@ bool task_search::read(const task_id& id, task_record& record) {
 void task_search::look_at(const task_id& id) {
   task_record record;
   page_.next = id;
-  if (!read(id, record) || !matches(what_.filter, record.spec, record.state.status) || !has_searched_text(record))
+  if (!read(id, record) || !matches(what_.filter, record.spec, record.state.status) ||
+      (waits_ && !waits_->matches(record.spec, record.state)) || !has_searched_text(record))
     return;
   if (what_.payload_starts && record.payload.empty() && large_payload_bytes_ < max_large_payload_bytes) {
     record.payload = read_payload(*db_, partition_, id);
@@ -249,9 +262,19 @@ bool task_search::has_searched_text(const task_record& x) const {
 
 bool task_search::look_at(size_t tasks) { return outlines_ ? look_at_outlined(tasks) : look_at_all(tasks); }
 
+std::optional<task_id> task_search::next_id() {
+  if (!at_gates_)
+    return ids_->next();
+  if (at_gates_->empty())
+    return std::nullopt;
+  const auto newest = at_gates_->back();
+  at_gates_->pop_back();
+  return newest;
+}
+
 bool task_search::look_at_all(size_t tasks) {
   for (; tasks > 0; --tasks) {
-    auto id = ids_->next();
+    auto id = next_id();
     if (!id) {
       page_.next.reset();
       return true;

@@ -11,6 +11,7 @@
 namespace overwatch {
 
 class outline_search;
+class wait_filter;
 
 /// The types of the tasks that are stored.
 std::vector<std::string> indexed_types(const store_reader& db, partition_id partition);
@@ -38,6 +39,7 @@ private:
   bool read(const task_id& id, task_record& record);
   void look_at(const task_id& id);
   bool has_searched_text(const task_record& x) const;
+  std::optional<task_id> next_id();
   bool look_at_all(size_t tasks);
   bool look_at_outlined(size_t tasks);
 
@@ -47,8 +49,10 @@ private:
   partition_id partition_;
   list_request what_;
   size_t large_payload_bytes_ = 0;
-  std::unique_ptr<outline_search> outlines_; // none: there is nothing to find by them
-  std::unique_ptr<ids> ids_;                 // none: that of the outlines are enough
+  std::unique_ptr<wait_filter> waits_;           // none: the filter has no such condition
+  std::optional<std::vector<task_id>> at_gates_; // if set, the only candidates, in ascending order
+  std::unique_ptr<outline_search> outlines_;     // none: there is nothing to find by them
+  std::unique_ptr<ids> ids_;                     // none: that of the outlines are enough
   std::unique_ptr<records> states_;
   std::unique_ptr<records> specs_;
   task_page page_;

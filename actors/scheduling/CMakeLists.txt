@@ -14,6 +14,7 @@ overwatch_library(actors_scheduling LOOPS
     pool_talk.cpp
     proposals.cpp
     ready_queue.cpp
+    stalled_classes.cpp
     tenant_lanes.cpp
     contenders.cpp
     limit_races.cpp

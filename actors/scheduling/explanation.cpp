@@ -6,12 +6,14 @@
 #include "actors/state/values/shared_limit.hpp"
 #include "actors/state/values/scope_set.hpp"
 #include "actors/state/values/wait_reason.hpp"
+#include "config/text/strings.hpp"
 #include "messages/compensation.hpp"
 #include "messages/exclusive_names.hpp"
 #include "messages/hold_choices.hpp"
 #include "messages/restore_pause.hpp"
 #include "messages/settlement.hpp"
 #include "messages/steps.hpp"
+#include "messages/task_waits.hpp"
 #include "messages/vehicle.hpp"
 
 #include <algorithm>
@@ -299,7 +301,9 @@ why_reply explain_suspension(const task_record& record, const scheduler_view& by
   }
   if (reason.cause == wait_cause::signal) {
     reply.data["signal"] = reason.name;
-    reply.sentence = "Waiting for signal \"" + reply.data["signal"] + '"';
+    const auto signals = signals_awaited_by(record.spec, state);
+    reply.sentence = (signals.size() > 1 ? "Waiting for the signals \"" : "Waiting for signal \"") +
+                     strings::join(signals, "\", \"") + '"';
   } else {
     reply.sentence = "Waiting for child tasks";
   }

@@ -14,7 +14,8 @@ leadership::leadership(uint64_t its_number, const role_report& role, replica_act
                                                                      x.clock, to.undos.steady_clock},
                                                                     times.clock(),
                                                                     std::move(to.files)},
-    undone{entries, files, x.restore_limit, std::move(to.undos)}, parents{x.parents} {
+    undone{entries, files, x.restore_limit, std::move(to.undos)}, parents{x.parents}, stalls{nodes, x.partition,
+                                                                                             role.settings} {
   waiting.expect(role);
   parents.expect();
 }

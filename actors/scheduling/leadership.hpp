@@ -9,6 +9,7 @@
 #include "actors/scheduling/remote_parents.hpp"
 #include "actors/scheduling/rollbacks.hpp"
 #include "actors/scheduling/slot_demands.hpp"
+#include "actors/scheduling/stalled_classes.hpp"
 #include "actors/scheduling/task_starts.hpp"
 #include "actors/scheduling/waiting_tasks.hpp"
 
@@ -54,6 +55,7 @@ struct leadership {
   captured_files files;
   rollbacks undone;
   remote_parents parents;
+  stalled_classes stalls;
   std::chrono::steady_clock::time_point began_at;
   std::set<std::string> stored_absences; ///< nodes for which it has proposed an `away_setting`
   std::set<std::string> returned_nodes;  ///< they are held for their parked tasks, of which none has been let go yet

@@ -52,6 +52,7 @@ struct ready_key {
   bool is_undo = false;                     ///< it has `precedes_restores`
   bool has_run = false;                     ///< its next attempt is not the first
   std::shared_ptr<const std::string> pin{}; ///< its `pinned_version`; null: none
+  bool needs_worker = true;                 ///< see `is_heady_task`
 
   bool is_older_than(const ready_key& y) const { return std::tie(arrival, id) < std::tie(y.arrival, y.id); }
 

@@ -4,6 +4,7 @@
 #include "actors/state/documents/gate_setting.hpp"
 #include "actors/state/tasks/ready_index.hpp"
 #include "actors/state/values/shared_limit.hpp"
+#include "messages/heady_task.hpp"
 #include "messages/task_rank.hpp"
 #include "messages/undo_start.hpp"
 #include "messages/worker_versions.hpp"
@@ -67,7 +68,8 @@ ready_key ready_key_of(const task_spec& spec, const task_state& state) {
           ready_limits_of(spec),
           spec.further.get(precedes_restores).has_value(),
           state.fence.attempt > 0,
-          pin ? std::make_shared<const std::string>(*pin) : nullptr};
+          pin ? std::make_shared<const std::string>(*pin) : nullptr,
+          !is_heady_task(spec)};
 }
 
 bool allows(const task_placement& x, const std::string& node, const std::map<std::string, std::string>& labels) {
@@ -128,6 +130,13 @@ std::vector<std::string> ready_queue::types_among(const std::set<std::string>& s
     if (some.count(task_type) > 0)
       result.push_back(task_type);
   return result;
+}
+
+void ready_queue::for_each_queue(const std::function<void(const std::string&, const tenant_lanes&)>& each) const {
+  for (const auto& [task_type, own] : types_)
+    for (const auto* some : {&own.all, &own.aside})
+      for (const auto& [id, queue] : *some)
+        each(task_type, queue);
 }
 
 void ready_queue::set_aside(const std::string& task_type, const ready_queue_id& id) {

@@ -69,6 +69,9 @@ public:
   /// until the next call of another function that is not const.
   queues* queues_of(const std::string& task_type);
 
+  /// Calls `each` with the type and the tasks of every queue, including those that are set aside.
+  void for_each_queue(const std::function<void(const std::string&, const tenant_lanes&)>& each) const;
+
   /// Takes a queue that has a `next` task out of `queues_of`.
   void set_aside(const std::string& task_type, const ready_queue_id& id);
   void wake_queues();

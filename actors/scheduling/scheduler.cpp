@@ -3,6 +3,7 @@
 #include "actors/scheduling/child_survey.hpp"
 #include "actors/state/documents/rename_setting.hpp"
 #include "actors/state/documents/restore_setting.hpp"
+#include "actors/state/documents/stall_setting.hpp"
 #include "messages/compensation.hpp"
 #include "actors/state/values/worker_keys.hpp"
 #include "actors/events/task_log.hpp"
@@ -359,6 +360,18 @@ scheduler_status scheduler_state::status(const scheduler_status_request& x) cons
   return result;
 }
 
+type_health_reply scheduler_state::find_stalls() {
+  type_health_reply result;
+  if (!lead_)
+    return result;
+  const auto now = options_.clock();
+  result.stalled = lead_->stalls.find(lead_->waiting.ready(), now);
+  if (format_ >= stall_setting_format && !leaving_)
+    for (auto& change : lead_->stalls.changes_to(settings_, now))
+      lead_->entries.add(std::move(change));
+  return result;
+}
+
 // Under load, something is always on its way. So only a node that stops also waits for what comes later.
 caf::result<scheduler_status> scheduler_state::settle() {
   auto promise = self_->make_response_promise<scheduler_status>();
@@ -497,6 +510,7 @@ void scheduler_state::send_gathered() {
   };
   park_stranded();
   park_paused();
+  lead_->stalls.follow_fleet();
   while (auto next = lead_->entries.next(last_proposal_ + 1, add_starts)) {
     ++last_proposal_;
     next->batch.time = options_.clock();
@@ -1291,7 +1305,7 @@ scheduler_state::interface::behavior_type scheduler(scheduler_state::pointer sel
     [=](const why_request& x) { return self->state.why(x); },
     [=](const scheduler_status_request& x) { return self->state.status(x); },
     [=](const settle_request&) { return self->state.settle(); },
-    [=](const stalls_request&) { return type_health_reply{}; },
+    [=](const stalls_request&) { return self->state.find_stalls(); },
     [=](const retention_request&) { return self->state.terms_of_retention(); },
     [=](const rollback_request& x) { return self->state.roll_back(x); },
     [=](const resources_request&) { return self->state.resources(); },

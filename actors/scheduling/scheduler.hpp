@@ -39,6 +39,7 @@ public:
   resources_reply resources() const { return fleet_.resources(); }
   scheduler_status status(const scheduler_status_request& x = {}) const;
   retention_terms terms_of_retention();
+  type_health_reply find_stalls();
   caf::result<scheduler_status> settle();
   void take_role(const role_report& x, replica_actor replica);
   void take_formats(const format_report& x);

@@ -48,6 +48,15 @@ response list_gates(service& s, const request&) {
                        [&](std::string& out, const gate_record& x) { append_gate(out, x, readings, false); });
 }
 
+response count_approvals(service& s, const request& /*unused*/) {
+  const auto reply = s.ask<type_health_reply>(type_health_request{});
+  if (!reply)
+    return error_response(reply.error());
+  response out;
+  object_writer{out.body}.integer("waiting", reply->awaiting_approval).close();
+  return out;
+}
+
 response get_gate(service& s, const request& x) {
   auto reply = s.ask<gates_reply>(gates_request{});
   if (!reply)
@@ -99,6 +108,10 @@ std::vector<route> gate_routes() {
     route{"GET", "/api/overwatch/gates", needs::viewer, list_gates}
       .named("listGates", "List gates")
       .returns(200, "Gates", "All declared gates."),
+    route{"GET", "/api/overwatch/approvals", needs::viewer, count_approvals}
+      .named("countApprovals", "Count the tasks that wait for an approval")
+      .details("It reads no tasks. `GET /tasks?waits_for=approval` lists them.")
+      .returns(200, "Approvals", "The count."),
     route{"GET", "/api/overwatch/gates/{name}", needs::viewer, get_gate}
       .named("getGate", "Get a gate with its history")
       .takes(name_parameter())

@@ -2,7 +2,10 @@
 
 #include "config/text/percent.hpp"
 #include "messages/held_tasks.hpp"
+#include "messages/task_waits.hpp"
 #include "messages/worker.hpp"
+
+#include <algorithm>
 
 namespace overwatch::http {
 
@@ -35,6 +38,20 @@ std::string query_of(const input& in) {
   return out;
 }
 
+void read_waits(const std::vector<std::string>& waits, task_filter& filter, error_list& errors) {
+  const place root{place::document::query};
+  const auto wrong = std::ranges::find_if_not(waits, is_selectable_wait);
+  if (wrong != waits.end())
+    input{json::value(*wrong), root.child("waits_for"), errors}.refuse(
+      "approval, gate, gate:NAME, signal or signal:NAME");
+  else if (waits.size() > max_selected_waits)
+    errors.add(root.child("waits_for"), "value_error",
+               "expected at most " + std::to_string(max_selected_waits) + " values, not " +
+                 std::to_string(waits.size()));
+  else if (!waits.empty())
+    select_waits(filter, waits);
+}
+
 } // namespace
 
 bool read_conditions(const query& parameters, task_filter& filter, error_list& errors) {
@@ -46,6 +63,7 @@ bool read_conditions(const query& parameters, task_filter& filter, error_list& e
   filter.subsystems = parameters.list("subsystem");
   for (auto& [key, value] : parameters.with_prefix("context."))
     filter.context[key] = value;
+  read_waits(parameters.list("waits_for"), filter, errors);
   std::vector<origin_kind> origins;
   parameters.read_names("origin", origin_kind_names, origins, errors);
   place root{place::document::query};

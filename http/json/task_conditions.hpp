@@ -11,7 +11,7 @@ namespace overwatch::http {
 /// Their names.
 inline constexpr std::string_view task_conditions =
   "status task_type priority tags assigned_to subsystem context.* origin origin_id workflow created_from created_to "
-  "q search held unique_key fairness_key required_gate pinned_version";
+  "waits_for q search held unique_key fairness_key required_gate pinned_version";
 
 /// True when all conditions were understood.
 bool read_conditions(const query& parameters, task_filter& filter, error_list& errors);

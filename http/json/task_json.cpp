@@ -9,6 +9,7 @@
 #include "messages/retry.hpp"
 #include "messages/owed_undo.hpp"
 #include "messages/task_history.hpp"
+#include "messages/task_waits.hpp"
 #include "messages/worker_identity.hpp"
 #include "messages/worker_versions.hpp"
 
@@ -71,6 +72,8 @@ void append_outline(object_writer& json, const task_spec& spec, const task_state
   append_one_or_many(json.member("concurrency"), fields::concurrency_fields(), concurrency_limits_of(spec));
   append_one_or_many(json.member("rate"), fields::rate_fields(), rate_limits_of(spec));
   append_state(json, state);
+  if (const auto signals = signals_awaited_by(spec, state); !signals.empty())
+    json.texts("waits_for_signals", signals);
   append_links(json, spec);
 }
 

@@ -35,6 +35,7 @@ constexpr std::string_view list_input = R"({"type": "object", "additionalPropert
   "q": {"type": "string", "description": "Substring of the name, ignoring case."},
   "search": {"type": "string", "maxLength": 256, "description": "Substring of the name, a key, a tag, the context or the first 2 KiB of the payload, ignoring case."},
   "unique_key": {"type": "string"},
+  "waits_for": {"type": "array", "items": {"type": "string"}, "description": "Pending tasks that wait for any of: approval, gate, gate:NAME, signal, signal:NAME."},
   "fairness_key": {"type": "string", "description": "The tenant."},
   "held": {"type": "boolean", "description": "true: only tasks that wait for a retry or a cancel."},
   "created_from": {"type": "string", "description": "Created at or after this time, such as 2026-01-31T12:00:00Z."},

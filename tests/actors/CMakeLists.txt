@@ -177,6 +177,7 @@ overwatch_test(actors
     scheduling/aged_locks_test.cpp
     state/replacement_test.cpp
     scheduling/incident_actions_test.cpp
+    scheduling/stalled_classes_test.cpp
     scheduling/start_bounds_test.cpp
     events/rule_readers_test.cpp
     front/actor_probe_test.cpp

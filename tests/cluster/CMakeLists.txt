@@ -162,6 +162,11 @@ add_test(NAME cluster.selection
   COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/selection_test.py $<TARGET_FILE:overwatch>)
 set_tests_properties(cluster.selection PROPERTIES LABELS process TIMEOUT 600)
 
+# Waits, stalls, the progress of outcomes, task types in files, and lists of addresses.
+add_test(NAME cluster.operating
+  COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/operating_test.py $<TARGET_FILE:overwatch>)
+set_tests_properties(cluster.operating PROPERTIES LABELS process TIMEOUT 900)
+
 # Running tasks now, pausing a tenant and following a replacement, through REST and the command line.
 add_test(NAME cluster.incidents
   COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/incidents_test.py $<TARGET_FILE:overwatch>)

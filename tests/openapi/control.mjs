@@ -155,6 +155,7 @@ export function controlChecks({ api, call, create, ended }) {
     await call("PUT", one, { values: ["declared"], headers: { "If-None-Match": "*" }, expect: 412 });
     await call("DELETE", one, { values: ["declared"], headers: { "If-Match": '"0"' }, expect: 412 });
     await call("GET", root + "/gates");
+    await call("GET", root + "/approvals");
     const condition = { metric: "cpu_percent", above: 1 };
     await refused("PUT", one, ["g"], [
       { kind: "switch" },

@@ -65,6 +65,17 @@ test("the palette asks like the button before it cancels an order, and names the
   strictEqual((await read(order)).status, "pending");
 });
 
+test("the overview counts the waiting approvals and leads to them", async () => {
+  await site.call("PUT", "gates/second-look", { kind: "approval" });
+  const gated = await site.create({ name: "Refund 9", task_type: "noop", required_gates: ["second-look"], on_closed_gate: "wait" });
+  await visit("#/");
+  await page.getByRole("link", { name: "1 task awaiting approval" }).click();
+  await page.getByRole("link", { name: "Refund 9" }).waitFor();
+  strictEqual(await page.getByRole("region", { name: "Tasks" }).locator("tbody tr").count(), 1);
+  await site.call("POST", `tasks/${gated.id}/cancel`, {});
+  await site.call("DELETE", "gates/second-look");
+});
+
 test("a completed order runs again only after a confirmation, singly and in bulk", async () => {
   const order = await start({ name: "Order 2", task_type: "order", tags: ["twice"] });
   await worker.steps(order, { kind: "run", name: "charge", result: 1 });

@@ -771,6 +771,15 @@ std::vector<std::string> admission_control::closed_gates() const {
   return result;
 }
 
+uint64_t admission_control::awaiting_approval() const {
+  uint64_t result = 0;
+  for (const auto& [name, gate] : gates_)
+    if (const auto count = parked_.all().find(wait_reason{wait_cause::gate, name}.text());
+        gate.definition.kind == gate_kind::approval && count != parked_.all().end())
+      result += count->second;
+  return result;
+}
+
 void admission_control::set_gate(const std::string& name, const std::string* value, applied_entry& out) {
   if (auto gate = value ? read_gate(name, *value) : gate_record{}; !gate.open) {
     gate.history.clear();

@@ -121,6 +121,7 @@ public:
   std::vector<std::string> parked_reasons() const;
   std::vector<std::string> free_reasons() const; ///< all but closed gates and paused tenants
   std::vector<std::string> closed_gates() const; ///< except approval gates
+  uint64_t awaiting_approval() const;            ///< the tasks that are parked at approval gates
 
   void flush(write_batch& batch, uint64_t number);
   void flushed(uint64_t number) { parked_order_.flushed(number); }

@@ -83,6 +83,7 @@ type_health_reply partition_state::type_health(timestamp now, const std::optiona
   auto reply = lifecycle_.health().all();
   undos_.open().add_to(reply, now, owed_by);
   reply.overdue = overdue_attempts(now);
+  reply.awaiting_approval = admission_.awaiting_approval();
   return reply;
 }
 

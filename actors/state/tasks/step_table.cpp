@@ -302,10 +302,13 @@ std::optional<suspension> step_table::suspension_of(const task_id& id, uint32_t 
     result.reason = {wait_cause::children};
   for (auto number : all->waits) {
     const auto& step = at(id, number);
-    if (step.record.kind == step_kind::wait)
+    if (step.record.kind == step_kind::wait) {
       result.reason = {wait_cause::signal, step.record.signal};
-    else if (!result.reason)
+      if (!std::ranges::contains(result.signals, step.record.signal))
+        result.signals.push_back(step.record.signal);
+    } else if (!result.reason) {
       result.reason = {wait_cause::sleep, step.record.name};
+    }
     if (step.due && (!result.due || *step.due + context_.clock().offset < *result.due))
       result.due = *step.due + context_.clock().offset;
   }

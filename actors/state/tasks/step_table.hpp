@@ -183,7 +183,8 @@ Inspector::result_type inspect(Inspector& f, stored_payload& x) {
 struct suspension {
   wait_reason reason; ///< none: the wait is over
   std::optional<timestamp> due;
-  bool keeps_locks = false; ///< a sleep that it waits for has asked for that
+  bool keeps_locks = false;           ///< a sleep that it waits for has asked for that
+  std::vector<std::string> signals{}; ///< all that it waits for, each once
 };
 
 /// The steps of a partition's tasks, by number, with indexes by name and by child. Knows nothing of the tasks' states.

@@ -2,6 +2,7 @@
 
 #include "http/compat/machine_sample.hpp"
 #include "messages/alert.hpp"
+#include "messages/heady_task.hpp"
 #include "messages/monitor.hpp"
 #include "messages/requests.hpp"
 #include "messages/task.hpp"
@@ -29,7 +30,7 @@ std::string_view word_of(task_status x);
 
 /// A task that a Heady client creates is `pending` until a client sets it to `queued` or it starts. The runtime queues
 /// it at once, so a context entry marks such a task, and a tag (the only label that can change) records `queued`.
-inline constexpr const char* created_entry = "heady.created";
+inline constexpr const char* created_entry = heady_created_entry;
 inline constexpr const char* created_pending = "pending";
 inline constexpr const char* queued_tag = "heady.queued";
 

@@ -70,7 +70,7 @@ void read_heady_task(const foreign_object& x, import_draft& out) {
   auto id = x.text("id", task_limits::label_bytes);
   out.spec.created_at = created_in(id).value_or(timestamp{});
   if (!parse_task_id(id))
-    out.spec.context["heady.id"] = std::move(id);
+    out.spec.context[heady_id_entry] = std::move(id);
 }
 
 } // namespace overwatch::http

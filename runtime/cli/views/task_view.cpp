@@ -189,11 +189,16 @@ std::string subject_of(const boost::json::value& task) {
   return key.empty() ? text_of(task, "payload_preview") : key;
 }
 
+std::string awaited_text(const boost::json::value& task) {
+  return list_of(task, "waits_for_signals").size() > 1 ? "the signals " + joined_field(task, "waits_for_signals")
+                                                       : text_of(task, "waits_for");
+}
+
 // What a list says beside the status.
 std::string note_of(const boost::json::value& task) {
   if (is_true(task, "held"))
     return {};
-  if (const auto reason = text_of(task, "waits_for"); !reason.empty())
+  if (const auto reason = awaited_text(task); !reason.empty())
     return "waits for " + reason;
   if (const auto rollback = text_of(task, "rollback"); !rollback.empty() && rollback != "none")
     return "rollback " + rollback;
@@ -357,7 +362,7 @@ void print_task(const console& console, const boost::json::value& task) {
   else
     facts.add("status", suspended ? "pending (suspended)" : status, colour_of_status(status));
   facts.add("error", error_of(task), colour::red);
-  facts.add("waits for", held ? "" : text_of(task, "waits_for"), colour::yellow);
+  facts.add("waits for", held ? "" : awaited_text(task), colour::yellow);
   facts.add("rollback", rollback_of(task), text_of(task, "rollback") == "failed" ? colour::red : colour::plain);
   add_unsettled_facts(facts, task);
   facts.add("skipped undos", joined_field(task, "skipped_undos"), colour::red);

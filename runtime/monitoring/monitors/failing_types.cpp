@@ -32,7 +32,8 @@ probe_finding finding_of_type(const std::string& task_type) {
   return result;
 }
 
-probe_finding measure_type(const type_health& x, const unsettled_task& left, timestamp now) {
+probe_finding measure_type(const type_health& x, const unsettled_task& left, const stalled_tasks& stalled,
+                           timestamp now) {
   auto result = finding_of_type(x.task_type);
   const auto add = [&result](std::string_view name, double value, const std::string& note) {
     result.values.push_back(measured(monitor_kind::task_queue, name, value, value > 0 ? note : std::string{}));
@@ -40,6 +41,8 @@ probe_finding measure_type(const type_health& x, const unsettled_task& left, tim
   const auto command = "`overwatch failures --type " + x.task_type + '`';
   add("recent_failure_percent", recent_failure_percent(x, now), command + " shows the errors");
   add("held_tasks", static_cast<double>(x.held), "retry or cancel them; " + command + " shows the errors");
+  add("no_worker_s", static_cast<double>(std::chrono::floor<std::chrono::seconds>(stalled.duration).count()),
+      "start a worker that fits, or cancel the tasks; see `overwatch why " + to_string(stalled.task) + '`');
   add("undo_skipped", skipped_undo_lately(x, now) ? 1 : 0,
       "the rollback of task " + to_string(x.undo_skipped_in) + " skipped an undo; check that its step had no effect");
   add("unsettled", left.id.is_nil() ? 0 : 1,
@@ -69,10 +72,16 @@ std::vector<probe_finding> failing_types::find(const caf::expected<type_health_r
         !lately_unsettled_task(*reply, x.task_type, now).id.is_nil())
       last_bad_[x.task_type] = now;
   }
+  std::map<std::string, stalled_tasks> longest_stalls;
+  for (const auto& x : reply->stalled)
+    if (auto& longest = longest_stalls[x.task_type]; x.duration > longest.duration) {
+      longest = x;
+      last_bad_[x.task_type] = now;
+    }
   for (auto i = last_bad_.begin(); i != last_bad_.end();) {
     const auto found = current.find(i->first);
     result.push_back(measure_type(found != current.end() ? *found->second : type_health{i->first},
-                                  lately_unsettled_task(*reply, i->first, now), now));
+                                  lately_unsettled_task(*reply, i->first, now), longest_stalls[i->first], now));
     i = std::chrono::abs(now - i->second) > recovered_type_stays ? last_bad_.erase(i) : std::next(i);
   }
   return result;

@@ -8,8 +8,9 @@
 
 namespace overwatch::monitors {
 
-/// Reports each task type that mostly fails, has held tasks or skipped an undo as a resource of its own, so that each
-/// has its own alerts. A type that has recovered stays for ten minutes with its good values, which resolve them.
+/// Reports each task type that mostly fails, has held or stalled tasks, or skipped an undo as a resource of its own, so
+/// that each has its own alerts. A type that has recovered stays for ten minutes with its good values, which resolve
+/// them.
 class failing_types {
 public:
   /// After an error, the types of the previous check have no data.

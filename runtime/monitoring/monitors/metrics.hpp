@@ -111,6 +111,8 @@ inline constexpr metric all_metrics[]{
   {monitor_kind::task_queue, "held_tasks", "", "held tasks of a type", above, 1},
   {monitor_kind::task_queue, "handler_overdue", "bool", "1 if a handler keeps a lock a minute after its stop", above,
    1},
+  {monitor_kind::task_queue, "no_worker_s", "s", "time for which no worker has fitted a runnable task of a type", above,
+   900},
   {monitor_kind::task_queue, "undo_skipped", "bool", "1 if a rollback of the type skipped an undo in the last hour",
    above, 1},
   {monitor_kind::task_queue, "unsettled", "bool", "1 if a task of the type left something unsettled in the last hour",

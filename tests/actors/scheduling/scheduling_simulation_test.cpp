@@ -124,7 +124,7 @@ constexpr std::string_view irrelevant_fields =
   " relative_times imported_at past_attempts parent_task rollback_of has_step_extensions task_generation resumed_from"
   " earlier_children retry_of retried_by retry_ancestors kept_since compensating_task compensates compensated_by"
   " on_each_node on_exhausted held_task accepts_step_reports skipped_undos unreached_steps"
-  " accepts_step_keys running_steps cancel_discards retry_obstacle"
+  " several_signals accepts_step_keys running_steps cancel_discards retry_obstacle"
   " undo_owed kept_for_workflow later_changes restores_automatically precedes_restores"
   " records_paths cause_of_undo has_restored_keys latest_undo workflow_ancestor works_for_ancestor"
   " submit_signal keep_locks has_kept_locks unsettled accepts_settlement may_owe signal_successor"

@@ -1,5 +1,6 @@
 #include "runtime/monitoring/monitors/failing_types.hpp"
 
+#include "runtime/monitoring/monitors/edge_stalls.hpp"
 #include "tests/monitoring/monitors/looking.hpp"
 
 using namespace std::chrono_literals;
@@ -35,6 +36,21 @@ TEST_F(FailingTypesTest, ARecoveredTypeReportsGoodValuesBeforeItGoes) {
   time += 1h;
   EXPECT_EQ(number(only(find({})), "held_tasks"), 0);
   EXPECT_TRUE(find({}).empty());
+}
+
+TEST_F(FailingTypesTest, TheLongestStallOfATypeCountsUnlessAnEdgeNodeFits) {
+  type_health_reply health;
+  health.stalled = {{"render", {{"gpu", "yes"}}, {}, 950s},
+                    {"render", {}, {}, 20s},
+                    {"render", {{"site", "van"}}, {}, 3h},
+                    {"user_task", {}, {}, 3h}};
+  edge_record van;
+  van.terms = {{{"site", "van"}, {"zone", "a"}}, 600s, true};
+  monitors::drop_stalls_of_edges(health.stalled, {van});
+  EXPECT_EQ(health.stalled.size(), 2U);
+  const auto found = only(types.find(health, time));
+  EXPECT_EQ(found.resource_id, "type:render");
+  EXPECT_EQ(number(found, "no_worker_s"), 950);
 }
 
 TEST_F(FailingTypesTest, AnErrorIsNoAllClear) {

@@ -28,6 +28,7 @@ export interface Task {
   progress: {percent: number; message: string};
   origin: {kind: string; id: string | null};
   waits_for: string | null;
+  waits_for_signals?: string[];
   held: boolean;
   skipped_undos: string[];
   unreached_steps: string[];

@@ -72,10 +72,10 @@ function valueText({reading, open}) {
 
 const scanned = 1000;
 
-/** The tasks that wait for gates, oldest first, among the newest pending ones. `cut`: there are older ones. */
+/** The newest tasks that wait for gates, oldest first. `cut`: there are older ones. */
 async function waiting(signal) {
-  const all = await get('tasks', {status: 'pending', limit: scanned}, signal);
-  return Object.assign(all.filter((x) => x.waits_for?.startsWith('gate:')).reverse(), {cut: all.length === scanned});
+  const all = await get('tasks', {waits_for: 'gate', limit: scanned}, signal);
+  return Object.assign(all.reverse(), {cut: all.length === scanned});
 }
 
 /** A task names only the first gate that it waits for. */
@@ -100,7 +100,7 @@ function Waiting({title, tasks, done}) {
     none="No tasks are waiting." /></${Panel}>`;
 }
 
-const Cut = () => html`<p class="quiet small">Only the newest ${count(scanned)} pending tasks are counted.</p>`;
+const Cut = () => html`<p class="quiet small">Only the newest ${count(scanned)} waiting tasks are counted.</p>`;
 
 function Details({name}) {
   const may = useMay('operator');

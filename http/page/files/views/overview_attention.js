@@ -117,7 +117,15 @@ async function limits(signal) {
     href: link(['plans', 'limits'], {prefix: name}), action: (done) => html`<${ResumeLimit} class="small" name=${name} done=${done} />`})), link(['plans', 'limits']), 'paused limit');
 }
 
-const sources = {nodes, edges, alerts, failures, workflows, schedules, tenants, limits};
+/** @type {Source} */
+async function approvals(signal) {
+  /** @type {{waiting: number}} */
+  const {waiting} = await get('approvals', {}, signal);
+  return {problems: waiting ? [{id: 'approvals', status: 'waiting', kind: 'Approval', title: `${plural(waiting, 'task')} awaiting approval`,
+    href: link(['tasks'], {waits_for: 'approval'})}] : []};
+}
+
+const sources = {nodes, edges, alerts, approvals, failures, workflows, schedules, tenants, limits};
 
 /**
  * A source that cannot be read is a problem itself, and its known problems stay. So the list never claims that all is well without knowing.

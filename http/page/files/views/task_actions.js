@@ -125,7 +125,8 @@ export function useAwaitedSignals(task) {
 export const isSuspended = (task) => task?.status === 'pending' && /^(signal:|sleep:|children$)/.test(task.waits_for ?? '');
 
 /** What a pending task waits for, such as `signal shipped`. @type {(task: Task) => string | undefined} */
-export function awaited({waits_for: reason}) {
+export function awaited({waits_for: reason, waits_for_signals: signals = []}) {
+  if (signals.length > 1) return `the signals ${signals.join(', ')}`;
   if (reason === 'parents') return 'dependencies';
   if (reason === 'held') return 'a retry';
   if (reason === 'children') return 'child tasks';

@@ -22,7 +22,7 @@ const pause = 2000; // ms between two looks for what is new
 const names = {
   task_type: 'type', tags: 'tag', assigned_to: 'assigned to', priority: 'priority', subsystem: 'subsystem', 'context.user_id': 'user',
   created_from: 'created since', created_to: 'created before', workflow: 'workflow', origin: 'origin', origin_id: 'origin',
-  fairness_key: 'tenant', unique_key: 'unique key', q: 'name',
+  fairness_key: 'tenant', unique_key: 'unique key', q: 'name', waits_for: 'waits for',
 };
 const singleValued = ['created_from', 'created_to', 'fairness_key', 'unique_key'];
 const searchRounds = 10; // requests of one search that finds nothing
@@ -162,6 +162,7 @@ function Filters({filter, set, stats, rows}) {
     task_type: Object.keys(stats?.by_type || {}), priority: priorities, created_from: ['-1h', '-12h', '-1d', '-7d'], created_to: ['-1h', '-1d'],
     tags: rows.flatMap((x) => x.tags), subsystem: rows.map((x) => x.subsystem), assigned_to: rows.map((x) => x.assigned_to),
     'context.user_id': rows.map((x) => x.context.user_id), fairness_key: rows.map((x) => x.fairness_key), unique_key: rows.map((x) => x.unique_key),
+    waits_for: ['approval', 'signal', 'gate'],
   };
   const add = (event) => {
     event.preventDefault();

@@ -28,6 +28,7 @@ void task_filter_flags::add_to(CLI::App* command) {
   };
   list("--status", statuses, "Filter by status")->check(CLI::IsMember(texts_of(task_status_names)));
   command->add_flag("--held", held, "Only held tasks");
+  list("--waits-for", waits, "Only tasks that wait for this")->type_name("approval|gate[:NAME]|signal[:NAME]");
   list("--type", types, "Filter by task type");
   list("--priority", priorities, "Filter by priority")->check(CLI::IsMember(texts_of(priority_names)));
   list("--tag", tags, "Filter by tag");
@@ -65,6 +66,7 @@ std::vector<task_filter_flags::condition> task_filter_flags::conditions(const re
       add_list(name, {value});
   };
   add_list("status", statuses);
+  add_list("waits_for", waits);
   add_list("task_type", types);
   add_list("priority", priorities);
   add_list("tags", tags);

@@ -13,7 +13,7 @@ namespace overwatch::cli {
 struct task_filter_flags {
   using condition = std::pair<std::string, std::vector<std::string>>; ///< a filter of the API, and its values
 
-  std::vector<std::string> statuses, types, priorities, tags, assigned_to, subsystems, context;
+  std::vector<std::string> statuses, waits, types, priorities, tags, assigned_to, subsystems, context;
   std::string origin, origin_id, workflow, from, to, text, unique_key, fairness_key, search;
   std::string required_gate, pinned_version;
   bool held = false;
