@@ -23,7 +23,8 @@ std::vector<metric_family> runnable_families(const std::vector<runnable_page>& p
   auto oldest =
     make_family(oldest_runnable_family, "Time since the oldest runnable task was queued.", metric_type::gauge);
   auto queues =
-    make_family("overwatch_ready_queues", "Distinct types, priorities, sizes and placements of the runnable tasks.",
+    make_family("overwatch_ready_queues",
+                "Combinations of type, priority, size, placement, subsystem and gates among the runnable tasks.",
                 metric_type::gauge);
   queues.samples.emplace_back();
   for (const auto& [task_type, sum] : sums) {

@@ -40,7 +40,9 @@ TEST(DoctorWorkTest, WarnsBeyondTheSchedulersLimitsOfScale) {
                                            {"/pools", R"({"types_without_handler":[)" + names + "]}"}}));
   };
   EXPECT_THAT(found_with(200, 1'000), testing::IsEmpty());
-  EXPECT_THAT(found_with(201, 1'001), ElementsAre(HasSubstr("201 combinations"), HasSubstr("task types are declared")));
+  EXPECT_THAT(found_with(201, 1'001),
+              ElementsAre(AllOf(HasSubstr("201 combinations"), HasSubstr("subsystem and gates")),
+                          HasSubstr("task types are declared")));
 }
 
 TEST(DoctorWorkTest, WarnsOfANodeWithTooManyPools) {

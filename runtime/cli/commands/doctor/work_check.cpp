@@ -172,9 +172,10 @@ void check_scheduler_scale(const json::value& metrics, const json::value& pools,
   constexpr size_t many_pools = 5'000; // of one node
   if (const auto queues = count_of(metrics, "ready_queues"); queues > many_ready_queues)
     out.warn("the runnable tasks have " + format_count(queues) +
-             " combinations of type, priority, size and placement; beyond " + format_count(many_ready_queues) +
+             " combinations of type, priority, size, placement, subsystem and gates; beyond " +
+             format_count(many_ready_queues) +
              " that compete for the same workers, each start costs more CPU time: round "
-             "the sizes to a few values, or use fewer types");
+             "the sizes to a few values, or use fewer types, subsystems or gates");
   std::set<std::string> types;
   std::map<std::string, size_t> pools_by_node;
   for (const auto& pool : list_of(pools, "pools")) {
