@@ -73,10 +73,14 @@ caf::result<key_page> key_answers::list(const list_keys_request& x) {
   auto answer = [promise, values = x.values](const document_page& found) mutable {
     key_page page;
     page.more = found.more;
+    size_t bytes = 0;
     for (const auto& one : found.documents) {
-      page.keys.push_back(record_of(one));
-      if (!values)
-        page.keys.back().value.clear();
+      bytes += one.name.size() + (values ? one.value->size() : 0);
+      if (bytes > key_limits::page_bytes && !page.keys.empty()) {
+        page.more = true;
+        break;
+      }
+      page.keys.push_back(values ? record_of(one) : key_record{one.name, {}, one.version, one.changed_at});
     }
     promise.deliver(std::move(page));
   };

@@ -197,7 +197,9 @@ std::vector<route> key_routes() {
       .takes(consistency_parameter())
       .takes(in_query("prefix", "string", "Only keys with this prefix."))
       .takes(in_query("after", "string", "Only keys after this one; pass the `next` value of the previous page."))
-      .takes(in_query("limit", "integer", "Maximum number of keys per page.").between(1, 1000).by_default("100"))
+      .takes(in_query("limit", "integer", "Maximum number of keys per page. A page also ends at 4 MiB.")
+               .between(1, 1000)
+               .by_default("100"))
       .takes(in_query("values", "boolean", "False omits the values.").by_default("true"))
       .returns(200, "Keys", "One page of results."),
     route{"GET", "/api/overwatch/keys/{key}", needs::viewer, get_key}

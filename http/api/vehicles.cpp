@@ -5,6 +5,7 @@
 #include "http/api/shared_parameters.hpp"
 #include "http/json/monitor_json.hpp"
 #include "http/json/task_json.hpp"
+#include "http/transport/key_pages.hpp"
 #include "messages/cluster.hpp"
 #include "messages/vehicle.hpp"
 #include "messages/vehicle_tasks.hpp"
@@ -50,7 +51,7 @@ caf::expected<std::map<std::string, json::object>> find_kept(service& s, const s
   list_keys_request list;
   list.prefix = vehicle_report_prefix;
   list.limit = most_reports;
-  auto page = s.ask<key_page>(std::move(list));
+  auto page = read_key_pages(s.gateway, std::move(list), s.options.request_timeout);
   if (!page)
     return std::move(page.error());
   for (const auto& key : page->keys)

@@ -4,6 +4,7 @@
 #include "http/transport/client_socket.hpp"
 #include "http/transport/held_connection.hpp"
 #include "http/transport/loop_calls.hpp"
+#include "http/transport/response_backlog.hpp"
 #include "messages/inline_actors.hpp"
 
 #include <netinet/in.h>
@@ -39,6 +40,9 @@ void set_up(int fd) {
   ::setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
   ::setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof(on)); // finds out that a silent client's machine is gone
 }
+
+// In a burst, the responses to slow readers would far exceed their limit between two timed checks.
+constexpr size_t checks_per_unsent_limit = 16;
 
 } // namespace
 
@@ -124,8 +128,11 @@ private:
         else
           knocks = knocks || about.fd != mailbox_->fd();
       }
-      for (const auto& call : mailbox_->take())
+      for (const auto& call : mailbox_->take()) {
         attempt(call);
+        if (newly_unsent_ > options_.max_unsent_bytes / checks_per_unsent_limit)
+          limit_slow_readers();
+      }
       while (auto call = calls_->take_due())
         attempt(call);
       if (knocks)
@@ -367,8 +374,12 @@ private:
       return;
     }
     workers_.serve(x->request->head.text(), [this, x, request = x->request] {
-      mailbox_->put([this, x, answer = request->run()]() mutable {
+      backlog_.wait_for_room();
+      auto result = request->run();
+      auto share = backlog_.add(result ? result->body.size() : 0);
+      mailbox_->put([this, x, answer = std::move(result), share = std::move(share)]() mutable {
         guarded(x, [&](const held_ptr& one) { resume(one, std::move(answer)); });
+        share.reset();
       });
     });
   }
@@ -412,10 +423,12 @@ private:
   }
 
   void flush(held& x) override {
+    const bool was_waiting = x.deadline != held::never;
     auto result = x.send();
     if (result == progress::failed) {
       end(x);
     } else if (result != progress::done) {
+      newly_unsent_ += was_waiting ? 0 : x.buffered();
       if (x.speaks() && !x.ended())
         watch(x, uint32_t{EPOLLIN} | uint32_t{EPOLLOUT});
       else
@@ -493,14 +506,10 @@ private:
       for (const auto& x : listeners_)
         control(EPOLL_CTL_MOD, x.socket.get(), EPOLLIN);
     std::vector<held_ptr> due;
-    std::vector<held_ptr> slow_readers;
-    for (const auto& [fd, x] : clients_) {
+    for (const auto& [fd, x] : clients_)
       if (x->deadline <= now || x->remind_at <= now)
         due.push_back(x);
-      if (x->at == stage::answer && x->deadline != held::never)
-        slow_readers.push_back(x);
-    }
-    limit_slow_readers(std::move(slow_readers));
+    limit_slow_readers();
     for (const auto& x : due) {
       if (x->connection.fd() < 0)
         continue;
@@ -527,7 +536,12 @@ private:
   }
 
   // The most recently active reader is spared, so that a single response of any size can be delivered.
-  void limit_slow_readers(std::vector<held_ptr> readers) {
+  void limit_slow_readers() {
+    newly_unsent_ = 0;
+    std::vector<held_ptr> readers;
+    for (const auto& [fd, x] : clients_)
+      if (x->at == stage::answer && x->deadline != held::never)
+        readers.push_back(x);
     std::sort(readers.begin(), readers.end(), [](const auto& a, const auto& b) { return a->active_at > b->active_at; });
     size_t bytes = 0;
     for (size_t i = 0; i < readers.size(); ++i) {
@@ -561,6 +575,7 @@ private:
   std::unique_ptr<tls_identity> identity_;
   std::vector<listener> listeners_;
   owned_fd epoll_;
+  response_backlog backlog_{options_.max_unsent_bytes / checks_per_unsent_limit};
   std::shared_ptr<mailbox> mailbox_ = std::make_shared<mailbox>();
   std::shared_ptr<loop_calls> calls_ = std::make_shared<loop_calls>(mailbox_);
   std::thread thread_;
@@ -570,7 +585,8 @@ private:
   std::unordered_map<int, held_ptr> clients_;        // by file descriptor
   std::array<char, channel::record_bytes> buffer_{}; // for one read
   size_t answering_ = 0;                             // clients in the stages `working` and `answer`
-  bool full_ = false;                                // no file descriptors are left
+  size_t newly_unsent_ = 0; // bytes of the responses that have stalled since `limit_slow_readers`
+  bool full_ = false;       // no file descriptors are left
   bool keeps_connections_ = true;
   bool stopping_ = false;
   clock::time_point stop_at_;

@@ -186,6 +186,8 @@ void held_connection::go_on() {
 void held_connection::close() {
   connection.close();
   request.reset();
+  std::string{}.swap(outbox_); // others may hold this object for a while
+  sent_ = 0;
   auto then = std::exchange(told_end_, nullptr);
   forget();
   if (then)

@@ -207,7 +207,7 @@ caf::result<key_page> list_keys(fake_node& node, const list_keys_request& x) {
   for (auto i = node.keys.upper_bound(x.after); i != node.keys.end(); ++i) {
     if (i->first.compare(0, x.prefix.size(), x.prefix) != 0)
       continue;
-    page.more = page.keys.size() == x.limit;
+    page.more = page.keys.size() == std::min(x.limit, node.keys_per_page);
     if (page.more)
       break;
     page.keys.push_back(i->second);

@@ -13,9 +13,10 @@ struct fake_node {
   std::mutex mutex;
 
   // Set by tests.
-  overwatch::failure error;  ///< answers everything, when set
-  bool silent = false;       ///< answers nothing
-  bool hold_submits = false; ///< keeps submits until `release`
+  overwatch::failure error;            ///< answers everything, when set
+  bool silent = false;                 ///< answers nothing
+  bool hold_submits = false;           ///< keeps submits until `release`
+  uint32_t keys_per_page = UINT32_MAX; ///< as if their values were large
   overwatch::node_status status;
   std::map<std::string, std::string> settings;
   std::vector<overwatch::event> events;

@@ -4,6 +4,7 @@
 #include "http/api/shared_parameters.hpp"
 #include "http/auth/sessions.hpp"
 #include "http/compat/compat_service.hpp"
+#include "http/transport/key_pages.hpp"
 #include "messages/front_bytes.hpp"
 
 #include <algorithm>
@@ -539,7 +540,8 @@ response fail(service& s, const request& x) { return finish(s, x, false); }
 } // namespace
 
 caf::expected<key_page> list_worker_keys(service& s, bool with_values) {
-  return s.ask<key_page>(list_keys_request{std::string{worker_keys}, {}, most_workers, with_values, {}});
+  return read_key_pages(s.gateway, {std::string{worker_keys}, {}, most_workers, with_values, {}},
+                        s.options.request_timeout);
 }
 
 caf::expected<std::vector<shown_worker>> list_workers(service& s) {

@@ -1,6 +1,7 @@
 #include "http/compat/heady/services.hpp"
 
 #include "http/json/json_reader.hpp"
+#include "http/transport/key_pages.hpp"
 
 #include <algorithm>
 
@@ -46,7 +47,7 @@ caf::expected<std::vector<service_status>> find_told(bridge& gateway, millisecon
   list_keys_request list;
   list.prefix = services_prefix;
   list.limit = max_told_services;
-  auto page = gateway.ask<key_page>(std::move(list), timeout);
+  auto page = read_key_pages(gateway, std::move(list), timeout);
   if (!page)
     return std::move(page.error());
   for (const auto& key : page->keys)

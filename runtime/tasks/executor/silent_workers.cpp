@@ -31,23 +31,30 @@ void give_to_others(caf::event_based_actor* self, const gateway_actor& front, co
       ignore);
 }
 
+// What this node knows by itself is good enough, and wakes nobody.
+void check_workers(caf::event_based_actor* self, const gateway_actor& front, uint32_t max_lost, std::string after) {
+  list_keys_request wanted{std::string{http::executor::worker_keys}, std::move(after), most_keys, true,
+                           consistency::local};
+  self->request(front, look_limit, std::move(wanted))
+    .then(
+      [=](const key_page& page) {
+        for (const auto& key : page.keys)
+          if (auto worker = http::executor::parse_worker(key);
+              worker && !worker->task.is_nil() && http::executor::is_silent(*worker, now()))
+            give_to_others(self, front, *worker, max_lost);
+        if (page.more && !page.keys.empty())
+          check_workers(self, front, max_lost, page.keys.back().key);
+      },
+      [](const caf::error&) {});
+}
+
 caf::behavior watcher(caf::event_based_actor* self, const gateway_actor& front, const silent_workers_options& options) {
   self->link_to(front.address());
   self->delayed_send(self, options.grace, caf::tick_atom::value);
   return {
     [=](caf::tick_atom) {
       self->delayed_send(self, options.interval, caf::tick_atom::value);
-      // What this node knows by itself is good enough, and wakes nobody.
-      list_keys_request wanted{std::string{http::executor::worker_keys}, {}, most_keys, true, consistency::local};
-      self->request(front, look_limit, std::move(wanted))
-        .then(
-          [=](const key_page& page) {
-            for (const auto& key : page.keys)
-              if (auto worker = http::executor::parse_worker(key);
-                  worker && !worker->task.is_nil() && http::executor::is_silent(*worker, now()))
-                give_to_others(self, front, *worker, options.max_lost);
-          },
-          [](const caf::error&) {});
+      check_workers(self, front, options.max_lost, {});
     },
   };
 }

@@ -1,4 +1,5 @@
 #include "http/transport/bridge.hpp"
+#include "http/transport/key_pages.hpp"
 #include "tests/http/server_fixture.hpp"
 
 #include <algorithm>
@@ -162,4 +163,21 @@ TEST_F(BridgeTest, RemindersComeInTimeAndNotAfterTheEnd) {
   line.ask_for<stats_reply>(stats_request{}, [&](const auto& reply) { refused = !reply; });
   EXPECT_TRUE(refused);
   EXPECT_EQ(heard, 11);
+}
+
+TEST_F(BridgeTest, ThePagesOfAListOfKeysAreFollowedUpToItsLimit) {
+  {
+    const std::scoped_lock lock{node->mutex};
+    node->keys_per_page = 2;
+    for (const auto* key : {"a", "b", "c", "d", "e"})
+      node->keys[key].key = key;
+  }
+  const auto all = http::read_key_pages(*bridge, {}, patience);
+  ASSERT_TRUE(all);
+  EXPECT_EQ(all->keys.size(), 5U);
+  EXPECT_FALSE(all->more);
+  const auto first = http::read_key_pages(*bridge, {.prefix = {}, .after = {}, .limit = 3}, patience);
+  ASSERT_TRUE(first);
+  EXPECT_EQ(first->keys.back().key, "c");
+  EXPECT_TRUE(first->more);
 }

@@ -1,4 +1,5 @@
 #include "http/api/router.hpp"
+#include "http/transport/response_backlog.hpp"
 #include "tests/http/server_fixture.hpp"
 
 #include <poll.h>
@@ -98,4 +99,18 @@ TEST_F(SlowClientsTest, UnsentResponsesAreBoundedTogether) {
   EXPECT_EQ(std::count_if(readers.begin(), readers.end(),
                           [](const auto& x) { return x->read().body.size() == download_bytes; }),
             1);
+}
+
+TEST(ResponseBacklogTest, AWorkerWaitsUntilTheResponsesBeyondTheLimitAreTaken) {
+  http::response_backlog backlog{download_bytes};
+  const auto first = backlog.add(download_bytes);
+  backlog.wait_for_room();
+  auto second = backlog.add(download_bytes);
+  std::atomic<bool> is_taken{false};
+  const std::jthread worker{[&] {
+    backlog.wait_for_room();
+    EXPECT_TRUE(is_taken);
+  }};
+  is_taken = true;
+  second.reset();
 }

@@ -17,8 +17,13 @@ const shortcuts = [['health-check', 'Check health', 'system_health'], ['performa
 export function useReports(node) {
   return useData(async (signal) => {
     const prefix = `machines/${node}/`;
-    /** @type {{keys: {key: string, value: string}[]}} */
-    const {keys} = await get('keys', {prefix, values: true}, signal);
+    /** @type {{key: string, value: string}[]} */
+    const keys = [];
+    for (let after = ''; after !== null;) {
+      const found = await get('keys', {prefix, values: true, after}, signal);
+      keys.push(...found.keys);
+      after = found.next;
+    }
     return Object.fromEntries(keys.filter((x) => reported.some(([type]) => x.key === prefix + type))
       .map((x) => [x.key.slice(prefix.length), parseJson(x.value)]));
   }, [node], {wants: (x) => x.kind === 'task_completed' && reported.some(([type]) => type === x.task?.task_type)});
