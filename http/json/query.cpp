@@ -1,5 +1,6 @@
 #include "http/json/query.hpp"
 
+#include "config/text/comma_list.hpp"
 #include "config/text/digits.hpp"
 #include "config/text/percent.hpp"
 #include "http/json/json_text.hpp"
@@ -46,27 +47,35 @@ std::optional<std::string> url_text(std::string_view encoded, bool plus_is_blank
 
 query::query(std::string_view raw, error_list& errors) {
   place root{place::document::query};
-  if (raw.size() > max_bytes) {
-    errors.add(root, "value_error", "expected at most " + std::to_string(max_bytes) + " bytes of parameters");
-    return;
-  }
   split(raw, '&', [&](std::string_view part) {
     auto equals = part.find('=');
     auto name = url_text(part.substr(0, equals), true);
     auto value = url_text(equals == std::string_view::npos ? "" : part.substr(equals + 1), true);
     if (!name || !value)
       errors.add(root, "value_error", "a query parameter is not percent-encoded UTF-8");
-    else if (parameters_.size() >= max_parameters)
-      errors.add(root.child(*name), "value_error",
-                 "expected at most " + std::to_string(max_parameters) + " parameters");
-    else if (!name->empty())
-      parameters_.emplace_back(std::move(*name), std::move(*value));
+    else
+      add(*name, *value, form::comma_list, errors);
   });
+}
+
+void query::add(std::string_view name, std::string_view value, form how, error_list& errors) {
+  if (name.empty() || bytes_ > max_bytes)
+    return;
+  const place root{place::document::query};
+  bytes_ += name.size() + value.size();
+  if (bytes_ > max_bytes)
+    errors.add(root, "value_error", "expected at most " + std::to_string(max_bytes) + " bytes of parameters");
+  else if (parameters_.size() >= max_parameters)
+    errors.add(root.child(name), "value_error", "expected at most " + std::to_string(max_parameters) + " parameters");
+  else if (name.contains('\0') || value.contains('\0'))
+    errors.add(root.child(name), "value_error", "expected text without a NUL character");
+  else
+    parameters_.push_back({std::string{name}, std::string{value}, how});
 }
 
 void query::check(std::string_view allowed, error_list& errors) const {
   place root{place::document::query};
-  for (const auto& [name, value] : parameters_) {
+  for (const auto& [name, value, how] : parameters_) {
     bool known = false;
     std::vector<std::string> names;
     split(allowed, ' ', [&, &name = name](std::string_view pattern) {
@@ -84,7 +93,7 @@ void query::check(std::string_view allowed, error_list& errors) const {
 
 const std::string* query::find(std::string_view name) const {
   const std::string* found = nullptr;
-  for (const auto& [key, value] : parameters_)
+  for (const auto& [key, value, how] : parameters_)
     if (key == name && !value.empty())
       found = &value;
   return found;
@@ -97,20 +106,20 @@ std::string query::text(std::string_view name) const {
 
 std::vector<std::string> query::list(std::string_view name) const {
   std::vector<std::string> out;
-  for (const auto& [key, value] : parameters_) {
-    if (key != name)
+  for (const auto& [key, value, how] : parameters_) {
+    if (key != name || value.empty())
       continue;
-    split(value, ',', [&](std::string_view part) {
-      if (!part.empty())
-        out.emplace_back(part);
-    });
+    if (how == form::literal)
+      out.push_back(value);
+    else
+      out.append_range(split_comma_list(value));
   }
   return out;
 }
 
 std::vector<std::pair<std::string, std::string>> query::with_prefix(std::string_view prefix) const {
   std::vector<std::pair<std::string, std::string>> out;
-  for (const auto& [key, value] : parameters_)
+  for (const auto& [key, value, how] : parameters_)
     if (key.size() > prefix.size() && key.compare(0, prefix.size(), prefix) == 0)
       out.emplace_back(key.substr(prefix.size()), value);
   return out;
@@ -118,7 +127,7 @@ std::vector<std::pair<std::string, std::string>> query::with_prefix(std::string_
 
 std::string query::with(std::string_view name, std::string_view value) const {
   std::string out;
-  for (const auto& [key, old] : parameters_)
+  for (const auto& [key, old, how] : parameters_)
     if (key != name)
       out += percent_encode(key) + '=' + percent_encode(old) + '&';
   return out.append(name).append("=").append(percent_encode(value));

@@ -19,13 +19,21 @@ class query {
 public:
   static constexpr size_t max_parameters = 256;
 
-  /// Whoever builds a query from JSON stops appending beyond this size; the constructor then refuses it.
-  static constexpr size_t max_bytes = 256 * 1024;
+  static constexpr size_t max_bytes = 256 * 1024; ///< of all names and values
+
+  /// How `list` reads a value.
+  enum class form : uint8_t {
+    comma_list, ///< see `config/text/comma_list.hpp`
+    literal,    ///< an element of a JSON array
+  };
 
   query() = default;
 
   /// Damaged parameters are reported.
   query(std::string_view raw, error_list& errors);
+
+  /// Appends a parameter. One beyond the limits is reported instead.
+  void add(std::string_view name, std::string_view value, form how, error_list& errors);
 
   /// Reports parameters that are not in `allowed`, a list separated by blanks. `context.*` allows a prefix.
   void check(std::string_view allowed, error_list& errors) const;
@@ -67,7 +75,14 @@ public:
   }
 
 private:
-  std::vector<std::pair<std::string, std::string>> parameters_;
+  struct parameter {
+    std::string name;
+    std::string value;
+    form how = form::comma_list;
+  };
+
+  std::vector<parameter> parameters_;
+  size_t bytes_ = 0;
 };
 
 } // namespace overwatch::http

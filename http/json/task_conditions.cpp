@@ -1,6 +1,5 @@
 #include "http/json/task_conditions.hpp"
 
-#include "config/text/percent.hpp"
 #include "messages/held_tasks.hpp"
 #include "messages/task_waits.hpp"
 #include "messages/worker.hpp"
@@ -13,15 +12,14 @@ namespace {
 
 // What is no value is reported. In a query an empty one means no condition; here that would mean more tasks than
 // somebody thought of.
-std::string query_of(const input& in) {
-  std::string out;
-  auto add = [&](const place& at, std::string_view name, const json::value& value) {
-    if (out.size() > query::max_bytes)
-      return;
-    if (auto text = if_text(value); text && text->find_first_not_of(',') != std::string_view::npos)
-      out += percent_encode(name) + '=' + percent_encode(*text) + '&';
+query query_of(const input& in, error_list& of_parameters) {
+  query out;
+  auto add = [&](const place& at, std::string_view name, const json::value& value, query::form how) {
+    const std::string_view separators = how == query::form::literal ? "" : ",";
+    if (auto text = if_text(value); text && text->find_first_not_of(separators) != std::string_view::npos)
+      out.add(name, *text, how, of_parameters);
     else if (value.is_bool() && name == "held")
-      out += value.get_bool() ? "held=true&" : "held=false&";
+      out.add(name, value.get_bool() ? "true" : "false", how, of_parameters);
     else
       input{value, at, in.errors}.refuse("a non-empty string, or an array of non-empty strings");
   };
@@ -30,10 +28,10 @@ std::string query_of(const input& in) {
     auto at = in.at.child(name);
     const auto* list = member.value().if_array();
     if (list == nullptr || list->empty())
-      add(at, name, member.value());
+      add(at, name, member.value(), query::form::comma_list);
     else
       for (size_t i = 0; i < list->size(); ++i)
-        add(at.child(i), name, (*list)[i]);
+        add(at.child(i), name, (*list)[i], query::form::literal);
   }
   return out;
 }
@@ -108,7 +106,7 @@ bool read_conditions(const input& in, task_filter& filter) {
   }
   auto before = in.errors.count();
   error_list wrong;
-  query conditions{query_of(in), wrong};
+  const auto conditions = query_of(in, wrong);
   conditions.check(task_conditions, wrong);
   read_conditions(conditions, filter, wrong);
   for (const auto& x : wrong.errors()) // of parameters: here they are members

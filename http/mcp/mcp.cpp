@@ -64,16 +64,13 @@ std::string plain_text(const json::value& x) {
   return text ? std::string{*text} : json_of(x);
 }
 
-void add_parameter(std::string& query, std::string_view name, const json::value& value) {
-  if (query.size() > http::query::max_bytes)
-    return;
-  if (value.is_array()) {
-    for (const auto& entry : value.get_array())
-      add_parameter(query, name, entry);
-    return;
-  }
-  query.append(query.empty() ? "" : "&").append(percent_encode(name)).append("=");
-  query += percent_encode(plain_text(value));
+void add_parameter(tool_request& to, std::string_view name, const json::value& value,
+                   query::form how = query::form::comma_list) {
+  if (const auto* elements = value.if_array())
+    for (const auto& element : *elements)
+      add_parameter(to, name, element, query::form::literal);
+  else
+    to.what.parameters.add(name, plain_text(value), how, to.errors);
 }
 
 // Replaces each `{name}` in the path with the argument of that name, and removes it from `arguments`.
@@ -98,15 +95,13 @@ void take_path(const mcp_tool& tool, json::object& arguments, tool_request& out)
 // too.
 void take_body_argument(const mcp_tool& tool, const route& route, const json::object& arguments, tool_request& out) {
   const place body;
-  std::string query;
   for (const auto& member : arguments)
     if (const std::string_view name{member.key().data(), member.key().size()}; name == tool.body_argument)
       append_json(out.what.body, member.value());
     else if (name == route.query)
-      add_parameter(query, name, member.value());
+      add_parameter(out, name, member.value());
     else
       refuse_unknown(body.child(name), out.errors, name, {std::string{tool.body_argument}});
-  out.what.parameters = http::query{query, out.errors};
 }
 
 response ask_route(service& s, const request& x, const mcp_tool& tool, const route& route, json::object arguments,
@@ -114,10 +109,9 @@ response ask_route(service& s, const request& x, const mcp_tool& tool, const rou
   if (!may_use(x.who, route.role))
     return refuse_tool(x.who, tool, route.role);
   if (tool.method == "GET") {
-    std::string query{tool.usual_query};
+    call.what.parameters = query{tool.usual_query, call.errors};
     for (const auto& member : arguments)
-      add_parameter(query, {member.key().data(), member.key().size()}, member.value());
-    call.what.parameters = http::query{query, call.errors};
+      add_parameter(call, {member.key().data(), member.key().size()}, member.value());
     call.what.parameters.check(route.query, call.errors);
   } else if (!tool.body_argument.empty()) {
     take_body_argument(tool, route, arguments, call);

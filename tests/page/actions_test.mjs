@@ -139,6 +139,20 @@ test("a bulk cancel spares the tasks that arrive after its count", async () => {
   strictEqual((await list("tags=late&status=pending")).length, 7);
 });
 
+test("a tag with a comma selects its own tasks, in the list and in a bulk action", async () => {
+  const tagged = (tag) => site.create({ name: `in ${tag}`, task_type: "noop", scheduled_at: "+1h", tags: [tag] });
+  const [meant] = await Promise.all(["Berlin,Mitte", "Berlin", "Mitte"].map(tagged));
+  await site.call("POST", "tasks/batch", Array.from({ length: 60 }, () => ({ name: "shop", task_type: "noop", scheduled_at: "+1h", tags: ["Berlin,Mitte"] })));
+  await visit(`#/tasks/${meant.id}`);
+  await page.getByRole("link", { name: "Berlin,Mitte", exact: true }).click();
+  await button("Select all matching").click();
+  await button("Cancel").click();
+  await page.getByRole("dialog", { name: "Cancel 61 tasks?" }).waitFor();
+  await button("Cancel tasks").click();
+  await page.getByText("61 tasks cancelled.").waitFor();
+  strictEqual((await list("tags=Berlin,Mitte&status=pending")).length, 2);
+});
+
 test("cancelling, retrying and deleting in a workflow say what happens to it", async () => {
   const flow = await compensated();
   await worker.run("charge", 1);

@@ -59,16 +59,6 @@ void runs(CLI::App* command, command_context& context, std::function<exit_code()
   command->callback([&context, action = std::move(action)] { context.action = action; });
 }
 
-CLI::Option* add_list_option(CLI::App* command, const std::string& flag, std::vector<std::string>& place,
-                             const std::string& meaning, const std::string& type) {
-  // CLI11 takes a list in brackets apart by itself, but leaves the quotes of JSON.
-  const auto unquoted = [](const std::string& text) {
-    const bool quoted = text.size() > 1 && text.front() == '"' && text.back() == '"';
-    return quoted ? text.substr(1, text.size() - 2) : text;
-  };
-  return command->add_option(flag, place, meaning)->type_name(type)->expected(1)->take_all()->transform(unquoted);
-}
-
 CLI::Validator duration_as_seconds() {
   const auto convert = [](std::string& text) -> std::string {
     if (double number = 0; CLI::detail::lexical_cast(text, number))

@@ -57,11 +57,28 @@ TEST(ListTasksTest, SendsAllFilters) {
                                 "--cursor",
                                 "c1"});
   EXPECT_EQ(run.code, 4);
-  EXPECT_EQ(
-    node.last("GET /tasks").target,
-    "/tasks?limit=5&status=failed,queued&task_type=noop&priority=high&tags=a%20b,c&assigned_to=me&subsystem=core"
-    "&context.user=1%207&origin=rule&origin_id=r%2F1&workflow=w1&created_from=2026-01-01T00%3A00%3A00Z"
-    "&created_to=2026-01-02T00%3A00%3A00Z&q=x%26y&cursor=c1");
+  EXPECT_EQ(node.last("GET /tasks").target,
+            "/tasks?limit=5&status=failed&status=queued&task_type=noop&priority=high&tags=a%20b&tags=c&assigned_to=me"
+            "&subsystem=core"
+            "&context.user=1%207&origin=rule&origin_id=r%2F1&workflow=w1&created_from=2026-01-01T00%3A00%3A00Z"
+            "&created_to=2026-01-02T00%3A00%3A00Z&q=x%26y&cursor=c1");
+}
+
+TEST(ListTasksTest, AListAndABulkActionSelectTheSameNames) {
+  stub_node node;
+  const auto run = [&](std::vector<std::string> arguments) {
+    arguments.insert(arguments.end(), {"--url", node.url(), "--tag", R"(a\,b,c)", "--tag", R"(["d,e"])", "--status",
+                                       R"(["failed","queued"])", "--text", "f,g"});
+    run_command(arguments);
+  };
+  run({"list-tasks"});
+  EXPECT_EQ(node.last("GET /tasks").target,
+            "/tasks?limit=20&status=failed&status=queued&tags=a%5C%2Cb&tags=c&tags=d%5C%2Ce&q=f%2Cg");
+  run({"bulk", "cancel", "--dry-run"});
+  EXPECT_THAT(node.last("POST /tasks/bulk").body,
+              testing::HasSubstr(R"({"status":["failed","queued"],"tags":["a,b","c","d,e"],"q":["f,g"]})"));
+  EXPECT_THAT(run_command({"list-tasks", "--url", node.url(), "--status", "failed,lost"}).err,
+              testing::HasSubstr("lost"));
 }
 
 TEST(ListTasksTest, PrintsATable) {

@@ -31,6 +31,19 @@ TEST(TaskOptionsTest, GatesAndParents) {
     "depends_on":["t0"],"required_gates":["deploy","calm"],"cancel_on_gate_close":true})"));
 }
 
+TEST(TaskOptionsTest, OnlyAJsonArrayOfStringsIsAList) {
+  const auto task = created_with({"--gate", "[prod]", "--gate", "[a,b]", "--gate", "[1]", "--gate", R"(["c,d","e"])"});
+  EXPECT_EQ(task.at("required_gates"), boost::json::parse(R"(["[prod]","[a,b]","[1]","c,d","e"])"));
+}
+
+TEST(TaskOptionsTest, TwoDashesEndTheOptionsAlsoAfterAList) {
+  stub_node node;
+  node.on("POST /tasks", {200, R"({"id":"t1","status":"queued"})"});
+  EXPECT_EQ(run_command({"--url", node.url(), "create-task", "--tag", "shop", "--", "-lamp"}).code, 0);
+  EXPECT_EQ(boost::json::parse(node.last("POST /tasks").body),
+            boost::json::parse(R"({"name":"-lamp","tags":["shop"]})"));
+}
+
 TEST(TaskOptionsTest, Resources) {
   EXPECT_EQ(
     created_with({"--cpu", "0.5", "--memory-mb", "512", "--io", "0", "--exclusive", "obd2:can0"}),

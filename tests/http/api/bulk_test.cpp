@@ -106,7 +106,8 @@ TEST_F(BulkTest, WhatCouldMeanTooManyIsRefused) {
     {R"({"action":"delete","filter":{},"ids":["01935000-0000-7000-8000-00000000002a"]})", "/filter"},
     {R"({"action":"delete","filter":{"status":""}})", "/filter/status"},
     {R"({"action":"delete","filter":{"status":[]}})", "/filter/status"},
-    {R"({"action":"delete","filter":{"tags":["a",","]}})", "/filter/tags/1"},
+    {R"({"action":"delete","filter":{"tags":["a",""]}})", "/filter/tags/1"},
+    {R"({"action":"delete","filter":{"tags":","}})", "/filter/tags"},
     {R"({"action":"delete","filter":{"status":"gone"}})", "/filter/status"},
     {R"({"action":"delete","filter":{"limit":"5"}})", "/filter/limit"},
     {R"({"action":"delete","filter":null})", "/filter"},
@@ -119,4 +120,20 @@ TEST_F(BulkTest, WhatCouldMeanTooManyIsRefused) {
     EXPECT_EQ(reply.status, 422) << body << reply.body;
     EXPECT_EQ(error_field(reply), field) << body;
   }
+}
+
+TEST_F(BulkTest, OnlyAQueryAndAStringAreSplitAtCommas) {
+  const auto asked_tags = [this] {
+    const std::scoped_lock lock{node->mutex};
+    return node->lists.back().filter.tags;
+  };
+  change(R"({"action":"cancel","filter":{"tags":["Berlin,Mitte",",","a\\,b"]}})");
+  EXPECT_THAT(asked_tags(), testing::ElementsAre("Berlin,Mitte", ",", R"(a\,b)"));
+  change(R"({"action":"cancel","filter":{"tags":"a,b\\,c"}})");
+  EXPECT_THAT(asked_tags(), testing::ElementsAre("a", "b,c"));
+  EXPECT_EQ(call("GET", "/tasks?tags=a%2Cb%5C%2Cc,d%5C&tags=e").status, 200);
+  EXPECT_THAT(asked_tags(), testing::ElementsAre("a", "b,c", R"(d\)", "e"));
+  call("POST", "/mcp",
+       R"({"jsonrpc":"2.0","id":1,"method":"tools/call","params":{"name":"list_tasks","arguments":{"tags":["x,y"]}}})");
+  EXPECT_THAT(asked_tags(), testing::ElementsAre("x,y"));
 }

@@ -70,12 +70,19 @@ export function signedOut() {
   listeners.forEach((f) => f());
 }
 
-/** `query`: a value may be a list; empty and missing ones are left out. */
-export function address(path, query = {}) {
-  const url = new URL(path.replace(/^\//, ''), root);
+/** In these parameters, a comma separates values and `\,` is a comma. */
+export const isList = (name) => /^(status|priority|task_type|tags|assigned_to|subsystem|waits_for)$/.test(name);
+
+/** A value may be an array, whose elements are literal. Empty and missing ones are left out. */
+export function appendQuery(search, query) {
   for (const [name, value] of Object.entries(query))
     for (const one of [value].flat())
-      if (one !== undefined && one !== null && one !== '') url.searchParams.append(name, one);
+      if (one !== undefined && one !== null && one !== '') search.append(name, one !== value && isList(name) ? String(one).replaceAll(',', '\\,') : one);
+}
+
+export function address(path, query = {}) {
+  const url = new URL(path.replace(/^\//, ''), root);
+  appendQuery(url.searchParams, query);
   return url;
 }
 

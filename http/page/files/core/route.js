@@ -1,5 +1,6 @@
 // Where one is: `#/tasks/ID?status=failed`. All that a view shows is in the address, so it can be sent to somebody.
 import {useLayoutEffect, useState} from '../lib/preact.js';
+import {appendQuery} from './api.js';
 
 function decoded(segment) {
   try {
@@ -17,8 +18,7 @@ export function parse(hash = location.hash) {
 /** `link(['tasks', id], {status: 'failed'})`; a value may be a list, empty ones are left out. */
 export function link(path, query = {}) {
   const search = new URLSearchParams();
-  for (const [name, value] of Object.entries(query))
-    for (const one of [value].flat()) if (one !== undefined && one !== null && one !== '') search.append(name, one);
+  appendQuery(search, query);
   const text = search.toString();
   return `#/${path.map(encodeURIComponent).join('/')}${text ? `?${text}` : ''}`;
 }

@@ -144,7 +144,7 @@ function Facts({task: x}) {
     ['Deadline', x.deadline && html`<${Time} value=${x.deadline} />`],
     ['Node', x.node], ['Worker', x.worker !== x.task_type && x.attempts?.slice(-1).map(workerOf)[0]], ['Pinned to version', x.pinned_version],
     ['Attempts', attemptsOf(x)], ['Timeout', exactDuration(x.timeout)],
-    ['Tags', x.tags.length > 0 && many(x.tags.map((y) => html`<a href=${link(['tasks'], y.includes(',') ? {search: y} : {tags: y})}>${y}</a>`))],
+    ['Tags', x.tags.length > 0 && many(x.tags.map((y) => html`<a href=${link(['tasks'], {tags: [y]})}>${y}</a>`))],
     ['Assigned to', x.assigned_to], ['Subsystem', x.subsystem !== 'core' && x.subsystem], ['Context', object(x.context)],
     ['Depends on', x.depends_on.length > 0 && many(x.depends_on.slice(0, 20).map((y) => task(y)))],
     ['Gates', x.required_gates.length > 0 && many(x.required_gates.map((y) => html`<a href=${link(['plans', 'gates', y])}>${y}</a>`))],

@@ -65,7 +65,7 @@ async function partOf(selection, statuses) {
     const sample = selection.tasks.filter((x) => statuses.includes(x.held ? 'held' : x.status));
     return {scope: sample.length > 0 ? {ids: sample.map((x) => x.id)} : undefined, sample};
   }
-  const wanted = [selection.filter.status ?? statuses].flat().flatMap((x) => x.split(','));
+  const wanted = [selection.filter.status ?? statuses].flat();
   const status = selection.filter.held ? (statuses.includes('held') ? ['pending'] : []) : statuses.filter((x) => x !== 'held' && wanted.includes(x));
   const filter = {...selection.filter, status};
   return status.length > 0 ? {scope: {filter}, sample: await get('tasks', {...filter, limit: mostIds})} : {sample: []};

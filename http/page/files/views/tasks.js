@@ -1,5 +1,5 @@
 // All tasks: found by filters that are in the address, followed while they run, and changed many at once.
-import {get, onOutdated, page} from '../core/api.js';
+import {get, isList, onOutdated, page} from '../core/api.js';
 import {useCommands} from '../core/commands.js';
 import {count, percent} from '../core/format.js';
 import {Empty, PageHeader} from '../core/layout.js';
@@ -38,7 +38,9 @@ async function firstMatches(query, signal) {
 /** The filter in an address, as `GET /tasks` takes it. */
 function filterOf(query) {
   const filter = {};
-  for (const [name, value] of query) if (name !== 'cursor' && value) (filter[name] ||= []).push(value);
+  for (const [name, value] of query)
+    for (const one of isList(name) ? value.split(/(?<!\\),/).map((x) => x.replaceAll('\\,', ',')) : [value])
+      if (name !== 'cursor' && one) (filter[name] ||= []).push(one);
   return filter;
 }
 
@@ -130,7 +132,7 @@ function useStatusCounts({status: _, ...filter}, stats) {
   const key = JSON.stringify(filter);
   const found = useData(async (signal) => listed && {key, ...await page('tasks', {...filter, limit: countable}, signal)}, [key], {every: 10000}).data;
   if (key === '{}') return stats?.by_status;
-  const matches = (x) => Object.entries(filter).every(([name, values]) => values.flatMap((y) => y.split(',')).includes(x[name]));
+  const matches = (x) => Object.entries(filter).every(([name, values]) => values.includes(x[name]));
   const entries = listed ? found?.key === key && !found.next && found.rows : stats?.counts.filter(matches);
   return entries ? Object.fromEntries(statuses.map((x) => [x, entries.reduce((n, y) => n + (y.status === x ? y.count ?? 1 : 0), 0)])) : null;
 }

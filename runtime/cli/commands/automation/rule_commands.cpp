@@ -1,4 +1,5 @@
 #include "runtime/cli/client/command.hpp"
+#include "runtime/cli/client/list_options.hpp"
 #include "runtime/cli/commands/command_tree.hpp"
 
 #include "messages/rule.hpp"
@@ -214,9 +215,8 @@ void add_definition_options(CLI::App* command, rule_options& options) {
     ->excludes(make);
   command->add_option("--for", options.holds_for, "How long the condition must be true [0s]")->type_name("DURATION");
   command->add_option("--cooldown", options.cooldown, "Minimum time between firings [0s]")->type_name("DURATION");
-  add_list_option(command, "--on", options.on, "Evaluate the rule only for this kind of event; repeatable")
-    ->check(CLI::IsMember(texts_of(event_kind_names)))
-    ->delimiter(',');
+  add_comma_list_option(command, "--on", options.on, "Evaluate the rule only for this kind of event; repeatable")
+    ->check(each_is_member(texts_of(event_kind_names)));
 }
 
 void add_set_rule_command(CLI::App* rules, command_context& context) {

@@ -1,4 +1,5 @@
 #include "runtime/cli/client/command.hpp"
+#include "runtime/cli/client/list_options.hpp"
 #include "runtime/cli/commands/command_tree.hpp"
 
 #include "config/settings/checks.hpp"
@@ -56,9 +57,9 @@ void add_maintenance_commands(CLI::App& app, command_context& context) {
   auto options = std::make_shared<run_options>();
   auto* command = group->add_subcommand("run", "Submit a maintenance task and follow it until it finishes");
   command->add_flag("--dry-run", options->dry_run, "Only report what would be done");
-  add_list_option(command, "--action", options->actions,
-                  "Run only this action; repeatable. One of " + maintenance_action_list(), "ACTION")
-    ->check(CLI::IsMember(std::vector<std::string>(maintenance_actions.begin(), maintenance_actions.end())));
+  add_comma_list_option(command, "--action", options->actions,
+                        "Run only this action; repeatable. One of " + maintenance_action_list(), "ACTION")
+    ->check(each_is_member({maintenance_actions.begin(), maintenance_actions.end()}));
   add_on_option(command, options->on);
   command->add_flag("--detach", options->detach, "Return as soon as the task is submitted");
   command->footer(

@@ -31,7 +31,7 @@ void refuse_empty_filters(const CLI::App& command) {
 
 boost::json::object bulk_body(const command_context& context, const std::string& action, const bulk_options& options) {
   boost::json::object filter;
-  for (const auto& [name, values] : options.filter.conditions(context.client()))
+  for (const auto& [name, values, is_list] : options.filter.conditions(context.client()))
     filter[name] = boost::json::value_from(values);
   if (filter.empty() != options.all)
     throw usage_failure("give either filters, such as --fairness-key KEY, or --all");

@@ -1,4 +1,5 @@
 #include "runtime/cli/client/command.hpp"
+#include "runtime/cli/client/list_options.hpp"
 #include "runtime/cli/commands/command_tree.hpp"
 
 #include "config/text/strings.hpp"
@@ -152,7 +153,7 @@ void add_events_command(CLI::App& app, command_context& context) {
   auto* command = app.add_subcommand("events", "Stream events until Ctrl-C");
   command->add_option("--from", options->from, "Start after the event with this cursor (first column) [now]");
   command->add_option("--task", options->task, "Filter by task id")->type_name("ID");
-  add_list_option(command, "--kind", options->kinds, "Filter by kind: task_created, task_failed, ...")->delimiter(',');
+  add_comma_list_option(command, "--kind", options->kinds, "Filter by kind: task_created, task_failed, ...");
   command->add_option("--count", options->count, "Exit after this many events; 0: never")->capture_default_str();
   command->footer("--json prints one object per line. An interrupted stream resumes from its last event.\n"
                   "Examples:\n"

@@ -1,5 +1,7 @@
 #include "messages/worker_identity.hpp"
+#include "config/text/comma_list.hpp"
 #include "runtime/cli/client/command.hpp"
+#include "runtime/cli/client/list_options.hpp"
 #include "runtime/cli/commands/command_tree.hpp"
 
 #include "config/text/json.hpp"
@@ -106,7 +108,7 @@ void print_failure_groups(const console& console, const boost::json::value& page
 exit_code list_failure_groups(const command_context& context, const failure_list_options& options) {
   auto path = "/failures?limit=" + std::to_string(options.limit);
   for (const auto& type : options.types)
-    path += "&task_type=" + percent_encode(type);
+    path += "&task_type=" + percent_encode(escape_commas(type));
   if (!options.text.empty())
     path += "&q=" + percent_encode(options.text);
   if (!options.since.empty())
@@ -135,7 +137,7 @@ void add_failure_commands(CLI::App& app, command_context& context) {
   auto list = std::make_shared<failure_list_options>();
   auto* failures = add_group(app, context, "failures", "List failed and held tasks, grouped by type and error",
                              [&context, list] { return list_failure_groups(context, *list); });
-  add_list_option(failures, "--type", list->types, "Filter by task type");
+  add_comma_list_option(failures, "--type", list->types, "Filter by task type");
   failures->add_option("--search", list->text, "Text in the error, the task's name or its output");
   failures->add_option("--since", list->since, since_meaning)->type_name("DURATION");
   failures->add_option("--scan-time", list->scan_time, "Time limit of the search, up to 20s [120ms; with --search 2s]")

@@ -1,7 +1,7 @@
+#include "config/text/comma_list.hpp"
 #include "runtime/cli/client/command.hpp"
 #include "runtime/cli/commands/command_tree.hpp"
 
-#include "config/text/strings.hpp"
 #include "messages/task.hpp"
 #include "runtime/cli/client/arguments.hpp"
 #include "runtime/cli/render/json_fields.hpp"
@@ -26,9 +26,9 @@ struct list_options {
 
 std::string query_of(const rest_client& client, const list_options& options) {
   std::string result = "?limit=" + std::to_string(options.limit);
-  for (const auto& [name, values] : options.filter.conditions(client))
-    if (const auto encoded = strings::join(values, ",", percent_encode); !encoded.empty())
-      result += '&' + percent_encode(name) + '=' + encoded;
+  for (const auto& [name, values, is_list] : options.filter.conditions(client))
+    for (const auto& value : values)
+      result += '&' + percent_encode(name) + '=' + percent_encode(is_list ? escape_commas(value) : value);
   return options.cursor.empty() ? result : result + "&cursor=" + percent_encode(options.cursor);
 }
 

@@ -50,10 +50,8 @@ void add_run_command(CLI::App& app, command_context& context) {
   auto* command = app.add_subcommand("run", "Run a named command on many nodes and show the results");
   command->add_option("COMMAND", x->command, "Name of a command in each node's configuration")->required();
   auto* labels = add_list_option(command, "--label", x->labels,
-                                 "Select the nodes that have all these labels; repeatable", "NAME=VALUE")
-                   ->allow_extra_args(false);
-  auto* nodes =
-    add_list_option(command, "--node", x->nodes, "Select this node; repeatable", "NAME")->allow_extra_args(false);
+                                 "Select the nodes that have all these labels; repeatable", "NAME=VALUE");
+  auto* nodes = add_list_option(command, "--node", x->nodes, "Select this node; repeatable", "NAME");
   command->add_flag("--all", x->all, "Select all servers and edge nodes")->excludes(labels, nodes);
   const auto at_least_one = CLI::Range(1, 1'000'000).description("");
   command->add_option("--parallel", x->run.parallel, "Run on at most this many nodes at a time [all]")

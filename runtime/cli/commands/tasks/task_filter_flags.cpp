@@ -2,6 +2,7 @@
 
 #include "messages/task.hpp"
 #include "runtime/cli/client/arguments.hpp"
+#include "runtime/cli/client/list_options.hpp"
 #include "runtime/cli/client/short_ids.hpp"
 #include "runtime/cli/render/text.hpp"
 
@@ -24,13 +25,13 @@ std::string past_time_text(const std::string& text, const char* flag) {
 
 void task_filter_flags::add_to(CLI::App* command) {
   const auto list = [&](const char* flag, std::vector<std::string>& place, const char* meaning) {
-    return add_list_option(command, flag, place, meaning)->delimiter(',');
+    return add_comma_list_option(command, flag, place, meaning);
   };
-  list("--status", statuses, "Filter by status")->check(CLI::IsMember(texts_of(task_status_names)));
+  list("--status", statuses, "Filter by status")->check(each_is_member(texts_of(task_status_names)));
   command->add_flag("--held", held, "Only held tasks");
   list("--waits-for", waits, "Only tasks that wait for this")->type_name("approval|gate[:NAME]|signal[:NAME]");
   list("--type", types, "Filter by task type");
-  list("--priority", priorities, "Filter by priority")->check(CLI::IsMember(texts_of(priority_names)));
+  list("--priority", priorities, "Filter by priority")->check(each_is_member(texts_of(priority_names)));
   list("--tag", tags, "Filter by tag");
   list("--assigned-to", assigned_to, "Filter by assignee");
   list("--subsystem", subsystems, "Filter by subsystem");
@@ -59,11 +60,11 @@ std::vector<task_filter_flags::condition> task_filter_flags::conditions(const re
   std::vector<condition> result;
   const auto add_list = [&](const std::string& name, const std::vector<std::string>& values) {
     if (!values.empty())
-      result.emplace_back(name, values);
+      result.push_back({name, values, true});
   };
   const auto add = [&](const std::string& name, const std::string& value) {
     if (!value.empty())
-      add_list(name, {value});
+      result.push_back({name, {value}});
   };
   add_list("status", statuses);
   add_list("waits_for", waits);
@@ -76,7 +77,7 @@ std::vector<task_filter_flags::condition> task_filter_flags::conditions(const re
     const auto pair = parse_pair(entry);
     if (!pair)
       throw usage_failure("--context: '" + printable(entry) + "' is not KEY=VALUE");
-    add_list("context." + pair->first, {pair->second});
+    result.push_back({"context." + pair->first, {pair->second}});
   }
   add("origin", origin);
   add("origin_id", origin_id);

@@ -4,14 +4,18 @@
 
 #include <CLI/CLI.hpp>
 #include <string>
-#include <utility>
 #include <vector>
 
 namespace overwatch::cli {
 
 /// The flags that select tasks, which `list-tasks` and `bulk` share.
 struct task_filter_flags {
-  using condition = std::pair<std::string, std::vector<std::string>>; ///< a filter of the API, and its values
+  /// A filter of the API, with its literal values.
+  struct condition {
+    std::string name;
+    std::vector<std::string> values;
+    bool is_list = false; ///< a query would split its values at commas
+  };
 
   std::vector<std::string> statuses, waits, types, priorities, tags, assigned_to, subsystems, context;
   std::string origin, origin_id, workflow, from, to, text, unique_key, fairness_key, search;

@@ -2,6 +2,7 @@
 
 #include "config/text/json.hpp"
 #include "runtime/cli/client/arguments.hpp"
+#include "runtime/cli/client/list_options.hpp"
 #include "runtime/cli/render/json_fields.hpp"
 #include "runtime/cli/views/task_view.hpp"
 #include "runtime/cli/render/text.hpp"
@@ -159,10 +160,9 @@ void add_live_command(CLI::App* group, command_context& context) {
   auto* command = group->add_subcommand("live", "Show live values until Ctrl-C");
   add_vehicle_choice(command, options->which);
   add_pids_option(command, options->which.pid_files);
-  add_list_option(command, "--values", options->values,
-                  "Names from `vehicles values`, such as engine_rpm,coolant_temp, or ids such as 010C [common values]",
-                  "NAMES")
-    ->delimiter(',');
+  add_comma_list_option(
+    command, "--values", options->values,
+    "Names from `vehicles values`, such as engine_rpm,coolant_temp, or ids such as 010C [common values]", "NAMES");
   command->add_option("--every", options->every, "Interval between readings; 0s: as fast as the vehicle responds")
     ->type_name("DURATION")
     ->capture_default_str();
