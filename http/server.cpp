@@ -1,6 +1,7 @@
 #include "http/server.hpp"
 
 #include "http/api/attempt_owners.hpp"
+#include "http/api/batch_admission.hpp"
 #include "http/api/task_watch.hpp"
 #include "http/transport/connection_loop.hpp"
 #include "http/compat/executor/executor.hpp"
@@ -46,9 +47,10 @@ std::vector<std::string> patterns_of(const std::vector<route>& routes) {
 class http_server::state {
 public:
   state(caf::actor_system& system, gateway_actor gateway, http_options options)
-    : options_{std::move(options)}, bridge_{system, std::move(gateway), options_.max_gathered},
+    : options_{std::move(options)}, bridge_{system, std::move(gateway), options_.max_in_flight.tasks},
       long_ones_{options_.max_long_requests}, door_{options_, bridge_} {
     service_.more_metrics = http::executor::metrics;
+    service_.batches = std::make_shared<http::batch_admission>(options_.max_in_flight);
   }
 
   caf::error listen() {

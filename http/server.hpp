@@ -3,6 +3,7 @@
 #include "http/api/api_options.hpp"
 #include "http/compat/compat_options.hpp"
 #include "messages/actors.hpp"
+#include "messages/in_flight_budget.hpp"
 
 #include <caf/expected.hpp>
 #include <caf/fwd.hpp>
@@ -30,7 +31,7 @@ struct http_options : http::api_options, http::compat_options {
   uint32_t max_long_requests = 4096; ///< event streams and waits at once; they cost no thread
   size_t max_body_bytes = 64u * 1024 * 1024;    ///< of a batch; other requests: at most 8 MiB of it
   size_t max_unsent_bytes = 256u * 1024 * 1024; ///< of responses that wait for slow readers; then the slowest is closed
-  size_t max_gathered = 100'000; ///< submits that are sent to the gateway as one: no more than it takes at once
+  write_load max_in_flight = default_in_flight_limit;    ///< of submits that are not durable yet
   std::function<std::vector<http::route>()> more_routes; ///< beside those of the API; may be empty
 };
 

@@ -29,8 +29,9 @@ inline constexpr further_field<bool> restarts_children{201};
 /// The attempt whose obstacle was removed while it ran. When it ends, the task is queued for a replay at once.
 inline constexpr further_field<uint32_t> outdated_attempt{202};
 
-/// The attempt after which the task was last held and resumed. Its attempts count anew from there.
-inline constexpr further_field<uint32_t> last_held_attempt{203};
+/// The attempts that do not count as starts of a command: those before the task was last held and resumed, and later
+/// ones that no handler had begun.
+inline constexpr further_field<uint32_t> uncounted_attempts{203};
 
 /// Of a child that did not complete, and of such descendants: the retry of its parent whose map no longer has it. It is
 /// no open failure, and bulk retries skip it.

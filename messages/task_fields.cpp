@@ -302,7 +302,7 @@ std::vector<task_row> make_task_rows() {
     internal("unfit_signal", unfit_signal.number),
     internal("restarts_children", restarts_children.number, submits),
     internal("outdated_attempt", outdated_attempt.number),
-    internal("last_held_attempt", last_held_attempt.number),
+    internal("uncounted_attempts", uncounted_attempts.number),
     internal("dropped_by", dropped_by.number),
     internal("pinned_version", pinned_version.number),
     internal("pin_is_due", pin_is_due.number),

@@ -91,6 +91,10 @@ std::set<std::string> known_types(const settings& config, const handler_registry
   return types;
 }
 
+write_load in_flight_limit(const settings& config) {
+  return {config.tasks.max_in_flight_tasks, static_cast<size_t>(config.tasks.max_in_flight_mb) << 20};
+}
+
 gateway_options make_gateway_options(const settings& config, const handler_registry& handlers) {
   gateway_options x;
   x.status.node = node_name(config);
@@ -103,7 +107,7 @@ gateway_options make_gateway_options(const settings& config, const handler_regis
     x.handled_types.insert(task_type);
   x.max_concurrent_tasks = config.tasks.max_concurrent_tasks;
   x.max_tasks_in_flight = config.tasks.max_in_flight_tasks;
-  x.max_bytes_in_flight = static_cast<size_t>(config.tasks.max_in_flight_mb) << 20;
+  x.max_bytes_in_flight = in_flight_limit(config).bytes;
   x.output_limit = uint64_t{config.tasks.output_limit_mb} << 20;
   // Before HTTP's own: the gateway knows why something takes long (a full disk), the edge does not.
   x.request_timeout = milliseconds{config.http.request_timeout} * 9 / 10;
@@ -236,7 +240,7 @@ http_options make_http_options(const settings& config, const probe_registry& pro
   x.threads = config.http.threads;
   x.max_long_requests = affordable_long_requests(config);
   x.max_body_bytes = static_cast<size_t>(config.http.max_body_mb) << 20;
-  x.max_gathered = config.tasks.max_in_flight_tasks;
+  x.max_in_flight = in_flight_limit(config);
   x.request_timeout = config.http.request_timeout;
   x.version = OVERWATCH_VERSION;
   x.accepts_edge_nodes = config.edge.port > 0;
@@ -355,6 +359,7 @@ int run_node(const load_result& loaded, bool daemon, const handler_registry& own
   router_options routing;
   routing.node = options.node;
   routing.request_timeout = milliseconds{config.http.request_timeout} * 19 / 20; // between HTTP's and the gateway's
+  routing.max_in_flight = in_flight_limit(config);
   routing.seed = random_seed();
   if (unused.is_set())
     routing.on_change = [&unused, own = actors.node()](const auto& sender) { unused.note_change(sender, own); };

@@ -418,7 +418,7 @@ pool_state::interface::behavior_type pool(pool_state::pointer self, pool_options
     [=](assignment_batch& x) { self->state.hear(x, self->current_sender()); },
     [=](const stop_attempt& x) { self->state.stop(x); },
     [=](const deadline_change& x) { self->state.set_deadline(x); },
-    [](const custody_notice&) {},
+    [=](const custody_notice& x) { self->state.take_notice(x); },
     [=](attempts_done& x) { self->state.take_outcomes(x); },
     [=](caf::update_atom, uint32_t slots) { self->state.resize(slots); },
     [=](caf::put_atom, uint32_t slots, bool follows_node_limit) { self->state.configure(slots, follows_node_limit); },

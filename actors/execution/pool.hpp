@@ -1,5 +1,6 @@
 #pragma once
 
+#include "actors/execution/custody_record.hpp"
 #include "actors/execution/pool_options.hpp"
 #include "actors/execution/leader_view.hpp"
 #include "actors/execution/lease_table.hpp"
@@ -53,6 +54,7 @@ public:
   void hear(assignment_batch& x, const caf::strong_actor_ptr& sender);
   void stop(const stop_attempt& x);
   void set_deadline(const deadline_change& x);
+  void take_notice(const custody_notice& x) { leaders_[x.partition].custody.confirm(x.epoch); }
   void take_outcomes(attempts_done& x);
   void resize(uint32_t slots);
   void configure(uint32_t slots, bool follows_node_limit);
@@ -75,6 +77,8 @@ private:
   struct leader {
     scheduler_actor handle; // null: none is in sight
     leader_view view;
+    custody_record custody;
+    bool owes_report = false; // its next offer answers a question
     output_queue output;
     uint64_t output_request = 0; // number of the one in flight; 0: none
   };

@@ -49,6 +49,9 @@ void pool_state::offer(partition_id partition, leader& to) {
   waiting_.for_each(add_waiting);
   waiting_.for_each_behind(add_waiting);
   outcomes_.for_each(partition, [&](const attempt_name& name) { x.held.push_back({name.id, name.fence, true}); });
+  if (std::exchange(to.owes_report, false))
+    if (auto epochs = to.custody.epochs(); !epochs.empty())
+      self_->send(to.handle, custody_report{x.number, std::move(epochs)});
   auto repeat_at = self_->clock().now() + options_.offer_interval;
   auto message = to.view.offer(std::move(x), options_.subsystems, options_.capacity, repeat_at);
   std::visit([&](auto& y) { self_->send(to.handle, std::move(y), caf::actor_cast<caf::strong_actor_ptr>(self_)); },
@@ -102,6 +105,10 @@ void pool_state::hear(assignment_batch& x, const caf::strong_actor_ptr& sender) 
     from.view.stop_offering(); // else it is from the one before: the one that leads now may not know of this pool
   if (x.partition == control_partition && options_.places)
     options_.places->set_limit(x.node_limit);
+  from.owes_report = from.owes_report || x.report;
+  for (const auto& settled : x.settled)
+    if (!settled.accepted && options_.gives_all) // its worker may go on with the attempt through another node
+      from.custody.withdraw(settled.fence.epoch);
   settle(x.settled);
   for (auto& what : x.attempts) {
     what.partition = x.partition;

@@ -35,6 +35,7 @@ overwatch_library(actors_front
     request_checks_tasks.cpp
     router_lists.cpp
     router_monitors.cpp
+    router_batches.cpp
   LINK overwatch::actors_seams overwatch::actors_state overwatch::actors_interfaces overwatch::actors_events
        overwatch::actors_execution overwatch::messages overwatch::config)
 

@@ -54,6 +54,8 @@ struct gated_proposal : std::enable_shared_from_this<gated_proposal> {
   std::vector<command> commands; // that are still to be accepted
   std::vector<size_t> places;    // of those in `first_reply`
   std::optional<propose_reply> first_reply;
+  bool is_batch = false;
+  uint64_t client = 0;
 
   void send() {
     auto own = shared_from_this();
@@ -61,7 +63,8 @@ struct gated_proposal : std::enable_shared_from_this<gated_proposal> {
       after_patience(*gateway, [own] { own->send(); });
     else
       on_reply(
-        gateway->self->request(gateway->links.scheduler, limit, propose_request{commands}),
+        gateway->self->request(gateway->links.scheduler, limit,
+                               propose_request{.commands = commands, .is_batch = is_batch, .client = client}),
         [own](propose_reply& reply) { own->first_reply ? own->take_second(reply) : own->take_first(reply); }, failed);
   }
 
@@ -259,11 +262,10 @@ private:
 
 } // namespace
 
-void propose_awaiting_gates(gateway_context& gateway, std::vector<command> commands, caf::duration limit,
+void propose_awaiting_gates(gateway_context& gateway, propose_request x, caf::duration limit,
                             std::function<void(propose_reply&)> then, std::function<void(caf::error&)> failed) {
-  if (gates_of_commands(commands).empty()) {
-    on_reply(gateway.self->request(gateway.links.scheduler, limit, propose_request{std::move(commands)}),
-             std::move(then), std::move(failed));
+  if (gates_of_commands(x.commands).empty()) {
+    on_reply(gateway.self->request(gateway.links.scheduler, limit, std::move(x)), std::move(then), std::move(failed));
     return;
   }
   auto proposal = std::make_shared<gated_proposal>();
@@ -271,7 +273,9 @@ void propose_awaiting_gates(gateway_context& gateway, std::vector<command> comma
   proposal->limit = limit;
   proposal->then = std::move(then);
   proposal->failed = std::move(failed);
-  proposal->commands = std::move(commands);
+  proposal->commands = std::move(x.commands);
+  proposal->is_batch = x.is_batch;
+  proposal->client = x.client;
   proposal->send();
 }
 

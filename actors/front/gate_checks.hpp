@@ -13,7 +13,7 @@ namespace overwatch {
 
 /// Proposes the commands, and later once more those that were refused, if a gate was missing. Commands that name a
 /// gate wait while it is being deleted. `limit` applies to each proposal.
-void propose_awaiting_gates(gateway_context& gateway, std::vector<command> commands, caf::duration limit,
+void propose_awaiting_gates(gateway_context& gateway, propose_request x, caf::duration limit,
                             std::function<void(propose_reply&)> then, std::function<void(caf::error&)> failed);
 
 /// Each passes the request to the owner of the definition, if the gates of its task are declared.

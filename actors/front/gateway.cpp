@@ -83,6 +83,7 @@ gateway_state::interface::behavior_type gateway(gateway_state::pointer self, gat
   auto& state = self->state;
   auto& context = state.context;
   context.set_up(self, std::move(options));
+  state.intake.set_up();
   auto by_gates = [&context](auto& x, auto reply) {
     return pass_to_singleton<typename decltype(reply)::type>(context, context.links.gates, x);
   };

@@ -119,9 +119,11 @@ private:
     uint32_t protocol = 0; // since which nodes know the request
     caf::actor_clock::time_point since;
     caf::actor_clock::time_point until;
-    std::string node;     // that was asked; empty: waits
-    uint64_t attempt = 0; // answers to earlier ones are not heard
-    bool unclear = false; // an earlier attempt may have done it
+    std::string node;                // that was asked; empty: waits
+    uint64_t attempt = 0;            // answers to earlier ones are not heard
+    bool unclear = false;            // an earlier attempt may have done it
+    uint64_t client = 0;             // of a submit; see `submit_request::client`
+    std::optional<write_load> batch; // of a submit that `is_batch`
     std::function<void(const partition_gateway_actor&, milliseconds)> ask;
     std::function<void(caf::error)> fail;
   };
@@ -151,6 +153,13 @@ private:
   void not_done(const operation_ptr& x, caf::error why);
   void fail(const operation_ptr& x, caf::error why);
   void wait_for_leader(const operation_ptr& x);
+  void retry_waiting();
+  void end(const operation_ptr& x);
+
+  // See `router_batches.cpp`.
+  failure admit_batch(const operation_ptr& x);
+  bool must_wait_for_link(const operation& x, const std::string& node) const;
+  void wait_for_link(const operation_ptr& x);
   template <class Reply, class Request>
   void search(const task_id& id, std::shared_ptr<Request> request, effect what, milliseconds extra,
               std::function<void(partition_id, Reply&)> done, failer fail);
@@ -196,6 +205,8 @@ private:
   std::map<partition_id, caf::actor_clock::time_point> leaderless_since_;
   std::map<std::string, peer_report> peers_; // up or down
   std::set<operation_ptr, by_number> operations_;
+  std::vector<operation_ptr> batches_; // those of `operations_`, in the same order
+  in_flight_budget batch_budget_;
   uint64_t newest_operation_ = 0;
   bool ticking_ = false;
   milliseconds next_retry_{0}; ///< the next wait

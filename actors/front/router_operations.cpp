@@ -14,6 +14,7 @@ void router_state::set_up(pointer self, router_options options) {
   self_ = self;
   options_ = std::move(options);
   ids_ = task_id_generator{options_.seed};
+  batch_budget_ = in_flight_budget{options_.max_in_flight};
   own_.resize(1);
   next_retry_ = options_.first_retry;
 }
@@ -157,6 +158,10 @@ void router_state::go(const operation_ptr& x) {
     fail(x, make_error(ec::unavailable, "node " + node + leader_too_old + rest));
     return;
   }
+  if (must_wait_for_link(*x, node)) {
+    wait_for_link(x);
+    return;
+  }
   x->node = node;
   ++x->attempt;
   x->ask(handle, left);
@@ -187,9 +192,19 @@ void router_state::not_done(const operation_ptr& x, caf::error why) {
   fail(x, code == ec::not_leader ? no_leader(x->partition) : std::move(why));
 }
 
+// The end of a batch makes room on its link.
+void router_state::end(const operation_ptr& x) {
+  operations_.erase(x);
+  if (!x->batch || std::erase(batches_, x) == 0)
+    return;
+  batch_budget_.give_back({*x->batch, true});
+  if (!x->node.empty())
+    retry_waiting();
+}
+
 // A refusal means that nothing happened only if there was no earlier attempt that may have done it.
 void router_state::fail(const operation_ptr& x, caf::error why) {
-  operations_.erase(x);
+  end(x);
   if (auto now = describe(why); x->what != effect::none && x->unclear && now.code != ec::timed_out)
     why = make_error(ec::timed_out, "a previous leader did not respond; the outcome is unknown: check the result, or "
                                     "retry with the same id. Last error: " +
@@ -199,6 +214,10 @@ void router_state::fail(const operation_ptr& x, caf::error why) {
 
 void router_state::tick() {
   ticking_ = false;
+  retry_waiting();
+}
+
+void router_state::retry_waiting() {
   std::vector<operation_ptr> waiting;
   std::copy_if(operations_.begin(), operations_.end(), std::back_inserter(waiting),
                [](const auto& x) { return x->node.empty(); });

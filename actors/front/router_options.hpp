@@ -2,6 +2,7 @@
 
 #include "actors/interfaces/actors.hpp"
 #include "actors/interfaces/cluster.hpp"
+#include "messages/in_flight_budget.hpp"
 
 #include <functional>
 
@@ -15,7 +16,8 @@ struct router_options {
   milliseconds first_retry{10};     ///< after news of who leads: that node may need a moment until it takes requests
   milliseconds retry_interval{100}; ///< the longest; each wait is twice as long as the one before
   size_t max_requests = 10'000;     ///< on their way to other nodes, or waiting for a leader
-  uint64_t seed = 1;                ///< of the task ids
+  write_load max_in_flight = default_in_flight_limit; ///< bounds the batches among them
+  uint64_t seed = 1;                                  ///< of the task ids
   std::function<timestamp()> clock = now;
   /// Gets the sender of each valid request that is not a read, before the request is passed on. It may be empty, and
   /// must not block.

@@ -64,6 +64,10 @@ void router_state::ask_leader(operation_ptr x, std::shared_ptr<Request> request,
     fail(make_error(ec::overloaded, "too many requests are waiting for other nodes; try again in a second"));
     return;
   }
+  if (auto refusal = admit_batch(x)) {
+    fail(make_error(refusal));
+    return;
+  }
   x->fail = std::move(fail);
   x->protocol = needed_protocol(*request);
   std::weak_ptr<operation> weak = x;
@@ -73,8 +77,10 @@ void router_state::ask_leader(operation_ptr x, std::shared_ptr<Request> request,
     send_request(
       to, left, *request,
       [this, op, attempt, done](Reply& reply) {
-        if (op->attempt == attempt && operations_.erase(op) > 0)
-          done(reply);
+        if (op->attempt != attempt || !operations_.contains(op))
+          return;
+        end(op);
+        done(reply);
       },
       [this, op, attempt](caf::error& why) {
         if (op->attempt == attempt && operations_.count(op) > 0)

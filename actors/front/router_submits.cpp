@@ -12,6 +12,11 @@ partition_id first_of(const std::vector<partition_id>& places) {
 
 bool has_parents(const submission& x) { return x.spec && !x.spec->depends_on.empty(); }
 
+// Two senders with the same number only wait for each other more than they need to.
+uint64_t client_number(const caf::strong_actor_ptr& sender) {
+  return sender ? std::hash<caf::node_id>{}(sender->node()) + sender->id() : 0;
+}
+
 bool are_one(const std::vector<partition_id>& places) {
   return std::all_of(places.begin(), places.end(), [&](auto place) { return place == places.front(); });
 }
@@ -54,10 +59,16 @@ void router_state::submit_to(partition_id partition, std::shared_ptr<submit_requ
     else
       find_parents<submit_reply>(*request, reply, done, &router_state::submit_to);
   };
-  ask_leader<submit_reply>(operation_of(partition, effect::repeatable), request, with_receipts, std::move(fail));
+  auto op = operation_of(partition, effect::repeatable);
+  op->client = request->client.value_or(0);
+  if (const auto load = load_of(*request); is_batch(load))
+    op->batch = load;
+  ask_leader<submit_reply>(std::move(op), request, with_receipts, std::move(fail));
 }
 
 caf::result<submit_reply> router_state::submit(submit_request& x) {
+  if (!x.client)
+    x.client = client_number(self_->current_sender());
   std::vector<partition_id> places;
   places.reserve(x.tasks.size());
   auto spread = partitions_ > 1 ? next_spread() : control_partition;
@@ -110,6 +121,8 @@ void router_state::submit_at(const std::vector<partition_id>& places, std::share
   std::map<partition_id, request_part<submit_request>> parts;
   for (size_t i = 0; i < places.size(); ++i)
     parts[places[i]].add(std::move(request->tasks[i]), i);
+  for (auto& [partition, part] : parts)
+    part.request->client = request->client;
   submit_reply all;
   all.receipts.resize(places.size());
   gather_receipts(parts, std::move(all), promise,

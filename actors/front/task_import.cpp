@@ -153,7 +153,7 @@ void task_import::store(import_request& x, import_promise promise) {
         reply.receipts[places[i]] = {done.results[i].id, done.results[i].existing, done.results[i].error};
       promise.deliver(std::move(reply));
     },
-    [promise](caf::error why) mutable { promise.deliver(std::move(why)); });
+    [promise](caf::error why) mutable { promise.deliver(std::move(why)); }, is_batch({count, 0}));
 }
 
 } // namespace overwatch

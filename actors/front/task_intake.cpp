@@ -13,7 +13,7 @@
 
 namespace overwatch {
 
-failure task_intake::cannot_take(size_t tasks, size_t bytes) const {
+failure task_intake::cannot_take(size_t tasks, size_t bytes, bool is_batch) const {
   if (!gateway_.links.scheduler)
     return node_not_ready();
   if (gateway_.disk.state != disk_state::ok)
@@ -33,34 +33,26 @@ failure task_intake::cannot_take(size_t tasks, size_t bytes) const {
             std::to_string(tasks) + " tasks in one request; at most " +
               std::to_string(gateway_.options.max_tasks_in_flight) +
               " can be in flight: send fewer at once, or raise tasks.max-in-flight-tasks"};
-  // A request that is large by itself would never pass otherwise.
-  if (tasks_in_flight_ + tasks > gateway_.options.max_tasks_in_flight ||
-      (tasks_in_flight_ > 0 && bytes_in_flight_ + bytes > gateway_.options.max_bytes_in_flight))
-    return {ec::overloaded, {}, "too many tasks are waiting to be written to disk; try again in a second"};
-  return {};
+  return budget_.check({{tasks, bytes}, is_batch});
 }
 
-std::function<void()> task_intake::take_off(size_t tasks, size_t bytes) {
-  tasks_in_flight_ += tasks;
-  bytes_in_flight_ += bytes;
-  return [this, tasks, bytes] {
-    tasks_in_flight_ -= tasks;
-    bytes_in_flight_ -= bytes;
-  };
+std::function<void()> task_intake::take_off(const in_flight_budget::claim& x) {
+  budget_.take(x);
+  return [this, x] { budget_.give_back(x); };
 }
 
 void task_intake::propose(std::vector<command> commands, size_t tasks, std::function<void(propose_reply&)> then,
-                          std::function<void(caf::error)> failed) {
+                          std::function<void(caf::error)> failed, bool is_batch) {
   size_t bytes = 0;
   for (const auto& x : commands)
     bytes += encoded_size(x);
-  if (auto fault = cannot_take(tasks, bytes)) {
+  if (auto fault = cannot_take(tasks, bytes, is_batch)) {
     failed(make_error(fault));
     return;
   }
-  auto land = take_off(tasks, bytes);
+  auto land = take_off({{tasks, bytes}, is_batch});
   propose_awaiting_gates(
-    gateway_, std::move(commands), caf::duration{gateway_.options.request_timeout},
+    gateway_, {.commands = std::move(commands), .is_batch = is_batch}, caf::duration{gateway_.options.request_timeout},
     [land, then = std::move(then)](propose_reply& done) {
       land();
       then(done);
@@ -102,7 +94,8 @@ void task_intake::store(submit_request& x, submit_promise promise, const tasks_b
   size_t bytes = 0;
   for (const auto& task : x.tasks)
     bytes += task.spec && task.payload ? memory_bytes(*task.spec) + task.payload->size() : 0;
-  if (auto fault = cannot_take(x.tasks.size(), bytes)) {
+  const auto is_large = is_batch(load_of(x));
+  if (auto fault = cannot_take(x.tasks.size(), bytes, is_large)) {
     promise.deliver(make_error(fault));
     return;
   }
@@ -150,9 +143,9 @@ void task_intake::store(submit_request& x, submit_promise promise, const tasks_b
     promise.deliver(std::move(reply));
     return;
   }
-  auto flight = begin(std::move(promise), commands.size(), bytes);
+  auto flight = begin(std::move(promise), {{commands.size(), bytes}, is_large});
   propose_awaiting_gates(
-    gateway_, std::move(commands), caf::infinite,
+    gateway_, {.commands = std::move(commands), .is_batch = is_large, .client = x.client.value_or(0)}, caf::infinite,
     [flight, reply = std::move(reply), places = std::move(places)](const propose_reply& done) mutable {
       for (size_t i = 0; i < places.size(); ++i) {
         const auto& x = done.results[i];
@@ -163,14 +156,14 @@ void task_intake::store(submit_request& x, submit_promise promise, const tasks_b
     [flight](caf::error& error) { flight->end(std::move(error)); });
 }
 
-std::shared_ptr<task_intake::flight> task_intake::begin(submit_promise promise, size_t tasks, size_t bytes) {
+std::shared_ptr<task_intake::flight> task_intake::begin(submit_promise promise, const in_flight_budget::claim& x) {
   while (!flights_.empty() && flights_.front()->ended)
     flights_.pop_front();
   auto limit = gateway_.options.request_timeout;
   if (!std::exchange(watches_, true))
     gateway_.self->delayed_send(gateway_.self, limit, caf::update_atom::value);
   flights_.push_back(
-    std::make_shared<flight>(flight{std::move(promise), take_off(tasks, bytes), gateway_.self->clock().now() + limit}));
+    std::make_shared<flight>(flight{std::move(promise), take_off(x), gateway_.self->clock().now() + limit}));
   return flights_.back();
 }
 

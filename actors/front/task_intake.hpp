@@ -1,6 +1,7 @@
 #pragma once
 
 #include "actors/front/gateway_context.hpp"
+#include "messages/in_flight_budget.hpp"
 
 namespace overwatch {
 
@@ -13,13 +14,18 @@ public:
 
   caf::result<submit_reply> submit(submit_request& x);
 
+  /// Call it once the gateway has its options.
+  void set_up() {
+    budget_ = in_flight_budget{{gateway_.options.max_tasks_in_flight, gateway_.options.max_bytes_in_flight}};
+  }
+
   /// Why so much can not be stored now, if so.
-  failure cannot_take(size_t tasks, size_t bytes) const;
+  failure cannot_take(size_t tasks, size_t bytes, bool is_batch = false) const;
 
   /// Proposes commands that count as `tasks` tasks and with their encoded size until they are applied. Calls `then`, or
   /// `failed` with the reason, which may be that of `cannot_take`.
   void propose(std::vector<command> commands, size_t tasks, std::function<void(propose_reply&)> then,
-               std::function<void(caf::error)> failed);
+               std::function<void(caf::error)> failed, bool is_batch = false);
 
   /// Answers those whose time is over.
   void end_overdue();
@@ -45,15 +51,14 @@ private:
   };
 
   // They are on their way into the log now; what it returns is called when they are there, or have failed.
-  std::function<void()> take_off(size_t tasks, size_t bytes);
-  std::shared_ptr<flight> begin(submit_promise promise, size_t tasks, size_t bytes);
+  std::function<void()> take_off(const in_flight_budget::claim& x);
+  std::shared_ptr<flight> begin(submit_promise promise, const in_flight_budget::claim& x);
   void admit(submit_request& x, submit_promise promise);
   void take_any_ids(std::shared_ptr<submit_request> x, submit_promise promise);
   void store(submit_request& x, submit_promise promise, const tasks_by_id& known = {});
 
   gateway_context& gateway_;
-  size_t tasks_in_flight_ = 0;
-  size_t bytes_in_flight_ = 0;
+  in_flight_budget budget_;
   std::deque<std::shared_ptr<flight>> flights_; // by their deadlines
   bool watches_ = false;                        // a look at the deadlines is on its way
 };

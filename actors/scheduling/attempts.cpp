@@ -35,6 +35,11 @@ attempt_outcome sent_back(const attempts::attempt& x, std::string message) {
   return back;
 }
 
+// For an attempt that the offer does not name. A pool that is about to exit forgets what outlives it.
+bool proves_never_received(const fleet::pool& pool, const pool_offer& x, const fencing_token& fence) {
+  return x.live && pool.custody.offer == x.number && std::ranges::contains(pool.custody.epochs, fence.epoch);
+}
+
 } // namespace
 
 // -- starting ------------------------------------------------------------------
@@ -109,6 +114,7 @@ attempts::outcomes attempts::begin(const task_change& change) {
   auto& running = running_[id] = {slot.pool, slot.demand, change.spec, change.state};
   if (!slot.pool)
     return {sent_back(running, std::string{unstarted_message})};
+  hand_custody_to(*slot.pool);
   running.mark = talk_.assign(*slot.pool, {{spec_for_attempt(change, nodes_.can_pin(*slot.pool)), change.payload},
                                            change.state.fence,
                                            *change.state.started_at,
@@ -288,10 +294,13 @@ attempts::outcomes attempts::agree(fleet::pool& pool, const pool_offer& x) {
   });
   talk_.tell(pool); // heard, or it would offer itself again until there is work for it
   outcomes gone;
+  pool.work.inherited.clear();
   for (auto& [id, running] : running_) {
     auto earlier = !running.pool && running.state.node == pool.host->name &&
                    (pool.is_edge() ? offline_allowance_of(running.state.worker).has_value()
                                    : running.state.worker == pool.name && running.spec->task_type == pool.task_type);
+    if (earlier && !pool.work.has_custody && running.mark.number > 0 && running.mark < pool.work.asked)
+      pool.work.inherited.push_back(id);
     if (running.finishing || named.count(id) || (running.pool != &pool && !earlier) || x.heard < running.mark)
       continue;
     if (!earlier && running.held_until)
@@ -299,12 +308,36 @@ attempts::outcomes attempts::agree(fleet::pool& pool, const pool_offer& x) {
     else if (pool.is_edge() && begins_at_most_once(*running.spec, true) &&
              running.state.started_at < pool.edge.remembers_since)
       gone.push_back(lost_attempt(running, "the edge node has returned without a record of the attempt"));
-    else if (!earlier || pool.is_edge()) // an edge node stores an assignment before it starts it
+    else if (pool.is_edge()) // it stores an assignment before it starts it
       gone.push_back(sent_back(running, "the pool did not receive the assignment"));
+    else if (!earlier || proves_never_received(pool, x, running.state.fence))
+      gone.push_back(sent_back(running, std::string{unstarted_message}));
     else if (!failover_terms_of(pool.name))
       gone.push_back(lost_attempt(running, "the node stopped while the task was running"));
   }
+  hand_custody_to(pool);
   return gone;
+}
+
+void attempts::allow_custody() {
+  allows_custody_ = true;
+  for (const auto& [who, pool] : nodes_.server_pools())
+    hand_custody_to(*pool);
+}
+
+// While the log still has an attempt of a predecessor as running, the next leader would take it for one that never
+// arrived.
+void attempts::hand_custody_to(fleet::pool& pool) {
+  auto& work = pool.work;
+  if (work.has_custody || !work.agreed || !allows_custody_ || pool.is_edge())
+    return;
+  std::erase_if(work.inherited, [&](const task_id& id) {
+    const auto* running = find(id);
+    return running == nullptr || running->mark.number == 0 || !(running->mark < work.asked);
+  });
+  work.has_custody = work.inherited.empty();
+  if (work.has_custody)
+    talk_.send_custody_notice(pool);
 }
 
 // True when the attempt is one that runs, as far as the log knows.

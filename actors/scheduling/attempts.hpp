@@ -109,6 +109,9 @@ public:
   /// What the pool names is adopted or stopped. What it does not name is gone once it has answered what it holds.
   outcomes agree(fleet::pool& pool, const pool_offer& x);
 
+  /// All servers know the `custody_notice`, so pools get it from now on.
+  void allow_custody();
+
   /// Says which attempts may go on; those that are about to begin need open gates.
   void grant(const lease_request& x, const fleet::pool& pool, bool begins);
 
@@ -197,6 +200,7 @@ private:
   void free_handed_over(const fleet::pool& pool, const std::function<bool(const attempt_key&)>& has_ended);
   void follow_early(const task_change& change);
   void settle(const attempt& x);
+  void hand_custody_to(fleet::pool& pool);
   bool adopt(fleet::pool& pool, const held_attempt& held);
   attempt* find_leased(const task_id& id, const fencing_token& fence, const access_limits& limits);
   milliseconds patience_for(const attempt& x) const;
@@ -216,6 +220,7 @@ private:
   std::set<task_id> driven_early_;      // likewise: clients may have ended or begun their attempts since
   std::optional<time_point> next_loss_; // of attempts without a pool
   bool loaded_ = false;
+  bool allows_custody_ = false;
 };
 
 } // namespace overwatch

@@ -106,6 +106,7 @@ public:
     uint32_t share = 0;      ///< of its slots, when it is
     uint64_t offers = 0;     ///< number of the newest
     uint32_t unanswered = 0; ///< questions since then
+    custody_report custody;  ///< the newest
 
     struct {
       uint32_t busy = 0;
@@ -116,6 +117,9 @@ public:
       bool is_retired = false;      ///< it gets only the tasks that are pinned to its version
       uint64_t last_start = 0;      ///< see `count_start`
       aged_share aged;
+
+      bool has_custody = false;       ///< it was sent its `custody_notice`
+      std::vector<task_id> inherited; ///< tasks that this leader has assigned to a predecessor, and that may still run
     } work;
 
     std::shared_ptr<program> owner; ///< null: it is a pool of the node itself

@@ -9,7 +9,7 @@
 
 namespace overwatch {
 
-using pool_message = std::variant<assignment_batch, stop_attempt, deadline_change, lease_grant>;
+using pool_message = std::variant<assignment_batch, stop_attempt, deadline_change, lease_grant, custody_notice>;
 
 /// What the leader of a partition says to pools. Its batches are numbered, and a pool takes nothing that is older than
 /// the newest that it has heard: once it has answered what it holds, nothing from before can begin.
@@ -37,6 +37,8 @@ public:
 
   /// Numbered. Without content it is a sign of life, and says the limit of the node.
   void tell(const fleet::pool& to, assignment_batch x = {});
+
+  void send_custody_notice(const fleet::pool& to) { say(to, custody_notice{options_.partition, epoch_}); }
 
   /// It says what it holds.
   void ask(fleet::pool& to);

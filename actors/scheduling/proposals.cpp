@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <numeric>
+#include <span>
 #include <utility>
 
 namespace overwatch {
@@ -18,6 +19,12 @@ constexpr size_t max_shared_bytes = max_entry_bytes / 2;
 // With more, submits outrun the starts and outcomes of the same entries. Tasks then reach the store before they end,
 // and are written twice.
 constexpr size_t max_submits_per_entry = 640;
+
+// Batches get at least this fraction of an entry, and only that while more urgent tasks start.
+constexpr size_t least_slice_divisor = 4;
+
+// A slot is refilled within a few entries, so no start for this long means that no such tasks are waiting.
+constexpr size_t entries_to_remember_starts = 8;
 
 // The part of an entry's `max_bytes` that a command of `bytes` takes.
 size_t share_of_entry(const command& x, size_t bytes, size_t max_bytes) {
@@ -39,7 +46,7 @@ proposals::entry& proposals::open_entry(size_t commands, size_t bytes) {
     return x.batch.commands.size() + commands <= options_.max_commands && x.bytes + bytes <= options_.max_bytes;
   };
   if (gathered_.empty() || !has_room(gathered_.back()))
-    gathered_.emplace_back();
+    gathered_.emplace_back().serial = ++last_serial_;
   gathered_.back().bytes += bytes;
   return gathered_.back();
 }
@@ -92,15 +99,28 @@ void proposals::add(propose_request&& x, answer done) {
   owner->done = std::move(done);
   owner->reply.results.resize(x.commands.size());
   owner->missing = x.commands.size();
+  owner->number = x.client;
   auto* all = x.together ? &open_entry(x.commands.size(), atomic_bytes) : nullptr;
-  for (size_t i = 0; i < x.commands.size(); ++i)
-    if (x.background && !all)
-      background_.push_back({std::move(x.commands[i]), owner, i});
-    else
-      put(all ? *all : open_entry(1, share_of_entry(x.commands[i], sizes[i], options_.max_bytes)),
-          std::move(x.commands[i]), owner, i);
+  const auto is_batched = x.is_batch || (x.client != 0 && batched_by_client_.contains(x.client));
+  for (size_t i = 0; i < x.commands.size(); ++i) {
+    auto& one = x.commands[i];
+    const auto bytes = share_of_entry(one, sizes[i], options_.max_bytes);
+    if (all) {
+      put(*all, std::move(one), owner, i);
+    } else if (is_batched) {
+      batched_.push_back({{std::move(one), owner, i}, bytes, last_serial_});
+      batched_bytes_ += bytes;
+      ++batched_by_client_[x.client];
+    } else if (x.background) {
+      background_.push_back({std::move(one), owner, i});
+    } else {
+      put(open_entry(1, bytes), std::move(one), owner, i);
+    }
+  }
   wake_();
 }
+
+void proposals::note_start(priority x) { recent_starts_.at(static_cast<size_t>(x)) = entries_to_remember_starts; }
 
 // -- on their way --------------------------------------------------------------
 
@@ -108,8 +128,40 @@ bool proposals::may_go() const {
   if (in_flight_.empty())
     return true;
   auto commands = gathered_.empty() ? 0 : gathered_.front().batch.commands.size();
-  auto is_worth_it = gathered_.size() > 1 || commands + background_.size() >= options_.worth_overlap;
+  auto is_worth_it = gathered_.size() > 1 || batched_bytes_ > options_.max_bytes ||
+                     commands + batched_.size() + background_.size() >= options_.worth_overlap;
   return in_flight_.size() < options_.max_in_flight && is_worth_it;
+}
+
+bool proposals::yields_to_starts(const command& x) const {
+  const auto* submit = std::get_if<submit_command>(&x);
+  if (submit == nullptr)
+    return false;
+  const auto more_urgent = std::span{recent_starts_}.first(static_cast<size_t>(submit->task.spec->importance));
+  return std::ranges::any_of(more_urgent, [](size_t left) { return left > 0; });
+}
+
+// `to` has left `gathered_`. The first command of the slice may be larger than the slice.
+void proposals::add_batch_slice(entry& to) {
+  const auto least = options_.max_bytes / least_slice_divisor;
+  const auto is_free = [this](const batched_command& x) {
+    return gathered_.empty() || gathered_.front().serial > x.after;
+  };
+  if (batched_.empty())
+    return;
+  const auto end =
+    yields_to_starts(batched_.front().queued.what) ? to.bytes + least : std::max(options_.max_bytes, to.bytes + least);
+  for (auto limit = max_atomic_bytes; !batched_.empty() && is_free(batched_.front()); limit = end) {
+    auto& [queued, bytes, after] = batched_.front();
+    if (to.bytes + bytes > limit)
+      return;
+    to.bytes += bytes;
+    batched_bytes_ -= bytes;
+    if (const auto count = batched_by_client_.find(queued.owner->number); --count->second == 0)
+      batched_by_client_.erase(count);
+    put(to, std::move(queued.what), queued.owner, queued.result);
+    batched_.pop_front();
+  }
 }
 
 // The slice grows with the entry, so retention can delete tasks faster than the other commands create and finish them.
@@ -127,16 +179,21 @@ std::optional<proposal> proposals::next(uint64_t number, const std::function<voi
   if (!may_go())
     return std::nullopt;
   entry x;
+  const auto is_alone = !gathered_.empty() && gathered_.front().serial == 0;
   if (!gathered_.empty()) {
     x = std::move(gathered_.front());
     gathered_.pop_front();
   }
+  if (!is_alone)
+    add_batch_slice(x);
   add_background_slice(x);
   x.first_start = x.batch.commands.size();
   if (x.bytes <= max_shared_bytes)
     add_starts(x.batch);
   if (x.batch.commands.empty())
     return std::nullopt;
+  for (auto& left : recent_starts_)
+    left -= left > 0 ? 1 : 0;
   proposal result{number, std::exchange(x.batch, {})};
   in_flight_.emplace(number, std::move(x));
   return result;
@@ -180,6 +237,11 @@ void proposals::give_up() {
       fail(part.owner, not_proposed);
   for (const auto& x : background_)
     fail(x.owner, not_proposed);
+  for (const auto& x : batched_)
+    fail(x.queued.owner, not_proposed);
+  batched_.clear();
+  batched_bytes_ = 0;
+  batched_by_client_.clear();
   in_flight_.clear();
   gathered_.clear();
   background_.clear();

@@ -4,6 +4,7 @@
 
 #include <caf/expected.hpp>
 
+#include <array>
 #include <deque>
 #include <functional>
 #include <map>
@@ -19,6 +20,9 @@ namespace overwatch {
 /// Entries are filled by the encoded size of their commands. Mass work of the node itself, such as retention and due
 /// timers, waits in a background queue of which each entry takes a slice, so that it neither holds up clients nor is
 /// starved by them.
+///
+/// Batches of submits wait in a queue of their own, of which each entry takes a slice, too. Other commands overtake
+/// them, except submits of the same client. A batch overtakes only background commands.
 ///
 /// Owns: the entries that were proposed and are not applied, those that gather, and who waits for which result.
 class proposals {
@@ -52,6 +56,10 @@ public:
   /// proposed, if a command or a request that must stay together does not fit into a log entry.
   void add(propose_request&& x, answer done);
 
+  /// A task of this priority has started. Less urgent batches get smaller slices for a while, because a slot waits for
+  /// the entries in flight before it is refilled.
+  void note_start(priority x);
+
   /// The next entry: what gathered first, and behind it the starts that `add_starts` puts there. None: there is nothing
   /// to propose, or enough is on its way. It comes back with this number, and has no time yet.
   std::optional<proposal> next(uint64_t number, const std::function<void(command_batch&)>& add_starts);
@@ -69,7 +77,7 @@ public:
   size_t gathered_entries() const { return gathered_.size(); } ///< each becomes one proposal, in order
 
   /// Nothing is on its way, and nothing gathers.
-  bool empty() const { return in_flight_.empty() && gathered_.empty() && background_.empty(); }
+  bool empty() const { return in_flight_.empty() && gathered_.empty() && batched_.empty() && background_.empty(); }
 
   /// Another node leads. What was proposed may become true all the same: that node knows.
   void give_up();
@@ -78,7 +86,8 @@ private:
   struct client {
     answer done;
     propose_reply reply;
-    size_t missing = 0; // results that have not come yet
+    size_t missing = 0;  // results that have not come yet
+    uint64_t number = 0; // see `propose_request::client`
   };
 
   // Which commands of an entry belong to a client.
@@ -95,15 +104,24 @@ private:
     std::vector<part> clients;
     std::set<task_id> cancels; // tasks and workflows
     size_t first_start = 0;
+    uint64_t serial = 0; // counts the gathered entries; 0: of `add_first`
   };
 
-  struct background_command {
+  struct queued_command {
     command what;
     std::shared_ptr<client> owner; // null: nobody waits for the result
     size_t result = 0;             // its position in the owner's request
   };
 
+  struct batched_command {
+    queued_command queued;
+    size_t bytes = 0;   // its share of an entry
+    uint64_t after = 0; // serial of the last entry that had gathered before it
+  };
+
   bool may_go() const;
+  bool yields_to_starts(const command& x) const;
+  void add_batch_slice(entry& to);
   entry& open_entry(size_t commands, size_t bytes);
   static void put(entry& to, command x, const std::shared_ptr<client>& owner = nullptr, size_t result = 0);
   void add_background_slice(entry& to);
@@ -112,7 +130,12 @@ private:
   std::function<void()> wake_;
   std::map<uint64_t, entry> in_flight_; // without their commands
   std::deque<entry> gathered_;          // the last one is open
-  std::deque<background_command> background_;
+  std::deque<queued_command> background_;
+  uint64_t last_serial_ = 0;
+  std::deque<batched_command> batched_;
+  size_t batched_bytes_ = 0;
+  std::map<uint64_t, size_t> batched_by_client_;              // commands in `batched_`; no count is 0
+  std::array<size_t, priority_names.size()> recent_starts_{}; // by priority: entries until a start is forgotten
 };
 
 } // namespace overwatch

@@ -130,6 +130,8 @@ void scheduler_state::take_role(const role_report& x, replica_actor replica) {
   enter_early();
   if (!lead_)
     return;
+  if (format_ >= overload_format)
+    lead_->running.allow_custody();
   lead_->began_at = self_->clock().now();
   for (const auto& task : x.later_undos)
     lead_->undone.resume(task);
@@ -304,6 +306,9 @@ void scheduler_state::enter(propose_request&& x, propose_promise promise) {
       promise.deliver(make_error(ec::unavailable, upgrade_first(behind)));
     return;
   }
+  // A server of 0.8.0 forwards the submits of a client without waiting for its batches.
+  if (format_ < overload_format && !x.commands.empty() && std::holds_alternative<submit_command>(x.commands.front()))
+    x.client = 1;
   lead_->entries.add(std::move(x), [promise](caf::expected<propose_reply> reply) mutable {
     if (reply)
       promise.deliver(std::move(*reply));
@@ -541,6 +546,8 @@ void scheduler_state::applied(const applied_entry& entry) {
     use_setting(key, value);
   if (format_ != had_format)
     enter_early();
+  if (had_format < overload_format && format_ >= overload_format)
+    lead_->running.allow_custody();
   if (entry.clock)
     use_clock(*entry.clock);
   for (const auto& document : entry.documents)
@@ -578,6 +585,8 @@ void scheduler_state::applied(const applied_entry& entry) {
 void scheduler_state::react(const task_change& change, uint64_t index) {
   lead_->waiting.follow(change, index);
   lead_->starts.follow(change);
+  if (change.kind == change_kind::started)
+    lead_->entries.note_start(change.spec->importance);
   if (const auto reason = wait_of(change.state); reason.cause == wait_cause::node)
     release_parked(reason.name); // it may have come back meanwhile
   lead_->driven.watch(change.spec, change.state);
@@ -861,6 +870,11 @@ void scheduler_state::offer(const pool_offer& x, const pool_actor& pool, const s
   if (has_loaded())
     agree(known, x);
   schedule_send();
+}
+
+void scheduler_state::take_custody_report(custody_report& x, const caf::strong_actor_ptr& from) {
+  if (auto* pool = fleet_.find(address_of(caf::actor_cast<caf::actor_addr>(from))))
+    pool->custody = std::move(x);
 }
 
 void scheduler_state::agree(fleet::pool& pool, const pool_offer& x) {
@@ -1333,7 +1347,7 @@ scheduler_state::interface::behavior_type scheduler(scheduler_state::pointer sel
     [=](start_request& x) { self->state.lease(x.asked, self->current_sender(), true); },
     [=](outcome_batch& x) { self->state.finish(x, self->current_sender()); },
     [=](const departure_request&) { return self->state.confirm_departure(self->current_sender()); },
-    [](const custody_report&) {},
+    [=](custody_report& x) { self->state.take_custody_report(x, self->current_sender()); },
     [=](output_batch& x) { return self->state.take_output(x, self->current_sender()); },
     [=](progress_batch& x) { self->state.progress(x); },
     [=](const disk_report& x) { self->state.set_disk(x); },

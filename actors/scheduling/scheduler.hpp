@@ -61,6 +61,8 @@ public:
   void leave() { leaving_ = refuses_writes_ = true; }
   uint64_t pause();
   caf::result<bool> confirm_departure(const caf::strong_actor_ptr& pool);
+
+  void take_custody_report(custody_report& x, const caf::strong_actor_ptr& from);
   void accept_writes();
   void send_gathered();
   void time_comes(uint64_t alarm);

@@ -2,6 +2,7 @@
 
 #include "config/text/json_scan.hpp"
 #include "config/text/strings.hpp"
+#include "http/api/batch_admission.hpp"
 #include "http/api/blocking_call.hpp"
 #include "http/api/door_limits.hpp"
 #include "http/json/json_text.hpp"
@@ -93,8 +94,14 @@ response batch_answer(const std::vector<entry>& entries, const std::vector<submi
   return out;
 }
 
-// Fills `entries`, and `batch` with the valid ones. Returns the response to a body that is refused as a whole.
-std::optional<response> read_batch(const request& x, std::vector<entry>& entries, submit_request& batch) {
+struct parsed_batch {
+  batch_admission::permit permit;
+  std::vector<entry> entries;
+  submit_request valid{.tasks = {}, .client = 0}; // a connection has one request at a time
+};
+
+// Returns the response to a body that is refused as a whole.
+std::optional<response> read_batch(service& s, const request& x, parsed_batch& out) {
   auto body = without_mark(x.body);
   auto reason = why_not_utf8(body.substr(0, 2)); // the rest is looked at entry by entry
   if (!reason.empty())
@@ -107,6 +114,11 @@ std::optional<response> read_batch(const request& x, std::vector<entry>& entries
     errors.add(place{}, "value_error", "expected 1 to " + std::to_string(max_submit_tasks) + " tasks");
     return error_response(errors);
   }
+  auto admitted = s.batches->enter({texts->size(), body.size()});
+  if (!admitted)
+    return error_response(admitted.error());
+  auto& [permit, entries, batch] = out;
+  permit = std::move(*admitted);
   auto time = now();
   entries.reserve(texts->size());
   batch.tasks.reserve(texts->size());
@@ -139,16 +151,17 @@ response batch_response(std::vector<entry>& entries, caf::expected<submit_reply>
 }
 
 response create_tasks(service& s, const request& x) {
-  auto entries = std::make_shared<std::vector<entry>>();
-  auto batch = std::make_shared<submit_request>();
-  if (auto refused = read_batch(x, *entries, *batch))
+  auto batch = std::make_shared<parsed_batch>();
+  if (auto refused = read_batch(s, x, *batch))
     return std::move(*refused);
-  if (batch->tasks.empty())
-    return batch_response(*entries, submit_reply{});
+  if (batch->valid.tasks.empty())
+    return batch_response(batch->entries, submit_reply{});
   response out;
-  out.later = [&s, entries, batch](const client_ptr& client) {
-    s.ask_for<submit_reply>(client, std::move(*batch), milliseconds{0}, [entries, client](auto reply) {
-      client->answer(batch_response(*entries, std::move(reply)));
+  out.later = [&s, batch](const client_ptr& client) {
+    s.ask_for<submit_reply>(client, std::move(batch->valid), milliseconds{0}, [batch, client](auto reply) {
+      auto answer = batch_response(batch->entries, std::move(reply));
+      *batch = {}; // the client may be slow to read the response
+      client->answer(std::move(answer));
     });
   };
   return out;

@@ -16,6 +16,7 @@
 namespace overwatch::http {
 
 class attempt_owners;
+class batch_admission;
 class task_watch;
 
 /// Event streams and waits under way, counted and bounded.
@@ -69,6 +70,7 @@ struct service {
   std::shared_ptr<long_requests> claims = std::make_shared<long_requests>(long_ones.limit());
   std::shared_ptr<task_watch> watched_tasks = nullptr; ///< used only on `thread`; see `task_watch.hpp`
   std::shared_ptr<attempt_owners> owners = nullptr;    ///< likewise; see `attempt_owners.hpp`
+  std::shared_ptr<batch_admission> batches = nullptr;
 
   /// Asks the gateway, with the usual timeout.
   template <class Reply, class Request>

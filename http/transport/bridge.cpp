@@ -1,6 +1,7 @@
 #include "http/transport/bridge.hpp"
 
 #include "http/transport/mailbox.hpp"
+#include "messages/in_flight_budget.hpp"
 #include "messages/reply_handler.hpp"
 
 #include <caf/actor_system.hpp>
@@ -152,15 +153,28 @@ struct carrier_state {
     }
     for (const auto& question : questions)
       askers().at(question.request_type)(self, gateway, question);
-    for (size_t first = 0; first < submits.size(); first += max_gathered)
-      launch(submits, first);
+    for (size_t first = 0; first < submits.size();)
+      first = launch(submits, first);
     if (full)
       look_again();
   }
 
-  void launch(std::vector<waiting_submit>& submits, size_t first) {
-    auto last = std::min(submits.size(), first + max_gathered);
-    submit_request request;
+  // Single submits never become a batch, because that would wait behind an import.
+  size_t end_of_flight(const std::vector<waiting_submit>& submits, size_t first) const {
+    write_load load;
+    for (auto i = first; i < submits.size(); ++i) {
+      const auto& payload = submits[i].task.payload;
+      load = load + write_load{1, payload ? payload->size() : 0};
+      if (load.tasks > max_gathered || is_batch(load))
+        return i;
+    }
+    return submits.size();
+  }
+
+  // Returns the position of the first submit that it has left.
+  size_t launch(std::vector<waiting_submit>& submits, size_t first) {
+    const auto last = end_of_flight(submits, first);
+    submit_request request{.tasks = {}, .client = 0};
     request.tasks.reserve(last - first);
     auto x = std::make_shared<flight>();
     x->promises.reserve(last - first);
@@ -174,6 +188,7 @@ struct carrier_state {
     // No timeout of CAF's: its entry would outlive the answer. The threads have deadlines, flights an age.
     self->request(gateway, caf::infinite, std::move(request))
       .then([this, x](submit_reply& reply) { landed(x, reply); }, [this, x](caf::error& error) { landed(x, error); });
+    return last;
   }
 
   template <class Result>

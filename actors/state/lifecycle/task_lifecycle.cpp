@@ -269,6 +269,11 @@ command_result task_lifecycle::run(const finish_command& x, task_entry& task, ap
   const auto handed_back = hand_back_of(x.requeue, x.message);
   if (context_.format >= step_keys_format && handed_back == hand_back::unstarted && state.started_at)
     admission_.return_rates(*task.spec, *state.started_at);
+  if (context_.format >= overload_format && handed_back == hand_back::unstarted &&
+      task.spec->task_type == "user_task") {
+    auto& further = tasks_.edit_spec(task).further;
+    further.set(uncounted_attempts, further.get(uncounted_attempts).value_or(0) + 1);
+  }
   if (x.started_at) {
     state.started_at = x.started_at;
     state.execution = x.execution;

@@ -74,7 +74,7 @@ command_result task_lifecycle::resume(task_entry& x, const retry_command& how, a
                               " is held and keeps its steps: retry it without `fresh`, or cancel it first"});
   end_hold(x);
   if (context_.format >= hold_choices_format)
-    tasks_.edit_spec(x).further.set(last_held_attempt, state.fence.attempt);
+    tasks_.edit_spec(x).further.set(uncounted_attempts, state.fence.attempt);
   state.failures = 0;
   state.lost_in_a_row = 0;
   if (how.delay.count() > 0) {

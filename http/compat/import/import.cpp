@@ -1,4 +1,5 @@
 #include "http/api/batch.hpp"
+#include "http/api/batch_admission.hpp"
 #include "http/api/door_limits.hpp"
 #include "http/compat/import/store.hpp"
 #include "http/json/json_text.hpp"
@@ -142,6 +143,9 @@ response import_tasks(service& s, const request& x) {
     errors.add(place{}, "value_error", "expected 1 to " + std::to_string(max_imported_tasks) + " tasks");
     return error_response(errors);
   }
+  const auto permit = s.batches->enter({texts->size(), body.size()});
+  if (!permit)
+    return error_response(permit.error());
   auto time = now();
   std::vector<import_entry> entries;
   entries.reserve(texts->size());

@@ -202,7 +202,7 @@ outcome run_named_command(const attempt_context& ctx, const std::string& name, c
   if (const auto original = ctx.task().further.get(rollback_of))
     return run_undo_commands(ctx, *original, commands, api);
   // Only an interruption leads to a start beyond the limit.
-  const auto starts = ctx.attempt() - ctx.task().further.get(last_held_attempt).value_or(0);
+  const auto starts = ctx.attempt() - ctx.task().further.get(uncounted_attempts).value_or(0);
   if (command.interrupted == "count" && starts > ctx.task().retry.max_attempts)
     return outcome::failed_for_good("command \"" + name +
                                     "\" was interrupted because its node stopped, and is not run again");

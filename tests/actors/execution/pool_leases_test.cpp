@@ -69,7 +69,8 @@ protected:
     auto pool = caf::actor_cast<caf::strong_actor_ptr>(x.handle);
     auto end_of_pool = system_.spawn([=, this](caf::event_based_actor*) -> caf::behavior {
       return {passing<assignment_batch>(back, scheduler, pool), passing<lease_grant>(back, scheduler, pool),
-              passing<stop_attempt>(back, scheduler, pool), passing<deadline_change>(back, scheduler, pool)};
+              passing<stop_attempt>(back, scheduler, pool), passing<deadline_change>(back, scheduler, pool),
+              passing<custody_notice>(back, scheduler, pool)};
     });
     auto as_pool = caf::actor_cast<caf::strong_actor_ptr>(end_of_pool);
     auto end_of_scheduler = system_.spawn([=, this](caf::event_based_actor*) -> caf::behavior {
@@ -81,6 +82,7 @@ protected:
         passing<start_request>(there, as_pool, scheduler),
         passing<outcome_batch>(there, as_pool, scheduler),
         passing<progress_batch>(there, as_pool, scheduler),
+        passing<custody_report>(there, as_pool, scheduler),
       };
     });
     workers.push_back(end_of_pool);

@@ -243,4 +243,66 @@ TEST_F(ProposalsTest, ClientsOfALeaderThatIsNoneAnyMoreHearWhatIsKnown) {
   EXPECT_FALSE(subject.has(entry->number)) << "it may be applied all the same: that is not for this one any more";
 }
 
+// A batch of the submits 100 to 199 takes more than ten entries.
+class ProposalsBatchTest : public ProposalsTest {
+protected:
+  void ask_for_batch() {
+    propose_request x{.commands = {}, .is_batch = true};
+    for (uint64_t n = 100; n < 200; ++n)
+      x.commands.push_back(submit(n, 1'000));
+    subject.add(std::move(x), [this](const caf::expected<propose_reply>& reply) {
+      failures["batch"] = reply ? ec::none : describe(reply.error()).code;
+    });
+  }
+
+  /// Applies the next entry, and returns the numbers of its commands.
+  std::vector<uint64_t> take_entry() {
+    const auto entry = next().value();
+    apply(entry);
+    std::vector<uint64_t> numbers;
+    for (const auto& x : entry.batch.commands) {
+      const auto* cancelled = std::get_if<cancel_command>(&x);
+      numbers.push_back(cancelled ? cancelled->id.high : std::get<submit_command>(x).task.spec->id.high);
+    }
+    return numbers;
+  }
+};
+
+TEST_F(ProposalsBatchTest, ABatchIsOvertakenButOvertakesNothing) {
+  for (uint64_t n = 1; n <= 4; ++n)
+    subject.add(cancel(n));
+  ask_for_batch();
+  subject.add(cancel(5));
+  std::vector<uint64_t> order;
+  while (!subject.empty())
+    order.append_range(take_entry());
+  EXPECT_EQ(order.size(), 105U);
+  EXPECT_TRUE(std::ranges::is_sorted(order));
+  EXPECT_EQ(failures.at("batch"), ec::none);
+}
+
+TEST_F(ProposalsBatchTest, FullEntriesDoNotStarveABatch) {
+  ask_for_batch();
+  for (uint64_t n = 1; n <= 2; ++n)
+    ask("large", {submit(n, 9'500)});
+  EXPECT_EQ(take_entry(), (std::vector<uint64_t>{1, 100, 101}));
+}
+
+TEST_F(ProposalsBatchTest, ABatchYieldsOnlyWhileMoreUrgentTasksStart) {
+  ask_for_batch();
+  subject.note_start(priority::normal);
+  const auto whole = take_entry().size();
+  subject.note_start(priority::high);
+  for (int i = 0; i < 8; ++i)
+    EXPECT_EQ(take_entry().size(), whole / 4);
+  EXPECT_EQ(take_entry().size(), whole);
+}
+
+TEST_F(ProposalsBatchTest, ABatchFailsWithTheLeadership) {
+  ask_for_batch();
+  subject.give_up();
+  EXPECT_EQ(failures.at("batch"), ec::not_leader);
+  EXPECT_TRUE(subject.empty());
+}
+
 } // namespace overwatch::test

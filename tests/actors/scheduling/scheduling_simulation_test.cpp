@@ -128,7 +128,7 @@ constexpr std::string_view irrelevant_fields =
   " undo_owed kept_for_workflow later_changes restores_automatically precedes_restores"
   " records_paths cause_of_undo has_restored_keys latest_undo workflow_ancestor works_for_ancestor"
   " submit_signal keep_locks has_kept_locks unsettled accepts_settlement may_owe signal_successor"
-  " unfit_signal restarts_children outdated_attempt last_held_attempt dropped_by home_of_schedule"
+  " unfit_signal restarts_children outdated_attempt uncounted_attempts dropped_by home_of_schedule"
   " checks_gates cancel_requested_at"
   " replaced_by first_replaced key_version earlier_failures ";
 
