@@ -9,7 +9,4 @@ namespace overwatch {
 /// value is the start of that time, in milliseconds since 1970. Only the partition's next leader reads it.
 inline constexpr std::string_view stall_setting_prefix = "stalled.";
 
-/// An older leader would show these settings to users, and never remove them.
-inline constexpr uint32_t stall_setting_format = 17;
-
 } // namespace overwatch

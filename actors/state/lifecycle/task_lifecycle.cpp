@@ -399,14 +399,13 @@ void task_lifecycle::reschedule(task_entry& x, std::optional<timestamp> due, app
 }
 
 void task_lifecycle::suspend(task_entry& x, const suspension& wait, applied_entry& out) {
-  constexpr uint32_t several_signals_format = 17;
   auto& state = x.state;
   const auto before = state.status;
   state.order = 0;
   state.queued_at.reset();
   state.due = wait.due;
   admission_.set_waits(x, wait.reason);
-  if (context_.format >= several_signals_format && !wait.signals.empty() &&
+  if (context_.format >= signal_lists_format && !wait.signals.empty() &&
       signals_awaited_by(*x.spec, state) != wait.signals) {
     auto& further = tasks_.edit_spec(x).further;
     further.take(several_signals);
