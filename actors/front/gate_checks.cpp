@@ -217,10 +217,11 @@ private:
     gateway_.ask(owner, x, examine, promise_);
   }
 
-  // The submits that were proposed before the deletion began precede this command in the log.
+  // As a batch, this command overtakes none of the submits that were proposed before the deletion began.
   void await_submits() {
-    gateway_.change(
-      continue_command{}, [own = shared_from_this()](const command_result&) { own->search_tasks({}); }, promise_);
+    gateway_.ask(
+      gateway_.links.scheduler, propose_request{.commands = {continue_command{}}, .is_batch = true},
+      [own = shared_from_this()](const propose_reply&) { own->search_tasks({}); }, promise_);
   }
 
   // A node of an earlier protocol ignores the gate in the filter.
