@@ -24,8 +24,9 @@ class GateTest(unittest.TestCase):
 
     def request(self, method, path, body):
         url, headers = f"http://127.0.0.1:{self.node.port}{path}", {"Content-Type": "application/json"}
+        request = urllib.request.Request(url, json.dumps(body).encode(), headers, method=method)
         try:
-            reply = urllib.request.urlopen(urllib.request.Request(url, json.dumps(body).encode(), headers, method=method))
+            reply = urllib.request.urlopen(request)
         except urllib.error.HTTPError as error:
             reply = error
         with reply:
