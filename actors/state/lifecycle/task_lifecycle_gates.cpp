@@ -9,17 +9,19 @@ namespace overwatch {
 failure task_lifecycle::check_gates(const task_spec& x) const {
   if (context_.format < known_gates_format || x.further.get(checks_gates) != true)
     return {};
-  auto find_undeclared = [this](const std::vector<std::string>& gates) -> failure {
-    for (size_t i = 0; i < gates.size(); ++i)
-      if (documents_.find(document_kind::gate, gates[i]) == nullptr)
-        return undeclared_gate(gates[i], i);
+  auto find_undeclared = [this](const task_spec& task, const char* place) -> failure {
+    for (size_t i = 0; i < task.required_gates.size(); ++i)
+      if (documents_.find(document_kind::gate, task.required_gates[i]) == nullptr) {
+        auto fault = undeclared_gate(task.required_gates[i], i);
+        fault.field.insert(0, place);
+        return fault;
+      }
     return {};
   };
-  auto fault = find_undeclared(x.required_gates);
-  if (const auto undo = x.further.get(compensating_task); !fault && undo && undo->spec)
-    if ((fault = find_undeclared(undo->spec->required_gates)))
-      fault.field = "/compensation" + fault.field;
-  return fault;
+  if (auto fault = find_undeclared(x, ""))
+    return fault;
+  const auto undo = x.further.get(compensating_task);
+  return undo && undo->spec ? find_undeclared(*undo->spec, "/compensation") : failure{};
 }
 
 } // namespace overwatch
