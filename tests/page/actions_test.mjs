@@ -106,6 +106,22 @@ test("a held task shows its error, and offers the options that the error names",
   await worker.run("order", 1, ({ id }) => strictEqual(id, order.id));
 });
 
+test("a retry's late response does not take the user back to its task", async () => {
+  const order = await start({ name: "Order 4", task_type: "order", on_exhausted: "hold" });
+  await worker.finish(order, failure("no stock"));
+  await visit(`#/tasks/${order.id}`);
+  const { release } = proxy.hold(/POST .*\/retry$/);
+  await button("Resume").click();
+  await Promise.all([page.waitForRequest(`**/tasks/${order.id}/retry`), button("Resume", dialog).click()]);
+  await visit("#/health");
+  const response = page.waitForResponse(`**/tasks/${order.id}/retry`);
+  release();
+  await (await response).finished();
+  await worker.run("order", 1, () => ({}));
+  await page.evaluate(() => new Promise(requestAnimationFrame));
+  match(page.url(), /#\/health$/);
+});
+
 test("a bulk retry leaves out completed tasks, unless the user chooses them", async () => {
   await site.call("POST", "tasks/batch", Array.from({ length: 5 }, (_, n) => ({ name: `mail ${n}`, task_type: "mail", payload: { n } })));
   await worker.run("mail", 5, ({ payload }) => (payload.n < 2 ? {} : failure("SMTP 421")));

@@ -60,10 +60,11 @@ export async function retryTask(id, done, isFresh = false) {
   const task = await get(`tasks/${id}`);
   const options = await (task.held ? confirmResume(task) : confirmRetry(task, isFresh));
   if (!options) return;
+  const view = location.hash;
   // Somebody may have resumed a held task meanwhile. A retry would then repeat it.
   if (task.held && !(await get(`tasks/${id}`)).held) throw new Error(`${task.name} is no longer held.`);
   const retry = await retryWithChoice(task.name, (choice) => post(`tasks/${id}/retry`, {...options, ...choice}));
-  if (retry) go(link(['tasks', retry.id]));
+  if (retry && location.hash === view) go(link(['tasks', retry.id])); // the user may have gone on meanwhile
   done();
 }
 
