@@ -6,8 +6,8 @@ import { after } from "node:test";
 import { otherHost } from "./site.mjs";
 
 // Returns `{ page, requests, lose, hold }`. `page` is its address, `requests` lists the changes that it passed on, and after `lose(pattern)`
-// the node executes the next matching request, whose response breaks off. After `hold(pattern)`, matching requests wait until the
-// function that it returns is called. It sets the headers `added`.
+// the node executes the next matching request, whose response breaks off. After `hold(pattern)`, which returns `{ arrival, release }`,
+// matching requests wait for `release()`; `arrival` resolves with the first one. It sets the headers `added`.
 export async function proxyFor(site, added = {}) {
   const requests = [];
   let lost = null;
@@ -15,7 +15,10 @@ export async function proxyFor(site, added = {}) {
   const server = http.createServer(async (request, answer) => {
     const path = request.url.replace(/^\/ops/, "");
     const line = `${request.method} ${path}`;
-    if (held?.pattern.test(line)) await held.promise;
+    if (held?.pattern.test(line)) {
+      held.arrival.resolve();
+      await held.release.promise;
+    }
     if (request.method !== "GET") requests.push(line);
     const isLost = lost?.test(line);
     if (isLost) lost = null;
@@ -36,8 +39,8 @@ export async function proxyFor(site, added = {}) {
     lost = pattern;
   };
   const hold = (pattern) => {
-    held = { pattern, ...Promise.withResolvers() };
-    return held.resolve;
+    held = { pattern, arrival: Promise.withResolvers(), release: Promise.withResolvers() };
+    return { arrival: held.arrival.promise, release: held.release.resolve };
   };
   return { page: `http://${otherHost}:${server.address().port}/ops`, requests, lose, hold };
 }

@@ -126,7 +126,7 @@ test("a rule shows its lost events, and a test shows the error of its script", a
   await page.getByRole("region", { name: "Lost events" }).waitFor();
   doesNotMatch(await page.locator(".page-header .status").innerText(), /enabled/);
   await button("Test").click();
-  await page.getByRole("region", { name: "Test result" }).locator("pre", { hasText: "typo" }).waitFor();
+  await page.getByRole("status").filter({ hasText: "Test result" }).locator("pre", { hasText: "typo" }).waitFor();
   await until(async () => !(await site.call("GET", "rules/react")).waiting_events);
   await button("Reset the count").click();
   await page.getByRole("region", { name: "Lost events" }).waitFor({ state: "detached" });
@@ -202,15 +202,15 @@ test("signing in: a worker's key, a limited key, and a session that ends over a 
 });
 
 test("a key's rate limit is named as the reason why there are no live updates", async () => {
-  const { secret } = await site.call("POST", "access/keys", { name: "slow", role: "viewer", requests_per_minute: 3 });
+  const { secret } = await site.call("POST", "access/keys", { name: "slow", role: "viewer", requests_per_minute: 6 });
   const eve = await person();
-  const other = await open(eve, remote, "#/");
+  const other = await open(eve, remote, "#/nothing"); // no view spends the key's requests
   await other.getByLabel(/^Access key/).fill(secret);
-  const releaseStream = remote.hold(/\/events/); // or it may get one of the key's three requests
+  const stream = remote.hold(/\/events/); // until the key is used up
   await button("Sign in", other).click();
-  await other.getByRole("navigation", { name: "Views" }).waitFor({ state: "attached" });
+  await stream.arrival;
   await until(() => other.evaluate(async () => (await fetch("api/overwatch/status")).status === 429));
-  releaseStream();
+  stream.release();
   await other.locator(".banner").getByText(/rate limit/).waitFor();
   await eve.close();
 });
