@@ -304,7 +304,7 @@ std::vector<task_row> make_task_rows() {
     internal("outdated_attempt", outdated_attempt.number),
     internal("uncounted_attempts", uncounted_attempts.number),
     internal("dropped_by", dropped_by.number),
-    internal("pinned_version", pinned_version.number),
+    internal("pinned_version", pinned_version.number, filters),
     internal("pin_is_due", pin_is_due.number),
     internal("accepts_pins", accepts_pins.number),
     internal("checks_gates", checks_gates.number, submits),
@@ -315,6 +315,8 @@ std::vector<task_row> make_task_rows() {
     internal("replaced_by", replaced_by.number, carried),
     internal("first_replaced", first_replaced.number, carried),
     internal("key_version", key_version.number, carried),
+
+    internal("selected_waits", 241), // only in filters
 
     // These are declared in `actors/state`.
     internal("submitting_key", 58, carried),

@@ -117,7 +117,7 @@ TEST_F(TaskFieldsOnANodeTest, ShowMcpAndTheFiltersHaveEveryField) {
   task["depends_on"] = boost::json::array{parent};
   task["origin"] = boost::json::object{{"kind", "task"}, {"id", parent}};
   const auto url = "http://127.0.0.1:" + std::to_string(node_->http_port());
-  support::run_program({options_.binary, "--url", url, "gates", "open", "g"});
+  support::run_program({options_.binary, "--url", url, "gates", "set", "g", "--kind", "manual"});
   expect_every_field('\n' + support::run_program({options_.binary, "--url", url, "show", client_->submit(task)}).output,
                      [](std::string_view name) { return '\n' + with_separator(name, ' '); },
                      {{"task_type", "\ntype"},

@@ -697,8 +697,9 @@ TEST_F(HealthManagerTest, LoadGateIsEvaluatedForTheNodeThatWouldRunTheTask) {
   EXPECT_TRUE(take_stops(there).empty());
   set_loads(99, 99);
   EXPECT_FALSE(is_open());
-  ask<gate_record>(gates, remove_gate_request{"calm"});
   submit_on("here");
+  EXPECT_TRUE(take_assigned(here).empty());
+  ask<gate_record>(gates, remove_gate_request{"calm"}); // only the gateway refuses that
   EXPECT_EQ(take_assigned(here).size(), 1u);
 }
 
