@@ -662,9 +662,11 @@ protected:
       << "task " << task.spec.name << " has passed it under a lock";
   }
 
+  // A pinned task steps aside while its version has no worker. `check_lock_order` knows when that is.
   void check_arrival_order(const model_task& task) {
     for (const auto& [id, other] : model.tasks)
-      EXPECT_FALSE(other.state.status == task_status::queued && other.state.queued_at < task.state.queued_at)
+      EXPECT_FALSE(other.state.status == task_status::queued && other.state.queued_at < task.state.queued_at &&
+                   !other.spec.further.get(pinned_version))
         << "task " << task.spec.name << " has started before " << other.spec.name;
   }
 
