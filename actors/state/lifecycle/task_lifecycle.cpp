@@ -14,6 +14,8 @@
 #include "messages/key_value.hpp"
 #include "messages/task_history.hpp"
 #include "messages/task_waits.hpp"
+#include "messages/worker_identity.hpp"
+#include "messages/worker_versions.hpp"
 
 #include <algorithm>
 #include <set>
@@ -183,6 +185,10 @@ command_result task_lifecycle::run(const start_command& x, task_entry& task, app
   auto& state = task.state;
   if (state.status != task_status::queued || !state.waits_for.empty())
     return refused(x.id, wrong_status(x.id, state.status, "only a queued task can start"));
+  // The scheduler can still have the task in the queue of before its pin, as well as in its present one.
+  if (const auto pin = context_.format >= versions_format ? task.spec->further.get(pinned_version) : std::nullopt;
+      pin && *pin != identity_of(x.worker).version)
+    return refused(x.id, wrong_status(x.id, state.status, "it is pinned to version " + *pin));
   if (is_withdrawn_by_rollout(documents_, *task.spec)) {
     cancel(task, std::string{withdrawal_reason}, out);
     return refused(x.id, wrong_status(x.id, state.status, "its rollout withdrew it"));

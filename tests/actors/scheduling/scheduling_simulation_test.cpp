@@ -705,6 +705,7 @@ TEST_F(SchedulingSimulationTest, TheSchedulerFollowsTheModelWithWorkerVersions) 
     if (seed % 4 != 1) // those begin in a format without pins
       run_seed(seed);
   }
+  run_seed(81000080); // it found a pinned task that started from its former queue
 }
 
 // They found a retry that a closed gate put in front of older tasks, released attempts that lost their positions under

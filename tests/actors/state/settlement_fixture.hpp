@@ -2,7 +2,9 @@
 
 #include "actors/state/log/retry_commands.hpp"
 #include "messages/flow_control.hpp"
+#include "messages/worker_versions.hpp"
 #include "tests/actors/state/steps_fixture.hpp"
+#include "tests/support/worker_ids.hpp"
 
 namespace overwatch::test {
 
@@ -53,7 +55,10 @@ public:
                        (x.count > 1 ? " x" + std::to_string(x.count) : ""));
     return result;
   }
-  void begin(const task_id& id) { ASSERT_FALSE(result(start_command{id, "here", "noop"}).error); }
+  void begin(const task_id& id) {
+    const auto pin = spec_of(id).further.get(pinned_version);
+    ASSERT_FALSE(result(start_command{id, "here", pin ? attached_worker_id("here", {"w", "h", *pin}) : "noop"}).error);
+  }
   void book(uint64_t n) {
     start(n);
     write({run("book", "1", "unbook")}, id_of(n));
