@@ -144,6 +144,7 @@ void task_intake::store(submit_request& x, submit_promise promise, const tasks_b
     return;
   }
   auto flight = begin(std::move(promise), {{commands.size(), bytes}, is_large});
+  // The flight has the deadline, so that all submits share one timer; see `end_overdue`.
   propose_awaiting_gates(
     gateway_, {.commands = std::move(commands), .is_batch = is_large, .client = x.client.value_or(0)}, caf::infinite,
     [flight, reply = std::move(reply), places = std::move(places)](const propose_reply& done) mutable {
