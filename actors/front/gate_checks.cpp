@@ -224,16 +224,14 @@ private:
       [own = shared_from_this()](const propose_reply&) { own->search_tasks({}); }, promise_);
   }
 
-  // A node of an earlier protocol ignores the gate in the filter.
+  // A page can be empty because its search was cut short.
   void search_tasks(std::optional<task_id> before) {
-    list_request x{{}, 100, before};
+    list_request x{{}, 1, before};
     x.filter.statuses = {task_status::pending, task_status::queued, task_status::running, task_status::retrying};
     x.filter.required_gate = gate_;
     auto examine = [own = shared_from_this()](const task_page& page) {
-      const auto found = std::ranges::find_if(
-        page.tasks, [&](const task_record& y) { return std::ranges::contains(y.spec.required_gates, own->gate_); });
-      if (found != page.tasks.end())
-        own->refuse("the unfinished task " + to_string(found->spec.id) +
+      if (!page.tasks.empty())
+        own->refuse("the unfinished task " + to_string(page.tasks.front().spec.id) +
                     " requires it: wait for such tasks, or cancel them; `overwatch list-tasks --required-gate " +
                     strings::shell_quoted(own->gate_) + "` lists them");
       else if (page.next)

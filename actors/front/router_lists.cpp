@@ -6,7 +6,7 @@
 namespace overwatch {
 
 uint32_t needed_protocol(const task_filter& x) {
-  if (!x.pinned_version.empty())
+  if (!x.pinned_version.empty() || !x.required_gate.empty()) // both came with one protocol
     return unpin_request::since_protocol;
   auto rest = x;
   return take_selected_waits(rest).empty() ? oldest_protocol : waits_filter_protocol;

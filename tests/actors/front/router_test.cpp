@@ -1,5 +1,6 @@
 #include "actors/front/router.hpp"
 
+#include "actors/front/router_requests.hpp"
 #include "messages/compensation.hpp"
 #include "messages/settlement.hpp"
 #include "messages/worker.hpp"
@@ -401,6 +402,14 @@ TEST_F(RouterTest, AStopIsAcknowledgedOnceThisNodeShowsItOrAfterTwoSeconds) {
   for (int i = 0; i < 21; ++i)
     advance(100ms);
   EXPECT_TRUE(*started && **started) << "the change has taken effect, although this node lags behind";
+}
+
+// A leader of 0.8.0 would ignore the gate, so a bulk action would change the tasks without it too.
+TEST(RouterProtocolTest, AFilterByGateNeedsANewerLeader) {
+  search_tasks_request x;
+  EXPECT_EQ(needed_protocol(x), oldest_protocol);
+  x.filter.required_gate = "deploy";
+  EXPECT_GT(needed_protocol(x), oldest_protocol);
 }
 
 TEST_F(RouterTest, ARefusalUntilNodesAreUpgradedIsNotRetried) {

@@ -6,8 +6,6 @@
 
 #include <boost/json.hpp>
 
-#include <algorithm>
-
 namespace overwatch::cli {
 
 namespace {
@@ -25,13 +23,12 @@ std::vector<std::string> gates_of_definition(const boost::json::value& body) {
 
 // Empty if there is none.
 std::string unfinished_task_requiring(const rest_client& client, const std::string& gate) {
-  const auto query = "/tasks?status=pending,queued,running,retrying&required_gate=" + percent_encode(gate);
+  const auto query = "/tasks?status=pending,queued,running,retrying&limit=1&required_gate=" + percent_encode(gate);
   for (std::string cursor;;) {
     const auto reply = client.request("GET", query + cursor);
     const auto page = content_of(reply);
-    for (const auto& task : page.as_array()) // a leader of an earlier protocol ignores the gate in the filter
-      if (std::ranges::contains(list_of(task, "required_gates"), boost::json::value(gate)))
-        return text_of(task, "id");
+    if (!page.as_array().empty())
+      return text_of(page.as_array().front(), "id");
     const auto next = reply.headers.find("overwatch-next-cursor");
     if (next == reply.headers.end())
       return {};
