@@ -1,5 +1,7 @@
 add_subdirectory(fs)
 add_subdirectory(text)
+add_subdirectory(vehicles)
+add_subdirectory(monitors)
 add_subdirectory(tls)
 add_subdirectory(settings)
 add_subdirectory(log)

@@ -1,6 +1,6 @@
 #include "actors/front/router_requests.hpp"
 
-#include "config/text/monitor_home.hpp"
+#include "config/monitors/monitor_home.hpp"
 #include "messages/fields/tables.hpp"
 #include "messages/schedule_home.hpp"
 #include "messages/machine_tasks.hpp"

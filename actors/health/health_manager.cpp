@@ -13,7 +13,7 @@
 #include "actors/state/documents/rollout_alert.hpp"
 #include "actors/state/values/submission_rules.hpp"
 #include "config/log/log.hpp"
-#include "config/text/monitor_options.hpp"
+#include "config/monitors/monitor_options.hpp"
 #include "messages/codec.hpp"
 #include "messages/guarded_name.hpp"
 

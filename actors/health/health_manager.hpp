@@ -11,7 +11,7 @@
 #include "actors/interfaces/actors.hpp"
 #include "actors/state/values/format.hpp"
 #include "actors/state/values/wrong_clock.hpp"
-#include "config/text/monitor_home.hpp"
+#include "config/monitors/monitor_home.hpp"
 
 #include <caf/typed_response_promise.hpp>
 

@@ -2,7 +2,7 @@
 
 #include "actors/health/checks/node_labels.hpp"
 #include "actors/state/values/format.hpp"
-#include "config/text/monitor_home.hpp"
+#include "config/monitors/monitor_home.hpp"
 #include "messages/codec.hpp"
 
 #include <utility>

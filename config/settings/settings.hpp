@@ -72,10 +72,10 @@ struct mcp_server_settings {
 
 /// A vehicle whose adapter is at this node.
 struct vehicle_settings {
-  std::string adapter; ///< where it is (`config/text/vehicle_adapter.hpp`)
+  std::string adapter; ///< where it is (`config/vehicles/vehicle_adapter.hpp`)
   std::string description;
   double least_volts = 0; ///< of its battery; below, nothing is asked. 0: tasks ask always, monitors from 12 V on
-  std::vector<std::string> pid_files{}; ///< absolute paths (`config/text/pid_file.hpp`)
+  std::vector<std::string> pid_files{}; ///< absolute paths (`config/vehicles/pid_file.hpp`)
 };
 
 /// Files that `maintenance` may remove: those below `path` that match `glob` and meet every condition that is set.

@@ -1,8 +1,8 @@
 #include "config/settings/checks.hpp"
 
 #include "config/settings/cluster_nodes.hpp"
-#include "config/text/pid_file.hpp"
-#include "config/text/vehicle_adapter.hpp"
+#include "config/vehicles/pid_file.hpp"
+#include "config/vehicles/vehicle_adapter.hpp"
 
 #include <map>
 

@@ -1,7 +1,7 @@
 #include "http/api/heartbeat_ping.hpp"
 
 #include "config/text/encoding.hpp"
-#include "config/text/monitor_options.hpp"
+#include "config/monitors/monitor_options.hpp"
 #include "http/json/json_text.hpp"
 #include "messages/heartbeat.hpp"
 

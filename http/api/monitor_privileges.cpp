@@ -1,8 +1,8 @@
 #include "http/api/monitor_privileges.hpp"
 
-#include "config/text/monitor_home.hpp"
-#include "config/text/monitor_option_table.hpp"
-#include "config/text/monitor_options.hpp"
+#include "config/monitors/monitor_home.hpp"
+#include "config/monitors/monitor_option_table.hpp"
+#include "config/monitors/monitor_options.hpp"
 
 #include <tuple>
 

@@ -1,6 +1,6 @@
 #include "config/text/address.hpp"
-#include "config/text/monitor_home.hpp"
-#include "config/text/monitor_options.hpp"
+#include "config/monitors/monitor_home.hpp"
+#include "config/monitors/monitor_options.hpp"
 #include "http/api/definitions.hpp"
 #include "http/api/described_bodies.hpp"
 #include "http/api/heartbeat_ping.hpp"

@@ -1,7 +1,7 @@
 #include "http/api/routing.hpp"
 
 #include "config/settings/managed_receiver.hpp"
-#include "config/text/alert_selectors.hpp"
+#include "config/monitors/alert_selectors.hpp"
 #include "http/json/json_text.hpp"
 #include "messages/receiver.hpp"
 

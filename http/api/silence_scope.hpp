@@ -1,6 +1,6 @@
 #pragma once
 
-#include "config/text/alert_selectors.hpp"
+#include "config/monitors/alert_selectors.hpp"
 #include "http/api/service.hpp"
 #include "http/json/json_text.hpp"
 #include "messages/alert.hpp"

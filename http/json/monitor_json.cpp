@@ -1,9 +1,9 @@
 #include "http/json/monitor_json.hpp"
 
 #include "config/text/address.hpp"
-#include "config/text/monitor_option_table.hpp"
-#include "config/text/monitor_home.hpp"
-#include "config/text/monitor_options.hpp"
+#include "config/monitors/monitor_option_table.hpp"
+#include "config/monitors/monitor_home.hpp"
+#include "config/monitors/monitor_options.hpp"
 #include "config/text/strings.hpp"
 #include "http/json/described_json.hpp"
 #include "messages/fields/tables.hpp"

@@ -2,7 +2,7 @@
 
 #include "config/text/bounded_json.hpp"
 #include "config/text/json_member.hpp"
-#include "config/text/vehicle_adapter.hpp"
+#include "config/vehicles/vehicle_adapter.hpp"
 #include "messages/vehicle.hpp"
 
 namespace overwatch::http {

@@ -1,7 +1,7 @@
 #include "http/status/public_status.hpp"
 
 #include "config/text/glob.hpp"
-#include "config/text/monitor_options.hpp"
+#include "config/monitors/monitor_options.hpp"
 #include "messages/alert.hpp"
 #include "messages/availability.hpp"
 #include "messages/monitor.hpp"

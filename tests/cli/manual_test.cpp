@@ -1,7 +1,7 @@
 // The examples of the manual and of --help are taken as they stand there: whoever types them gets no "usage".
 
 #include "config/settings/loader.hpp"
-#include "config/text/vehicle_adapter.hpp"
+#include "config/vehicles/vehicle_adapter.hpp"
 #include "runtime/cli/client/arguments.hpp"
 #include "tests/cli/command_run.hpp"
 #include "tests/cli/stub_node.hpp"

@@ -3,7 +3,7 @@
 #include "actors/health/alerts/alert_text.hpp"
 #include "actors/health/alerts/problem_report.hpp"
 #include "actors/seams/notification.hpp"
-#include "config/text/alert_selectors.hpp"
+#include "config/monitors/alert_selectors.hpp"
 #include "config/text/run_note.hpp"
 #include "messages/codec.hpp"
 #include "messages/edge.hpp"

@@ -4,7 +4,7 @@
 #include "actors/health/checks/newer_checks.hpp"
 #include "actors/health/checks/text_digest.hpp"
 #include "config/text/glob.hpp"
-#include "config/text/monitor_options.hpp"
+#include "config/monitors/monitor_options.hpp"
 #include "messages/codec.hpp"
 
 #include <algorithm>

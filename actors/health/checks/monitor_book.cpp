@@ -10,8 +10,8 @@
 #include "actors/state/values/document_name.hpp"
 #include "actors/state/values/task_template.hpp"
 #include "config/text/address.hpp"
-#include "config/text/monitor_home.hpp"
-#include "config/text/monitor_options.hpp"
+#include "config/monitors/monitor_home.hpp"
+#include "config/monitors/monitor_options.hpp"
 #include "messages/codec.hpp"
 #include "messages/fields/tables.hpp"
 

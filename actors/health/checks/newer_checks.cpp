@@ -1,7 +1,7 @@
 #include "actors/health/checks/newer_checks.hpp"
 
 #include "actors/health/checks/confirmation.hpp"
-#include "config/text/monitor_options.hpp"
+#include "config/monitors/monitor_options.hpp"
 
 #include <algorithm>
 #include <sstream>

@@ -1,7 +1,7 @@
 #include "actors/health/checks/node_labels.hpp"
 
 #include "actors/health/checks/monitor_book.hpp"
-#include "config/text/monitor_options.hpp"
+#include "config/monitors/monitor_options.hpp"
 
 #include <algorithm>
 

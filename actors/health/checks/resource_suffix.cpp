@@ -3,7 +3,7 @@
 #include "actors/health/checks/text_digest.hpp"
 #include "config/text/glob.hpp"
 #include "config/text/address.hpp"
-#include "config/text/monitor_options.hpp"
+#include "config/monitors/monitor_options.hpp"
 
 #include <algorithm>
 #include <sstream>

@@ -5,7 +5,7 @@
 #include "actors/health/checks/monitor_book.hpp"
 #include "actors/health/alerts/schedule_alerts.hpp"
 #include "actors/seams/notification.hpp"
-#include "config/text/alert_selectors.hpp"
+#include "config/monitors/alert_selectors.hpp"
 #include "messages/alert.hpp"
 #include "messages/delivery.hpp"
 #include "messages/monitor.hpp"

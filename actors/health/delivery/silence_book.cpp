@@ -3,7 +3,7 @@
 #include "actors/automation/open_hours.hpp"
 #include "actors/state/values/described_checks.hpp"
 #include "actors/state/values/document_name.hpp"
-#include "config/text/alert_selectors.hpp"
+#include "config/monitors/alert_selectors.hpp"
 #include "messages/fields/tables.hpp"
 
 namespace overwatch {

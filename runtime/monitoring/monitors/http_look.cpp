@@ -1,7 +1,7 @@
 #include "runtime/monitoring/monitors/http_look.hpp"
 
 #include "config/text/digits.hpp"
-#include "config/text/monitor_options.hpp"
+#include "config/monitors/monitor_options.hpp"
 #include "runtime/handlers/output_lines.hpp"
 #include "runtime/monitoring/monitors/paths.hpp"
 #include "runtime/platform/system/curl_setup.hpp"

@@ -3,7 +3,7 @@
 #include "config/text/digits.hpp"
 #include "config/text/encoding.hpp"
 #include "config/text/json.hpp"
-#include "config/text/monitor_options.hpp"
+#include "config/monitors/monitor_options.hpp"
 #include "config/text/strings.hpp"
 #include "runtime/handlers/output_lines.hpp"
 

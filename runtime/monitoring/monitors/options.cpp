@@ -3,8 +3,8 @@
 #include "config/text/digits.hpp"
 #include "config/text/duration_text.hpp"
 #include "config/text/address.hpp"
-#include "config/text/monitor_home.hpp"
-#include "config/text/monitor_options.hpp"
+#include "config/monitors/monitor_home.hpp"
+#include "config/monitors/monitor_options.hpp"
 #include "config/text/strings.hpp"
 #include "messages/error_code.hpp"
 

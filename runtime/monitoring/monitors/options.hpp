@@ -1,6 +1,6 @@
 #pragma once
 
-#include "config/text/monitor_option_table.hpp"
+#include "config/monitors/monitor_option_table.hpp"
 #include "messages/monitor.hpp"
 
 #include <caf/expected.hpp>

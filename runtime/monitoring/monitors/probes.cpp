@@ -1,6 +1,6 @@
 #include "runtime/monitoring/monitors/probes.hpp"
 
-#include "config/text/monitor_options.hpp"
+#include "config/monitors/monitor_options.hpp"
 #include "runtime/monitoring/monitors/kinds.hpp"
 #include "runtime/monitoring/monitors/known_mounts.hpp"
 #include "runtime/monitoring/monitors/metrics.hpp"

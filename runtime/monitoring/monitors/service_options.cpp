@@ -1,7 +1,7 @@
 #include "runtime/monitoring/monitors/service_options.hpp"
 
 #include "config/text/address.hpp"
-#include "config/text/monitor_options.hpp"
+#include "config/monitors/monitor_options.hpp"
 #include "config/text/strings.hpp"
 #include "messages/error_code.hpp"
 #include "runtime/monitoring/monitors/dns_look.hpp"

@@ -1,6 +1,6 @@
 #include "runtime/monitoring/notify/notifier.hpp"
 
-#include "config/text/alert_selectors.hpp"
+#include "config/monitors/alert_selectors.hpp"
 #include "config/log/log.hpp"
 #include "config/settings/value_lists.hpp"
 #include "messages/guarded_name.hpp"

@@ -2,7 +2,7 @@
 
 #include "actors/seams/actor_list.hpp"
 #include "config/log/log.hpp"
-#include "config/text/vehicle_adapter.hpp"
+#include "config/vehicles/vehicle_adapter.hpp"
 
 #include <caf/send.hpp>
 #include <caf/typed_response_promise.hpp>

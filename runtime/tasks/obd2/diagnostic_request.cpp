@@ -2,7 +2,7 @@
 
 #include "config/text/duration_text.hpp"
 #include "config/text/strings.hpp"
-#include "config/text/vehicle_adapter.hpp"
+#include "config/vehicles/vehicle_adapter.hpp"
 #include "runtime/handlers/json_text.hpp"
 
 #include <boost/json.hpp>

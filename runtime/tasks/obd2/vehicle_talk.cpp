@@ -1,6 +1,6 @@
 #include "runtime/tasks/obd2/vehicle_talk.hpp"
 
-#include "config/text/vehicle_adapter.hpp"
+#include "config/vehicles/vehicle_adapter.hpp"
 #include "messages/vehicle.hpp"
 #include "runtime/handlers/json_text.hpp"
 #include "runtime/tasks/obd2/bus_call.hpp"

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "config/text/pid_request.hpp"
+#include "config/vehicles/pid_request.hpp"
 #include "runtime/vehicles/adapters/elm_adapter.hpp"
 
 #include <array>

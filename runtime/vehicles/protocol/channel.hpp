@@ -1,7 +1,7 @@
 #pragma once
 
-#include "config/text/pid_request.hpp"
-#include "config/text/vehicle_adapter.hpp"
+#include "config/vehicles/pid_request.hpp"
+#include "config/vehicles/vehicle_adapter.hpp"
 
 #include <chrono>
 #include <cstdint>

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "config/text/pid_file.hpp"
+#include "config/vehicles/pid_file.hpp"
 #include "runtime/vehicles/protocol/session_conversation.hpp"
 
 #include <cstddef>

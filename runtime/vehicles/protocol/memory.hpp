@@ -1,6 +1,6 @@
 #pragma once
 
-#include "config/text/pid_average.hpp"
+#include "config/vehicles/pid_average.hpp"
 
 #include <boost/json/object.hpp>
 #include <boost/json/value.hpp>

@@ -4,7 +4,7 @@
 #include "config/log/log.hpp"
 #include "config/settings/settings.hpp"
 #include "actors/state/documents/node_document.hpp"
-#include "config/text/monitor_home.hpp"
+#include "config/monitors/monitor_home.hpp"
 #include "messages/codec.hpp"
 #include "messages/heartbeat.hpp"
 #include "tests/actors/health/resource_actors.hpp"

@@ -1,7 +1,7 @@
 #include "runtime/cli/views/alert_view.hpp"
 #include "runtime/cli/views/receiver_view.hpp"
 #include "runtime/cli/commands/doctor/checks.hpp"
-#include "config/text/monitor_home.hpp"
+#include "config/monitors/monitor_home.hpp"
 #include "config/text/strings.hpp"
 #include "messages/machine_tasks.hpp"
 #include "runtime/cli/render/json_fields.hpp"

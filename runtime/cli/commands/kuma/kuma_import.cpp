@@ -1,6 +1,6 @@
 #include "runtime/cli/commands/kuma/kuma_import.hpp"
 
-#include "config/text/alert_selectors.hpp"
+#include "config/monitors/alert_selectors.hpp"
 #include "config/text/strings.hpp"
 #include "messages/front_bytes.hpp"
 #include "messages/monitor.hpp"

@@ -7,7 +7,7 @@
 #include "runtime/cli/render/table.hpp"
 #include "runtime/cli/render/text.hpp"
 #include "runtime/cli/views/window_text.hpp"
-#include "config/text/alert_selectors.hpp"
+#include "config/monitors/alert_selectors.hpp"
 #include "config/text/duration_text.hpp"
 #include "config/text/json.hpp"
 

@@ -1,6 +1,6 @@
 #include "actors/health/alerts/schedule_alerts.hpp"
 
-#include "config/text/alert_selectors.hpp"
+#include "config/monitors/alert_selectors.hpp"
 #include "actors/health/health_manager.hpp"
 #include "config/text/run_note.hpp"
 #include "tests/actors/automation/played_generator.hpp"

@@ -1,6 +1,6 @@
 #include "actors/health/checks/watch_plan.hpp"
 
-#include "config/text/monitor_home.hpp"
+#include "config/monitors/monitor_home.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "config/text/pid_average.hpp"
+#include "config/vehicles/pid_average.hpp"
 
 #include <algorithm>
 #include <array>

@@ -1,4 +1,4 @@
-#include "config/text/pid_file.hpp"
+#include "config/vehicles/pid_file.hpp"
 
 #include "tests/support/written_file.hpp"
 

@@ -1,4 +1,4 @@
-#include "config/text/pid_formula.hpp"
+#include "config/vehicles/pid_formula.hpp"
 
 #include <gmock/gmock.h>
 

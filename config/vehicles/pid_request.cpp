@@ -1,4 +1,4 @@
-#include "config/text/pid_request.hpp"
+#include "config/vehicles/pid_request.hpp"
 
 #include "config/text/digits.hpp"
 #include "config/text/glob.hpp"

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "config/text/pid_formula.hpp"
-#include "config/text/pid_request.hpp"
+#include "config/vehicles/pid_formula.hpp"
+#include "config/vehicles/pid_request.hpp"
 
 #include <cstddef>
 #include <cstdint>

@@ -1,4 +1,4 @@
-#include "config/text/pid_file.hpp"
+#include "config/vehicles/pid_file.hpp"
 
 #include "config/text/encoding.hpp"
 #include "config/text/text_file.hpp"

@@ -1,4 +1,4 @@
-#include "config/text/vehicle_adapter.hpp"
+#include "config/vehicles/vehicle_adapter.hpp"
 
 #include "config/text/digits.hpp"
 #include "config/text/strings.hpp"

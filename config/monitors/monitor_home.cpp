@@ -1,7 +1,7 @@
-#include "config/text/monitor_home.hpp"
+#include "config/monitors/monitor_home.hpp"
 
 #include "config/text/ip_address.hpp"
-#include "config/text/monitor_options.hpp"
+#include "config/monitors/monitor_options.hpp"
 #include "config/text/strings.hpp"
 
 namespace overwatch {

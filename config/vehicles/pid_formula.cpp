@@ -1,4 +1,4 @@
-#include "config/text/pid_formula.hpp"
+#include "config/vehicles/pid_formula.hpp"
 
 #include "config/text/encoding.hpp"
 #include "config/text/text_file.hpp"

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "config/text/pid_average.hpp"
+#include "config/vehicles/pid_average.hpp"
 
 #include <cstddef>
 #include <cstdint>

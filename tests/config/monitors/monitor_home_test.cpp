@@ -1,4 +1,4 @@
-#include "config/text/monitor_home.hpp"
+#include "config/monitors/monitor_home.hpp"
 
 #include <gtest/gtest.h>
 
