@@ -19,6 +19,7 @@ add_subdirectory(rules)
 add_subdirectory(tasks/maintenance)
 add_subdirectory(tasks/security)
 add_subdirectory(cli)
+add_subdirectory(importers)
 add_subdirectory(monitoring/health_monitor)
 add_subdirectory(tasks/mcp)
 

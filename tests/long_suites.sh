@@ -57,8 +57,8 @@ suite 'series\.SeriesStoreTest\.TwoYears' tests/monitoring/series/series_store_t
 for name in LargeTest ManyFilesTest; do
   suite "backup\\.$name" tests/tasks/backup/{large_test.cpp,'backup_fixture.*'} runtime/tasks/backup
 done
-suite 'cli\.ManualTest\.TheExamplesOfTheHelp' tests/cli/manual_test.cpp runtime/cli
-suite 'cli\.UsageTest\.EachCommand' tests/cli/usage_test.cpp runtime/cli
+suite 'cli\.ManualTest\.TheExamplesOfTheHelp' tests/cli/manual_test.cpp runtime/cli runtime/importers
+suite 'cli\.UsageTest\.EachCommand' tests/cli/usage_test.cpp runtime/cli runtime/importers
 suite 'storage\.DiskShareTest' tests/storage/disk_share_test.cpp runtime/storage
 suite 'storage\.Payloads/FullDiskRecoveryTest' tests/storage/full_disk_recovery_test.cpp runtime/storage
 for name in DiskUse ReadersAndBackups; do

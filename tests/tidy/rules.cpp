@@ -299,9 +299,12 @@ const std::vector<direction>& directions() {
     {"runtime/cli/render", {"messages", "config/text", "runtime/cli/render"}},
     {"runtime/cli/client", {"messages", "config", "runtime/platform", "runtime/cli/render", "runtime/cli/client"}},
     {"runtime/cli/views", {"messages", "config", "runtime/cli/render", "runtime/cli/client", "runtime/cli/views"}},
+    {"runtime/importers",
+     {"messages", "config", "runtime/platform", "runtime/cli/render", "runtime/cli/client",
+      "runtime/cli/commands/command_tree.hpp", "runtime/importers"}},
     {"runtime/cli/commands",
      {"messages", "config", "runtime/cli/render", "runtime/cli/client", "runtime/cli/views", "runtime/cli/commands",
-      "runtime/platform", "runtime/tasks/security", "runtime/vehicles"}},
+      "runtime/platform", "runtime/tasks/security", "runtime/vehicles", "runtime/importers"}},
     {"runtime", {"messages", "config", "actors", "http", "runtime"}},
     {"examples", {"messages", "config", "actors", "http", "runtime", "examples"}},
   };

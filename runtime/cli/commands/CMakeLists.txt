@@ -22,12 +22,6 @@ overwatch_library(cli_commands
     doctor/configuration_check.cpp doctor/data_check.cpp doctor/disk_check.cpp doctor/doctor_command.cpp
     doctor/limits_check.cpp doctor/node_answers.cpp doctor/node_check.cpp doctor/port_holder.cpp doctor/ports_check.cpp
     doctor/report.cpp doctor/secrets_check.cpp doctor/separate_look.cpp doctor/subject.cpp doctor/work_check.cpp
-    import/csv_reader.cpp import/csv_records.cpp import/database_table.cpp import/dump_records.cpp
-    import/import_command.cpp import/import_file.cpp import/import_report.cpp import/json_records.cpp
-    import/log_shelf.cpp
-    crontab/crontab.cpp crontab/crontab_files.cpp crontab/crontab_import.cpp crontab/crontab_machine.cpp
-    crontab/crontab_names.cpp crontab/crontab_shell.cpp crontab/crontab_times.cpp
-    kuma/kuma_checks.cpp kuma/kuma_command.cpp kuma/kuma_database.cpp kuma/kuma_import.cpp kuma/kuma_receivers.cpp
     vehicles/clear_command.cpp vehicles/decode.cpp vehicles/decode_command.cpp vehicles/decode_lines.cpp
     vehicles/diagnose_command.cpp vehicles/live_command.cpp vehicles/live_view.cpp vehicles/play_command.cpp
     vehicles/raw_command.cpp vehicles/record_command.cpp vehicles/values_command.cpp vehicles/vehicle_choice.cpp
@@ -36,7 +30,7 @@ overwatch_library(cli_commands
     tasks/fleet_report.cpp tasks/rollout_commands.cpp tasks/rollout_follower.cpp
     node/store_commands.cpp tasks/submit_warnings.cpp tasks/worker_commands.cpp
   LINK overwatch::cli_views overwatch::cli_client overwatch::init_system overwatch::security overwatch::system
-       overwatch::vehicles)
+       overwatch::vehicles overwatch::importers)
 target_link_libraries(overwatch_cli_commands PRIVATE dep::date dep::sqlite OpenSSL::Crypto)
 
 # Each unit compiles CLI11 again, so these units take a quarter more files than those of other libraries.

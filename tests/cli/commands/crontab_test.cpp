@@ -1,8 +1,8 @@
-#include "runtime/cli/commands/crontab/crontab.hpp"
+#include "runtime/importers/crontab/crontab.hpp"
 
 #include "actors/automation/cron.hpp"
 #include "config/settings/loader.hpp"
-#include "runtime/cli/commands/crontab/crontab_files.hpp"
+#include "runtime/importers/crontab/crontab_files.hpp"
 #include "runtime/cli/render/json_fields.hpp"
 #include "tests/support/written_file.hpp"
 

@@ -3,7 +3,7 @@
 
 #include "runtime/cli/client/arguments.hpp"
 #include "runtime/cli/commands/monitoring/graph_command.hpp"
-#include "runtime/cli/commands/kuma/kuma_command.hpp"
+#include "runtime/importers/kuma/kuma_command.hpp"
 #include "runtime/cli/render/json_fields.hpp"
 #include "runtime/cli/commands/monitoring/monitor_options.hpp"
 #include "runtime/cli/views/monitor_view.hpp"
