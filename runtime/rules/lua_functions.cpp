@@ -311,6 +311,26 @@ void open_table(lua_State* lua) {
   lua_pop(lua, 1);
 }
 
+// -- the prelude ---------------------------------------------------------------
+
+void load_prelude(lua_State* lua, std::string_view code, const char* mode) {
+  if (luaL_loadbufferx(lua, code.data(), code.size(), "=?", mode) != LUA_OK)
+    lua_error(lua);
+}
+
+// Returns the only byte code that is ever loaded. It keeps the names and lines that error messages quote.
+std::string compile_prelude(lua_State* lua) {
+  const auto append = [](lua_State*, const void* part, size_t size, void* code) {
+    static_cast<std::string*>(code)->append(static_cast<const char*>(part), size);
+    return 0;
+  };
+  std::string code;
+  load_prelude(lua, lua_prelude, "t");
+  lua_dump(lua, append, &code, /*strip=*/0);
+  lua_pop(lua, 1);
+  return code;
+}
+
 } // namespace
 
 void open_functions(lua_State* lua) {
@@ -324,8 +344,8 @@ void open_functions(lua_State* lua) {
   lua_pushboolean(lua, 0);
   lua_setfield(lua, -2, "__metatable");
   lua_pop(lua, 1);
-  if (luaL_loadbufferx(lua, lua_prelude.data(), lua_prelude.size(), "=?", "t") != LUA_OK)
-    lua_error(lua);
+  static const auto prelude = compile_prelude(lua); // an error leaves it to the next run
+  load_prelude(lua, prelude, "b");
   lua_pushcfunction(lua, scan);
   lua_call(lua, 1, 0);
 }

@@ -63,6 +63,15 @@ TEST(LuaSandboxTest, ErrorsHaveNameAndLine) {
             "make:2: invalid capture index %2 in replacement string");
 }
 
+TEST(LuaSandboxTest, ThePreludeKeepsItsNamesAndLinesAndNoState) {
+  for (int runs = 0; runs < 2; ++runs) {
+    EXPECT_EQ(error_of("\nlocal x = date('soon')"),
+              "make:2: date: expected seconds since 1970, from the years 1 to 9999");
+    EXPECT_EQ(error_of("string.gmatch('a', 'a', {})"), "make: ?:29: attempt to compare table with number");
+    EXPECT_EQ(value_of("local t = time_text(0) date, time_text = nil return t"), R"("1970-01-01T00:00:00Z")");
+  }
+}
+
 TEST(LuaSandboxTest, CompileNamesTheLine) {
   lua_sandbox sandbox;
   EXPECT_EQ(sandbox.compile("condition", "now > 5", form::expression), "");
