@@ -8,6 +8,7 @@
 #include "messages/machine_tasks.hpp"
 #include "messages/rule_trial.hpp"
 
+#include <ranges>
 #include <utility>
 
 namespace overwatch {
@@ -285,6 +286,7 @@ void rule_keeper::evaluate(std::optional<rule_event> trigger) {
     auto request = judge_request_of(*rule, std::move(inputs));
     if (turn_.firings > 0)
       request.rule.fired_at = turn_.fired_at;
+    request.later_events = later_events(*rule, time);
     links_.judge(std::move(request), [this, time](caf::expected<judge_reply> reply) {
       if (!reply) {
         reply = judge_reply{};
@@ -299,6 +301,25 @@ judge_request rule_keeper::judge_request_of(const rule_record& x, rule_inputs in
   auto native = native_.find(x.name);
   auto is_native = x.built_in && native != native_.end();
   return {x, is_native ? native->second : nullptr, std::move(inputs), false};
+}
+
+// At most as many as have just failed to meet the condition, so a rule that fires often prepares few events in vain.
+// For the same reason, the book already has all that a further unmet condition would change.
+std::vector<rule_event> rule_keeper::later_events(const rule_record& rule, timestamp time) const {
+  std::vector<rule_event> result;
+  if (turn_.unmet_in_a_row == 0 || named_event_fields(rule.definition).any())
+    return result;
+  for (const auto& x : turn_.events | std::views::drop(1) | std::views::take(turn_.unmet_in_a_row)) {
+    if (!book_.may_fire_for_event(rule.name, firing_cost_of(x), time))
+      break;
+    result.push_back(event_of(x));
+  }
+  return result;
+}
+
+void rule_keeper::pass_event() {
+  turn_.cursor->pass(turn_.events.front().cursor);
+  turn_.events.pop_front();
 }
 
 void rule_keeper::with_inputs(std::function<void(rule_inputs)> then) {
@@ -324,8 +345,12 @@ void rule_keeper::judged(timestamp time, judge_reply& reply) {
     finish();
     return;
   }
+  for (size_t i = 0; i < reply.unmet_events; ++i)
+    pass_event();
+  const auto is_unmet_event = !turn_.events.empty() && !reply.holds && reply.error.empty();
+  turn_.unmet_in_a_row = is_unmet_event ? turn_.unmet_in_a_row + reply.unmet_events + 1 : 0;
   // An event that the condition filters out does not show that the rule works again.
-  const auto keeps_error = !turn_.events.empty() && !reply.holds && reply.error.empty() && rule->error != delay_error;
+  const auto keeps_error = is_unmet_event && rule->error != delay_error;
   if (book_.judged(rule->name, reply.holds, keeps_error ? rule->error : reply.error, time)) {
     turn_.has_changes = true;
     if (!reply.error.empty())
@@ -345,8 +370,7 @@ void rule_keeper::judged(timestamp time, judge_reply& reply) {
     }
     if (!reply.error.empty())
       ++turn_.cursor->lost;
-    turn_.cursor->pass(evaluated.cursor);
-    turn_.events.pop_front();
+    pass_event();
   }
   if (!requests_.empty()) // clients have the next turn
     turn_.events.clear();

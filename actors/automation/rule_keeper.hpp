@@ -87,6 +87,7 @@ private:
     std::string error_before{};
     std::deque<event> events{};          // that are not evaluated yet
     std::optional<rule_cursor> cursor{}; // in front of them
+    size_t unmet_in_a_row = 0;           // of the events that were evaluated last
     bool has_changes = false;
     bool is_delayed = false;
     std::vector<command> commands{};
@@ -114,6 +115,8 @@ private:
   void with_details(const event& source, const rule_definition& rule, const detailed_event_taker& then);
   void with_inputs(std::function<void(rule_inputs)> then);
   judge_request judge_request_of(const rule_record& x, rule_inputs inputs) const;
+  std::vector<rule_event> later_events(const rule_record& rule, timestamp time) const;
+  void pass_event();
   void judged(timestamp time, judge_reply& reply);
   void add_firing(const std::vector<submission>& tasks, timestamp time);
   void fire_on_each_server(std::vector<submission> tasks, timestamp time);

@@ -11,6 +11,7 @@ namespace overwatch {
 namespace {
 
 constexpr auto sample_interval = std::chrono::seconds{1};
+constexpr auto later_events_time = std::chrono::milliseconds{5}; // clients wait for the reply to have their turn
 
 std::string text_of(const failure& fault) {
   return fault.field.empty() ? fault.message : fault.field + ": " + fault.message;
@@ -31,7 +32,7 @@ judge_reply rule_worker_state::judge(judge_request& x) {
     if (x.native)
       judge_native(x, reply);
     else
-      judge_chunks(x, reply);
+      judge_until_met(x, reply);
   } catch (const std::exception& thrown) {
     reply.error = thrown.what();
   }
@@ -42,6 +43,18 @@ judge_reply rule_worker_state::judge(judge_request& x) {
   if (!reply.error.empty())
     reply.tasks.clear();
   return reply;
+}
+
+void rule_worker_state::judge_until_met(judge_request& x, judge_reply& reply) {
+  const auto end = std::chrono::steady_clock::now() + later_events_time;
+  judge_chunks(x, reply);
+  for (auto& later : x.later_events) {
+    if (reply.holds || !reply.error.empty() || std::chrono::steady_clock::now() > end)
+      return;
+    ++reply.unmet_events;
+    x.inputs.event = std::move(later);
+    judge_chunks(x, reply);
+  }
 }
 
 void rule_worker_state::judge_chunks(const judge_request& x, judge_reply& reply) {

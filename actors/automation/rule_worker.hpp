@@ -19,6 +19,9 @@ struct judge_request {
   std::shared_ptr<const native_rule> native; ///< null: its chunks say what it does
   rule_inputs inputs;                        ///< without metrics: the worker takes them
   bool trial = false;                        ///< make its tasks also when it does not fire
+  /// The events after `inputs.event`. While the condition is not met, the worker may continue with the next one, which
+  /// saves a round trip that costs as much as a short script.
+  std::vector<rule_event> later_events{};
 };
 
 struct judge_reply {
@@ -28,6 +31,7 @@ struct judge_reply {
   std::vector<std::string> texts; ///< the same as JSON
   std::string error;
   std::vector<std::string> printed;
+  size_t unmet_events = 0; ///< so many events did not meet the condition before the one that this reply is about
 };
 
 /// Can this definition be stored? Compiles its chunks and reads its task.
@@ -80,6 +84,7 @@ public:
   }
 
 private:
+  void judge_until_met(judge_request& x, judge_reply& reply);
   void judge_chunks(const judge_request& x, judge_reply& reply);
   void judge_native(const judge_request& x, judge_reply& reply);
   void read_tasks(const judge_request& x, judge_reply& reply);

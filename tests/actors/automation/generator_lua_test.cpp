@@ -123,6 +123,27 @@ TEST_F(GeneratorLuaTest, EventsAreSeenByChunks) {
   EXPECT_EQ(made.spec.context.at("error"), "disk gone");
 }
 
+TEST_F(GeneratorLuaTest, RareEventsOfABurstFireOrFailOnceEach) {
+  put("rare",
+      "if event.task_name == 't150' then error('no') end\n"
+      "return ({t6 = true, t7 = true, t40 = true, t100 = true, t249 = true})[event.task_name]",
+      "return {name = 'for ' .. event.task_name, task_type = 'noop'}", {event_kind::task_created});
+  submit_request burst;
+  for (int i = 0; i < 250; ++i) {
+    auto spec = std::make_shared<task_spec>();
+    spec->name = "t" + std::to_string(i);
+    spec->task_type = "noop";
+    burst.tasks.push_back({std::move(spec), std::make_shared<const std::string>("{}")});
+  }
+  ask<submit_reply>(gateway_handle, burst);
+  settle();
+  std::vector<std::string> made;
+  for (const auto& id : rule("rare").tasks)
+    made.push_back(get(id).spec.name);
+  EXPECT_THAT(made, ElementsAre("for t249", "for t100", "for t40", "for t7", "for t6"));
+  EXPECT_EQ(ask<rule_backlogs_reply>(links.generator, rule_backlogs_request{}).rules.at("rare").lost, 1U);
+}
+
 TEST_F(GeneratorLuaTest, DryRunShowsWhatItWouldMake) {
   rule_definition x;
   x.condition = "print('looked') return uptime >= 0";

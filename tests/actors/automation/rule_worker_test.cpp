@@ -60,6 +60,14 @@ TEST_F(RuleWorkerTest, NothingIsMadeThatDoesNotFire) {
   EXPECT_FALSE(judged().decision.fires);
 }
 
+TEST_F(RuleWorkerTest, LaterEventsWaitAfterOneThatIsMetOrFails) {
+  request.later_events.resize(3);
+  EXPECT_EQ(judged().unmet_events, 0U);
+  judge->conditions[""] = {false, {}, "condition:1: no", {}};
+  EXPECT_EQ(judged().unmet_events, 0U);
+  EXPECT_THAT(judge->seen, SizeIs(2));
+}
+
 TEST_F(RuleWorkerTest, FaultsNameTaskAndField) {
   judge->templates["task"] = {true, {"ok", "bad"}, {}, {}};
   EXPECT_EQ(judged().error, "task 2: /timeout: expected a number");
