@@ -31,6 +31,40 @@ test("an order is found among 10,000 by its number", async () => {
   strictEqual(await fact("Tenant"), "quiet");
 });
 
+test("an open search follows its rows and finds new matches, and scans only when asked to", async () => {
+  const scans = [];
+  const count = (request) => /[?&]search=(?!.*created_from)/.test(request.url()) && scans.push(request.url());
+  const parcel = (number) => site.create({ name: "parcel", task_type: "invoice", payload: { number }, scheduled_at: "+1h" });
+  const first = await parcel("P-1");
+  page.on("request", count);
+  await look(page, site, "#/tasks?search=P-");
+  await rows.getByText('"P-1"').waitFor();
+  await button("pending 1").waitFor();
+  await site.call("POST", `tasks/${first.id}/cancel`, {});
+  await parcel("P-2");
+  await rows.getByText("cancelled").waitFor();
+  await button("1 new").click();
+  await rows.getByText('"P-2"').waitFor();
+  await button("cancelled 1").waitFor();
+  await site.call("POST", `tasks/${first.id}/retry`, {});
+  await rows.getByText("retried").waitFor();
+  strictEqual(scans.length, 2, "one for the rows and one for the counts");
+  await button("Search again").click();
+  await until(async () => scans.length === 4 && (await rows.count()) === 3);
+  page.off("request", count);
+  await site.call("POST", "tasks/bulk", { action: "cancel", filter: { q: "parcel" } });
+});
+
+test("an open search finds an old task that comes to match", async () => {
+  const old = { name: "parcel", task_type: "invoice", payload: { number: "Q-1" }, scheduled_at: "+1h" };
+  const { id, created_at: created } = await site.create(old);
+  await until(() => Date.now() > Date.parse(created) + 7000); // older than the tasks that every update searches
+  await look(page, site, "#/tasks?search=Q-1&status=cancelled&created_from=-1h");
+  await page.getByText("No tasks match these filters.").waitFor();
+  await site.call("POST", `tasks/${id}/cancel`, {});
+  await rows.getByText('"Q-1"').waitFor();
+});
+
 test("one tenant's backlog is cancelled", async () => {
   await look(page, site, "#/tasks");
   await button("More filters").click();

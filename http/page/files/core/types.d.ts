@@ -42,6 +42,7 @@ export interface Task {
   rollback_of: string | null;
   settling: boolean;
   subsystem: string;
+  tags: string[];
   workflow: string | null;
   unique_key: string | null;
   generation?: number;

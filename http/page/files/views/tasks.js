@@ -13,6 +13,7 @@ import {awaited, isSuspended} from './task_actions.js';
 import {mostIds} from './task_bulk.js';
 import {Chosen} from './task_many.js';
 import {after, isChange, priorities, Progress, statuses} from './task_parts.js';
+import {TaskQuery} from './task_query.js';
 import {Task} from './task.js';
 import {NewTask} from './task_form.js';
 
@@ -48,7 +49,7 @@ function filterOf(query) {
  * One page of the list. Rows stay where they are and change in place; `fresh` counts those that came since, until `bring()`.
  * After a gap in the events, rows that the newest answer does not have are asked for one by one, a few at a time.
  */
-function useRows(filter, cursor) {
+function useRows(filter, cursor, searches) {
   const [state, set] = useState({shown: null, latest: null, error: null});
   const key = JSON.stringify([filter, cursor]);
   const again = useRef();
@@ -56,6 +57,7 @@ function useRows(filter, cursor) {
     const gone = new AbortController();
     let timer = 0;
     let stale = new Set();
+    const query = new TaskQuery({...filter, limit: size, cursor}, firstMatches);
     const soon = () => {
       timer ||= setTimeout(load, pause);
     };
@@ -63,7 +65,7 @@ function useRows(filter, cursor) {
       timer = 0;
       if (document.hidden && again.current.loaded) return soon();
       try {
-        const {rows: latest, next} = await firstMatches({...filter, limit: size, cursor}, gone.signal);
+        const {rows: latest, next} = await query.read(gone.signal);
         const found = new Map(latest.map((x) => [x.id, x]));
         for (const id of [...stale].filter((x) => !found.has(x)).slice(0, 10))
           found.set(id, await get(`tasks/${id}`, {}, gone.signal).catch((x) => (x.status === 404 ? {deleted: true} : null)));
@@ -72,16 +74,21 @@ function useRows(filter, cursor) {
         again.current.loaded = true;
         set(({shown, next: old}) => shown?.length ? {latest, next: old, newer: next, error: null, shown: shown.map((x) => ({...x, ...found.get(x.id)}))} :
           {latest, next, newer: next, error: null, shown: latest});
-        if (stale.size) soon();
+        if (stale.size || query.isBehind) soon();
       } catch (error) {
         if (gone.signal.aborted) return;
         set((x) => ({...x, error}));
       }
     };
-    again.current = {load, loaded: false};
+    const reload = () => {
+      query.scanAgain();
+      return load();
+    };
+    again.current = {reload, loaded: false};
     set({shown: null, latest: null, error: null});
     load();
     const end = onEvents((events) => {
+      query.note(events);
       if (!events) {
         set((x) => {
           stale = new Set(x.shown?.filter((y) => !y.deleted && !y.finished_at).map((y) => y.id));
@@ -102,14 +109,14 @@ function useRows(filter, cursor) {
       });
       if (about.some(isChange)) soon();
     });
-    const endOutdated = onOutdated(load);
+    const endOutdated = onOutdated(reload);
     return () => {
       endOutdated();
       gone.abort();
       clearTimeout(timer);
       end();
     };
-  }, [key]);
+  }, [key, searches]);
   const {shown, latest, error} = state;
   const fresh = useMemo(() => {
     if (!shown || !latest) return 0;
@@ -118,7 +125,7 @@ function useRows(filter, cursor) {
     return latest.filter((x) => !known.has(x.id) && x.id > last).length;
   }, [shown, latest]);
   const bring = () => set((x) => ({...x, shown: x.latest, next: x.newer}));
-  return {data: shown || undefined, error, reload: () => again.current.load(), fresh, bring, next: state.next};
+  return {data: shown || undefined, error, reload: () => again.current.reload(), fresh, bring, next: state.next};
 }
 
 const countable = 200; // matches that are counted by listing them
@@ -127,10 +134,12 @@ const countable = 200; // matches that are counted by listing them
  * The number of matching tasks in each status. The node has counters by type and priority. Other filters are counted by listing their
  * matches; if those are too many, the result is null and no counts are shown.
  */
-function useStatusCounts({status: _, ...filter}, stats) {
+function useStatusCounts({status: _, ...filter}, stats, searches) {
   const listed = Object.keys(filter).some((name) => name !== 'task_type' && name !== 'priority');
   const key = JSON.stringify(filter);
-  const found = useData(async (signal) => listed && {key, ...await page('tasks', {...filter, limit: countable}, signal)}, [key], {every: 10000}).data;
+  const query = useMemo(() => new TaskQuery({...filter, limit: countable}, (x, signal) => page('tasks', x, signal)), [key, searches]);
+  useLayoutEffect(() => onEvents((events) => query.note(events)), [query]);
+  const found = useData(async (signal) => listed && {key, ...await query.read(signal)}, [query], {every: 10000}).data;
   if (key === '{}') return stats?.by_status;
   const matches = (x) => Object.entries(filter).every(([name, values]) => values.includes(x[name]));
   const entries = listed ? found?.key === key && !found.next && found.rows : stats?.counts.filter(matches);
@@ -143,8 +152,8 @@ function summaryOf(stats) {
     stats.total_completed > 0 && `average ${length(stats.average_execution_time)}`].filter(Boolean).join(' · ');
 }
 
-function Filters({filter, set, stats, rows}) {
-  const counts = useStatusCounts(filter, stats);
+function Filters({filter, set, stats, rows, searches, searchAgain}) {
+  const counts = useStatusCounts(filter, stats, searches);
   const [more, setMore] = useState(false);
   const chips = useRef();
   useEffect(() => { // on a phone the row scrolls sideways
@@ -176,6 +185,7 @@ function Filters({filter, set, stats, rows}) {
   return html`<div class="toolbar" role="search">
       <${SearchBox} label="Search by name, key, argument or ID" value=${filter.search?.[0] || ''} onSearch=${search}
         onKeyDown=${(e) => e.key === 'ArrowDown' && document.querySelector('.tasks td a')?.focus()} />
+      ${filter.search && html`<button onClick=${searchAgain}>Search again</button>`}
       <button aria-expanded=${more} onClick=${() => setMore(!more)}>More filters</button>
       ${others.map(([name, value]) => html`<button class="chip on" title="Remove this filter" onClick=${() => toggle(name, value)}>
         ${names[name] || name.replace('context.', '')}: ${value} <span aria-hidden="true">✕</span></button>`)}
@@ -227,7 +237,8 @@ export function List({query, at = ['tasks']}) {
   const filter = filterOf(query);
   const cursor = query.get('cursor') || '';
   const key = JSON.stringify(filter);
-  const found = useRows(filter, cursor);
+  const [searches, setSearches] = useState(0);
+  const found = useRows(filter, cursor, searches);
   const stats = useData((signal) => get('stats', {}, signal), [], {every: 5000}).data;
   const [chosen, choose] = useState(new Map());
   const [all, setAll] = useState(false);
@@ -269,7 +280,7 @@ export function List({query, at = ['tasks']}) {
   const create = may && html`<a class="button main" href=${link(['tasks', 'new'])}>New task</a>`;
   const none = query.size ? 'No tasks match these filters.' : html`<${Empty} title="No tasks yet."><p>The <a href="#/">overview</a> shows how to run the first one.</p></${Empty}>`;
   return html`${!at[1] && html`<${PageHeader} title="Tasks" badge=${stats && html`<span class="quiet optional">${summaryOf(stats)}</span>`}>${create}</${PageHeader}>`}
-    <${Filters} filter=${filter} set=${set} stats=${stats} rows=${rows} />
+    <${Filters} filter=${filter} set=${set} stats=${stats} rows=${rows} searches=${searches} searchAgain=${() => setSearches(searches + 1)} />
     <div class="row chosen-bar">
       ${may && rows.length > 0 && html`<${Chosen} rows=${rows} chosen=${chosen} choose=${choose} all=${all} setAll=${setAll} filter=${filter} clear=${clear} done=${found.reload} />`}
       ${found.fresh > 0 && html`<button class="chip on end" onClick=${found.bring}>${found.fresh}${found.fresh === size && '+'} new</button>`}</div>
