@@ -4,6 +4,7 @@
 #include "actors/log/outline_search.hpp"
 #include "actors/log/wait_filter.hpp"
 #include "actors/state/values/keys.hpp"
+#include "actors/state/search/key_marks.hpp"
 #include "actors/state/search/outline_table.hpp"
 #include "actors/state/values/task_codec.hpp"
 #include "actors/state/values/task_filter.hpp"
@@ -55,6 +56,15 @@ std::pair<task_id, task_id> range_of_timed_ids(const store_reader& db, partition
     return {};
   const auto first_span = keys::outlines_span(oldest->key());
   return {first_span == 0 ? task_id{} : end_of_span(first_span - 1), end_of_span(keys::outlines_span(newest->key()))};
+}
+
+// Without the conditions whose marks the store still lacks. Those are checked task by task.
+outline_pattern usable_pattern_of(task_filter filter, const store_reader& db, partition_id partition) {
+  if ((!filter.unique_key.empty() || !filter.fairness_key.empty()) && !has_all_key_marks(db, partition)) {
+    filter.unique_key.clear();
+    filter.fairness_key.clear();
+  }
+  return pattern_of(filter);
 }
 
 task_id id_below(const task_id& x) { return x.low == 0 ? task_id{x.high - 1, ~0ULL} : task_id{x.high, x.low - 1}; }
@@ -209,7 +219,7 @@ task_search::task_search(const store_reader& db, partition_id partition, list_re
     std::erase_if(*at_gates_, [&](const task_id& id) { return what_.before && !(id < *what_.before); });
     return;
   }
-  auto pattern = pattern_of(what_.filter);
+  auto pattern = usable_pattern_of(what_.filter, db, partition);
   if (!pattern.empty() && has_all_outlines(db, partition)) {
     auto [first, last] = id_range(what_);
     outlines_ = std::make_unique<outline_search>(db, partition, std::move(pattern), first, last,

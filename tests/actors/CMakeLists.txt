@@ -193,6 +193,7 @@ overwatch_test(actors
     scheduling/edge_scheduling_test.cpp
     execution/custody_test.cpp
     front/overload_test.cpp
+    state/key_marks_test.cpp
   LINK overwatch::actors overwatch::rules overwatch::http overwatch_test_support overwatch::replication dep::rapidcheck)
 set_source_files_properties(automation/generator_lua_test.cpp scheduling/edge_scheduling_test.cpp
   PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

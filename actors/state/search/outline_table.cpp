@@ -2,6 +2,7 @@
 
 #include "actors/state/values/keys.hpp"
 #include "actors/state/log/partition_context.hpp"
+#include "actors/state/search/key_marks.hpp"
 #include "messages/codec.hpp"
 
 #include <algorithm>
@@ -34,15 +35,24 @@ struct outline_record {
   uint64_t applied = 0;
   uint64_t number = 0;
   std::optional<task_id> missing_from;
+  // Tasks from this id on may lack their key marks; never after `missing_from`. A release that does not write these
+  // marks ignores this field and drops it with its first flush, which leaves the default: all tasks.
+  std::optional<task_id> unmarked_from = task_id{};
 };
 
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, outline_record& x) {
-  return f(x.applied, x.number, x.missing_from);
+  return f(x.applied, x.number, x.missing_from, x.unmarked_from);
 }
 
 std::optional<outline_record> read_record(const store_reader& db, partition_id partition) {
   return read_stored<outline_record>(db, keys::outline_record(partition), "what is said of outlines is readable");
+}
+
+// Whether the pass over the stored tasks only adds key marks. The other outlines then stay, and serve searches
+// meanwhile. The result does not change during a pass.
+bool adds_only_key_marks(const outline_table& table, const store_reader& db, partition_id partition) {
+  return !table.begins_anew() && has_all_outlines(db, partition);
 }
 
 } // namespace
@@ -62,14 +72,20 @@ bool has_all_outlines(const store_reader& db, partition_id partition) {
   return stored && !stored->missing_from;
 }
 
+bool has_all_key_marks(const store_reader& db, partition_id partition) {
+  const auto stored = read_record(db, partition);
+  return stored && !stored->unmarked_from;
+}
+
 outline_table::outline_table(const store_reader& base, partition_id partition, uint64_t applied)
   : base_{base}, partition_{partition} {
-  auto stored = read_record(base, partition).value_or(outline_record{});
+  const outline_record of_empty_store{0, 0, std::nullopt, std::nullopt};
+  const auto stored = read_record(base, partition).value_or(of_empty_store);
   begins_anew_ = stored.applied != applied;
   if (begins_anew_) {
     now_.missing_from = task_id{};
   } else {
-    now_ = {stored.number, stored.missing_from};
+    now_ = {stored.number, stored.unmarked_from};
   }
 }
 
@@ -95,13 +111,15 @@ std::optional<outline_request> outline_table::missing() const {
 }
 
 void outline_table::add(const outline_page& page) {
+  const auto only_keys = adds_only_key_marks(*this, base_, partition_);
   for (const auto& x : page.tasks)
-    add(x.id, x.created_at, x.outline);
+    if (!only_keys || has_key_marks(x.outline))
+      add(x.id, x.created_at, x.outline);
   now_.missing_from = page.next;
 }
 
 void outline_table::flush(write_batch& batch, uint64_t applied, uint64_t number) {
-  if (std::exchange(begins_anew_, false)) {
+  if (begins_anew_ && number == 1) {
     auto all = keys::prefix(partition_, 'O');
     batch.erase_range(key_space::state, all, keys::after_prefix(all));
   } else {
@@ -118,8 +136,10 @@ void outline_table::flush(write_batch& batch, uint64_t applied, uint64_t number)
   }
   while (open_.size() > max_open)
     open_.erase(open_.begin());
-  batch.put(key_space::state, keys::outline_record(partition_),
-            encode(outline_record{applied, now_.number, now_.missing_from}));
+  outline_record record{applied, now_.number, now_.missing_from, now_.missing_from};
+  if (record.missing_from && adds_only_key_marks(*this, base_, partition_))
+    record.missing_from.reset();
+  batch.put(key_space::state, keys::outline_record(partition_), encode(record));
 }
 
 void outline_table::write(write_batch& batch, const place& where, const outline_block& block) {

@@ -1,5 +1,6 @@
 #include "actors/state/search/task_outline.hpp"
 
+#include "actors/state/search/key_marks.hpp"
 #include "messages/fnv1a.hpp"
 #include "messages/held_tasks.hpp"
 
@@ -9,6 +10,7 @@ namespace overwatch {
 
 namespace {
 
+// An outline is the name, this byte and marks. The marks of keys, if any, follow after a second such byte.
 constexpr char end_of_name = '\1';
 
 // The filter goes by names in any case, of which only the letters of ASCII have two.
@@ -23,7 +25,16 @@ std::string folded(std::string_view text) {
 }
 
 // What a mark stands for. Stored: a value keeps its meaning.
-enum class marked : char { tag = 't', assigned_to = 'a', context = 'c', workflow = 'w', origin = 'o', held = 'h' };
+enum class marked : char {
+  tag = 't',
+  assigned_to = 'a',
+  context = 'c',
+  workflow = 'w',
+  origin = 'o',
+  held = 'h',
+  unique_key = 'u',
+  fairness_key = 'f',
+};
 
 // 35 bits of a hash (FNV-1a) in five bytes above those of ASCII.
 std::string mark(marked what, std::string_view text, std::string_view more = {}) {
@@ -52,8 +63,16 @@ std::string outline_of(const task_spec& spec) {
     result += mark(marked::origin, spec.origin.id);
   if (is_held(spec))
     result += mark(marked::held, {});
+  if (!spec.unique_key.empty() || !spec.fairness_key.empty())
+    result.push_back(end_of_name);
+  if (!spec.unique_key.empty())
+    result += mark(marked::unique_key, spec.unique_key);
+  if (!spec.fairness_key.empty())
+    result += mark(marked::fairness_key, spec.fairness_key);
   return result;
 }
+
+bool has_key_marks(std::string_view outline) { return outline.find(end_of_name) != outline.rfind(end_of_name); }
 
 outline_pattern pattern_of(const task_filter& filter) {
   outline_pattern result;
@@ -65,6 +84,7 @@ outline_pattern pattern_of(const task_filter& filter) {
     for (const auto& x : wanted)
       group.push_back(mark(what, x));
   };
+  add_any(marked::unique_key, {filter.unique_key}); // first, so that it is the certain part: few tasks share one
   add_any(marked::tag, filter.tags);
   add_any(marked::assigned_to, filter.assigned_to);
   for (const auto& [key, value] : filter.context)
@@ -74,6 +94,7 @@ outline_pattern pattern_of(const task_filter& filter) {
     result.marks.push_back({mark(marked::workflow, to_string(*filter.workflow))});
   if (!filter.origin_id.empty())
     result.marks.push_back({mark(marked::origin, filter.origin_id)});
+  add_any(marked::fairness_key, {filter.fairness_key});
   return result;
 }
 

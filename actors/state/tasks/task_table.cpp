@@ -81,9 +81,10 @@ uint64_t parked_rank(const task_spec& spec, const task_state& state) {
 }
 
 task_table::task_table(partition_context& context) : context_{context} {
-  context_.dirty = context_.dirty || outlines_.begins_anew() || !failures_.complete() || !creations_.complete();
-  if (!has_all_indexes())
+  if (!has_all_indexes()) {
+    context_.dirty = true; // indexing advances with the flushes, also in an idle partition
     begin_indexing();
+  }
   for (const auto& x : std::exchange(context_.totals.counts, {}))
     counts_[x.task_type][static_cast<size_t>(x.status)][static_cast<size_t>(x.importance)] = x.count;
   for (const auto& [task_type, table] : counts_)
@@ -589,8 +590,8 @@ void task_table::write_entry(task_entry& x, write_batch& batch) {
     batch.put(key_space::state, keys::state(partition, id),
               whole ? encode_task(x.state, spec, payload) : encode_state(x.state));
     x.spec_stored |= !whole;
-    if (!old_spec || (old.spec != x.spec && (old_spec->tags != spec.tags || old_spec->workflow != spec.workflow ||
-                                             old_spec->created_at != spec.created_at || is_held(spec))))
+    if (!old_spec ||
+        (old.spec != x.spec && (old_spec->created_at != spec.created_at || outline_of(*old_spec) != outline_of(spec))))
       outlines_.add(spec);
     if (x.result)
       batch.put(key_space::state, keys::result(partition, id), *x.result);

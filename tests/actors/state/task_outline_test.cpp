@@ -1,5 +1,6 @@
 #include "actors/state/search/task_outline.hpp"
 
+#include "actors/state/search/key_marks.hpp"
 #include "actors/state/values/task_filter.hpp"
 
 #include <gtest/gtest.h>
@@ -40,6 +41,24 @@ TEST(TaskOutlineTest, OnlyTheNameIsLookedAtForAText) {
   EXPECT_FALSE(pattern_of(filter).fits(outline_of(spec)));
 }
 
+TEST(TaskOutlineTest, EachKeyHasItsOwnMark) {
+  auto spec = task_named("x\1");
+  spec.tags = {"7"};
+  EXPECT_FALSE(has_key_marks(outline_of(spec)));
+  task_filter by_key;
+  by_key.unique_key = "7";
+  task_filter by_tenant;
+  by_tenant.fairness_key = "7";
+  spec.unique_key = "7";
+  EXPECT_TRUE(has_key_marks(outline_of(spec)));
+  EXPECT_TRUE(pattern_of(by_key).fits(outline_of(spec)));
+  EXPECT_FALSE(pattern_of(by_tenant).fits(outline_of(spec)));
+  std::swap(spec.unique_key, spec.fairness_key);
+  EXPECT_TRUE(has_key_marks(outline_of(spec)));
+  EXPECT_FALSE(pattern_of(by_key).fits(outline_of(spec)));
+  EXPECT_TRUE(pattern_of(by_tenant).fits(outline_of(spec)));
+}
+
 TEST(TaskOutlineTest, NothingToGoByIsAnEmptyPattern) {
   task_filter filter;
   filter.statuses = {task_status::queued};
@@ -71,8 +90,12 @@ TEST(TaskOutlineTest, WhatAFilterAllowsFits) {
     spec.context = {{word(), word()}};
     spec.workflow = {0, random() % 2};
     spec.origin.id = word();
+    spec.unique_key = word();
+    spec.fairness_key = word();
     task_filter filter;
     filter.text = word();
+    filter.unique_key = random() % 8 == 0 ? word() : spec.unique_key;
+    filter.fairness_key = random() % 8 == 0 ? word() : spec.fairness_key;
     filter.tags = words();
     filter.assigned_to = words();
     if (random() % 2)
