@@ -2,7 +2,6 @@
 // A page of tasks that is read repeatedly. No index serves `search`, so its scan runs once. Later reads search only the times at
 // which a new match may have been created, and get the rows by id.
 import {getExisting, nodeTime} from '../core/api.js';
-import {readDuration} from './inputs.js';
 import {after, isChange} from './task_parts.js';
 
 /**
@@ -15,10 +14,15 @@ const farFuture = Date.UTC(2200, 0);
 const mostRequests = 10; // of each kind in one read
 
 /**
- * NaN for a form that is left to the node.
- * @type {(text: string, now: number) => number}
+ * Reads the forms that the UI offers. Others are left to the node, and give NaN.
+ * @param {string} text
+ * @param {number} now
  */
-const timeOf = (text, now) => (text[0] === '-' ? now - (readDuration(text.slice(1)) ?? NaN) : text.endsWith('Z') ? Date.parse(text) : NaN);
+function timeOf(text, now) {
+  const [, count, unit] = /^-(\d+)([hd])$/.exec(text) ?? [];
+  if (count) return now - Number(count) * (unit === 'd' ? 24 : 1) * 3600000;
+  return text.endsWith('Z') ? Date.parse(text) : NaN;
+}
 
 export class TaskQuery {
   /** @type {Page} */
