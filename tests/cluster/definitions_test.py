@@ -223,5 +223,65 @@ class ApplyTest(unittest.TestCase):
         self.assertIn(warning, self.node.run("monitors", "set", "m", "--every", "2h").stderr)
 
 
+def many_names(prefix: str, count: int = 100) -> list[str]:
+    return [f"{prefix}{i:04}" for i in range(count)]
+
+
+def heartbeat(name: str, *parents: str, target: str = "") -> dict[str, object]:
+    return {"name": name, "kind": "heartbeat", "interval": "1d", "target": target or name, "depends_on": parents}
+
+
+class ConcurrentApplyTest(unittest.TestCase):
+    """These files are large enough for concurrent requests."""
+
+    def test_changes_follow_their_dependencies_and_are_listed_in_a_stable_order(self):
+        node = Node(self).start()
+        names = many_names("n")
+        families = [(heartbeat(f"{x}-c"), heartbeat(f"{x}-b", f"{x}-c"), heartbeat(f"{x}-a", f"{x}-b")) for x in names]
+        definitions = {
+            "gates": [{"name": x, "kind": "manual"} for x in names],
+            "monitors": [x for family in families for x in family],
+            "schedules": [{"name": x, "cron": "@yearly", "task": {**NOOP, "required_gates": [x]}} for x in names],
+        }
+        expected = [f"created {section[:-1]} {x['name']}" for section, listed in definitions.items() for x in listed]
+        self.assertEqual(node.apply(definitions).stdout.splitlines(), [*expected, "500 changed, 0 unchanged"])
+        swapped = [y for x in names[:20] for y in (heartbeat(f"{x}-a"), heartbeat(f"{x}-c", f"{x}-a"))]
+        self.assertIn("40 changed", node.apply({"monitors": swapped}).stdout)
+        self.assertIn("500 changed", node.apply({section: [] for section in definitions}, "--prune").stdout)
+
+    def test_a_monitor_takes_over_the_target_that_another_releases(self):
+        node = Node(self).start()
+        names = many_names("m", 40)
+        node.apply({"monitors": [heartbeat(x, target=f"t{i + 1}") for i, x in enumerate(names)]})
+        moved = {"monitors": [heartbeat(x, target=f"t{i}") for i, x in enumerate(names)]}
+        self.assertIn("40 changed", node.apply(moved).stdout)
+
+    def test_a_refusal_also_reverts_the_requests_that_were_open(self):
+        node = Node(self).start()
+        node.apply({"monitors": [heartbeat(x) for x in many_names("a")]})
+        before = node.json("export")
+        changed = [{**heartbeat(x), "interval": "2d"} for x in many_names("a")]
+        refused = [{"name": x, "kind": "system"} for x in ("b", "c")]  # they conflict with the built-in monitor
+        late = {
+            "gates": [{"name": x, "kind": "manual"} for x in many_names("g")],
+            "monitors": [*changed, *refused, *map(heartbeat, many_names("z"))],
+        }
+        self.assertRegex(node.apply(late, code=4).stderr, "^overwatch: monitor b: .*\nAll earlier changes were rev")
+        self.assertEqual(node.json("export"), before)
+
+    def test_the_limit_of_a_section_holds(self):
+        node = Node(self).start()
+        silences = [{**DEFINITIONS["silences"][0], "name": x} for x in many_names("s", 1001)]
+        self.assertIn("the limit of 1000 silences", node.apply({"silences": silences}, code=4).stderr)
+        self.assertEqual(node.names("silences"), [])
+
+    def test_a_rate_limit_and_few_threads_only_slow_it_down(self):
+        node = Node(self)
+        node.arguments += ["--http-rate-limit=600", "--http-threads=4"]
+        names = many_names("g", 320)  # each takes two requests
+        node.start().apply({"gates": [{"name": x, "kind": "manual"} for x in names]})
+        self.assertEqual(node.names("gates"), names)
+
+
 if __name__ == "__main__":
     unittest.main()

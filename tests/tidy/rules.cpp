@@ -156,12 +156,13 @@ struct allowed_mark {
   std::string_view reason;
 };
 
-constexpr std::array<allowed_mark, 9> allowed_marks{{
+constexpr std::array<allowed_mark, 10> allowed_marks{{
   {"tests/bench", "sleep_for", "it measures: a load is paced by the clock"},
   {"tests/bench", "sleep_until", "likewise"},
   {"runtime/tasks/backup/sqlite_copy.cpp", "sleep_for",
    "two changes within a tick of the kernel's clock have one time"},
   {"tests/snapshots/mapped_file.hpp", "sleep_for", "likewise"},
+  {"runtime/cli/commands/definitions/concurrent_client.cpp", "sleep_for", "the node names the time in Retry-After"},
   {"actors/front/task_intake.cpp", "caf::infinite", "one look at all deadlines, not an alarm for each submit"},
   {"actors/execution/worker_sessions_claims.cpp", "caf::infinite", "a local pool responds at once or has ended"},
   {"http/transport/bridge.cpp", "caf::infinite", "the thread that waits for the answer has the deadline"},

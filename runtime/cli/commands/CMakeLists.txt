@@ -29,6 +29,7 @@ overwatch_library(cli_commands
     node/edge_commands.cpp tasks/run_command.cpp
     tasks/fleet_report.cpp tasks/rollout_commands.cpp tasks/rollout_follower.cpp
     node/store_commands.cpp tasks/submit_warnings.cpp tasks/worker_commands.cpp
+    definitions/change_rounds.cpp definitions/concurrent_client.cpp
   LINK overwatch::cli_views overwatch::cli_client overwatch::init_system overwatch::security overwatch::system
        overwatch::vehicles overwatch::importers)
 target_link_libraries(overwatch_cli_commands PRIVATE dep::date dep::sqlite OpenSSL::Crypto)

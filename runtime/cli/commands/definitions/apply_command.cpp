@@ -4,14 +4,17 @@
 #include "config/text/json.hpp"
 #include "runtime/cli/client/arguments.hpp"
 #include "runtime/cli/commands/definitions/apply_plan.hpp"
+#include "runtime/cli/commands/definitions/change_rounds.hpp"
 #include "runtime/cli/render/json_fields.hpp"
 #include "runtime/cli/render/text.hpp"
 
 #include <boost/json.hpp>
 
 #include <algorithm>
+#include <atomic>
 #include <memory>
 #include <ostream>
+#include <ranges>
 
 /// `overwatch apply`
 namespace overwatch::cli {
@@ -92,44 +95,67 @@ void print_applied(const command_context& context, const apply_plan& plan, bool 
               << (dry_run ? " (dry run)\n" : "\n");
 }
 
-// Reverts the first `count` changes, newest first. Returns a sentence about the outcome.
-std::string undo_changes(const rest_client& client, const std::vector<definition_change>& changes, size_t count) {
-  constexpr long not_found = 404;
-  std::string remaining;
-  bool node_responds = true;
-  while (count-- > 0) {
-    const auto& x = changes[count];
-    bool undone = false;
-    try {
-      if (node_responds && x.can_undo) {
-        const auto reply =
-          x.before ? client.send("PUT", x.path(), json_of(*x.before)) : client.send("DELETE", x.path());
-        undone = reply.good() || (!x.before && reply.status == not_found);
-      }
-    } catch (const command_failure&) {
-      node_responds = false;
-    }
-    if (!undone)
-      remaining += "\n  " + std::string{action_of(x)} + ' ' + printable(definition_label(x.section, x.name));
-  }
-  return remaining.empty() ? "All earlier changes were reverted."
-                           : "These changes could not be reverted; apply the file again to finish:" + remaining;
-}
+// Sends the changes of a plan, or reverts them after a failure. It has no open request between two rounds.
+class change_sender {
+public:
+  change_sender(const concurrent_client& client, const std::vector<definition_change>& changes)
+    : client_{client}, changes_{changes}, rounds_{rounds_of(changes)}, may_be_stored_(changes.size()) {}
 
-void send_changes(const rest_client& client, const std::vector<definition_change>& changes) {
-  for (size_t i = 0; i < changes.size(); ++i) {
-    const auto& x = changes[i];
+  void run() {
     try {
-      client.request(x.after ? "PUT" : "DELETE", x.path(), x.after ? json_of(x.body) : "");
+      for (const auto& round : rounds_)
+        for_each_concurrently(round.size(), [&](size_t i) { send(round[i]); });
     } catch (const command_failure& failure) {
-      const bool may_be_stored = failure.code != exit_code::refused;
-      throw command_failure{failure.code, printable(definition_label(x.section, x.name)) + ": " + failure.what() +
-                                            '\n' + undo_changes(client, changes, may_be_stored ? i + 1 : i)};
+      for (const auto& round : std::views::reverse(rounds_))
+        for_each_concurrently(round.size(), [&](size_t i) { revert(round[i]); });
+      throw command_failure{failure.code, std::string{failure.what()} + '\n' + outcome_of_reverting()};
     }
   }
-}
 
-bool removes_last_receiver(const rest_client& client, const apply_plan& plan) {
+private:
+  void send(size_t index) {
+    const auto& x = changes_[index];
+    try {
+      client_.request(x.after ? "PUT" : "DELETE", x.path(), x.after ? json_of(x.body) : "");
+      may_be_stored_[index] = true;
+    } catch (const command_failure& failure) {
+      may_be_stored_[index] = failure.code != exit_code::refused;
+      throw command_failure{failure.code, printable(definition_label(x.section, x.name)) + ": " + failure.what()};
+    }
+  }
+
+  void revert(size_t index) {
+    constexpr long not_found = 404;
+    const auto& x = changes_[index];
+    if (!may_be_stored_[index] || !x.can_undo || !node_responds_)
+      return;
+    try {
+      const auto reply =
+        x.before ? client_.send("PUT", x.path(), json_of(*x.before)) : client_.send("DELETE", x.path());
+      if (reply.good() || (!x.before && reply.status == not_found))
+        may_be_stored_[index] = false;
+    } catch (const command_failure&) {
+      node_responds_ = false;
+    }
+  }
+
+  std::string outcome_of_reverting() const {
+    std::string remaining;
+    for (auto i = changes_.size(); i-- > 0;)
+      if (const auto& x = changes_[i]; may_be_stored_[i])
+        remaining += "\n  " + std::string{action_of(x)} + ' ' + printable(definition_label(x.section, x.name));
+    return remaining.empty() ? "All earlier changes were reverted."
+                             : "These changes could not be reverted; apply the file again to finish:" + remaining;
+  }
+
+  const concurrent_client& client_;
+  const std::vector<definition_change>& changes_;
+  std::vector<change_round> rounds_;
+  std::vector<std::atomic<bool>> may_be_stored_; // of each change
+  std::atomic<bool> node_responds_ = true;
+};
+
+bool removes_last_receiver(const concurrent_client& client, const apply_plan& plan) {
   auto is_removal = [](const definition_change& x) { return x.section == "receivers" && !x.after; };
   if (std::ranges::none_of(plan.changes, is_removal))
     return false;
@@ -149,7 +175,7 @@ exit_code apply_definitions(const command_context& context, const apply_options&
   for (const auto& file : options.files)
     files.add(file == "-" ? "standard input" : file,
               read_text_source(file, "FILE", max_definition_file_bytes, console.in));
-  const auto client = context.client();
+  const concurrent_client client{context};
   apply_plan plan;
   plan.errors = files.errors;
   if (!files.sections.empty())
@@ -164,7 +190,7 @@ exit_code apply_definitions(const command_context& context, const apply_options&
   if (!plan.errors.empty())
     throw usage_failure("nothing was changed");
   if (!options.dry_run)
-    send_changes(client, plan.changes);
+    change_sender{client, plan.changes}.run();
   print_applied(context, plan, options.dry_run);
   return options.fails_on_change && !plan.changes.empty() ? exit_code::failed : exit_code::good;
 }

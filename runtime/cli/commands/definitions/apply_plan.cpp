@@ -11,6 +11,7 @@
 #include <boost/json.hpp>
 
 #include <algorithm>
+#include <ranges>
 
 namespace overwatch::cli {
 
@@ -50,7 +51,7 @@ bool can_share_target(const boost::json::value& monitor) {
 
 class apply_planner {
 public:
-  apply_planner(const rest_client& client, bool prune) : client_{client}, node_{client}, prune_{prune} {}
+  apply_planner(const concurrent_client& client, bool prune) : client_{client}, node_{client}, prune_{prune} {}
 
   apply_plan run(const definition_files& files) {
     plan_.errors = files.errors;
@@ -66,6 +67,14 @@ public:
 
 private:
   using change_map = std::map<std::string, definition_change>;
+
+  // What the validation of one definition yields. Definitions are validated concurrently.
+  struct verdict {
+    std::optional<definition_change> change;
+    bool is_unchanged = false;
+    std::vector<std::string> errors;
+    std::vector<std::string> warnings;
+  };
 
   void fail(const std::string& name, const std::string& message) {
     plan_.errors.push_back(wanted_->at(name).file + ": " + definition_label(section_, name) + ": " + message);
@@ -110,10 +119,7 @@ private:
     section_ = section;
     wanted_ = &wanted;
     stored_ = node_.list(section);
-    change_map changes;
-    for (const auto& [name, definition] : wanted)
-      if (auto change = plan_definition(name, definition.body))
-        changes.emplace(name, std::move(*change));
+    auto changes = plan_definitions();
     for (const auto& [name, stored] : stored_)
       if (is_pruned(name))
         deletions_.push_back({section, name, stored.body, {}, {}, false, count_hidden_secrets(stored.body) == 0});
@@ -128,20 +134,38 @@ private:
     return prune_ && stored != stored_.end() && !stored->second.built_in && !wanted_->contains(name);
   }
 
-  std::optional<definition_change> plan_definition(const std::string& name, const boost::json::object& body) {
-    definition_change change{section_, name, {}, {}, body};
+  change_map plan_definitions() {
+    const auto names = std::ranges::to<std::vector>(std::views::keys(*wanted_));
+    std::vector<verdict> verdicts(names.size());
+    for_each_concurrently(names.size(), [&](size_t i) { verdicts[i] = plan_definition(names[i]); });
+    change_map changes;
+    for (auto [name, x] : std::views::zip(names, verdicts)) {
+      for (const auto& error : x.errors)
+        fail(name, error);
+      for (const auto& warning : x.warnings)
+        plan_.warnings.push_back(definition_label(section_, name) + ": " + warning);
+      plan_.unchanged += x.is_unchanged ? 1 : 0;
+      if (x.change)
+        changes.emplace(name, std::move(*x.change));
+    }
+    return changes;
+  }
+
+  verdict plan_definition(const std::string& name) const {
+    verdict result;
+    definition_change change{section_, name, {}, {}, wanted_->at(name).body};
     if (const auto stored = stored_.find(name); stored != stored_.end())
       change.before = stored->second.body;
     keep_pause(change);
-    if (section_ == "silences" && !prepare_silence(change))
-      return std::nullopt;
-    if (change.before != change.body && !validate(change))
-      return std::nullopt;
-    if (!change.after || (change.before == change.after && !change.sends_secret && !switches_state(change))) {
-      ++plan_.unchanged;
-      return std::nullopt;
-    }
-    return change;
+    if (section_ == "silences" && !prepare_silence(change, result))
+      return result;
+    if (change.before != change.body && !validate(change, result))
+      return result;
+    result.is_unchanged =
+      !change.after || (change.before == change.after && !change.sends_secret && !switches_state(change));
+    if (!result.is_unchanged)
+      result.change = std::move(change);
+    return result;
   }
 
   // A PUT would reset the pause that the file does not mention.
@@ -154,9 +178,9 @@ private:
   }
 
   // False if there is nothing to do.
-  bool prepare_silence(definition_change& change) {
+  static bool prepare_silence(definition_change& change, verdict& out) {
     if (!change.before && silence_has_ended(change.body)) {
-      plan_.warnings.push_back(definition_label(section_, change.name) + ": skipped because it has ended");
+      out.warnings.emplace_back("skipped because it has ended");
       return false;
     }
     // The default start is the current time, which would differ in every run.
@@ -173,16 +197,16 @@ private:
   }
 
   // Sets `after` and what follows from it. False if the definition is invalid.
-  bool validate(definition_change& change) {
+  bool validate(definition_change& change, verdict& out) const {
     const auto reply =
       client_.send("PUT", change.path() + "?dry_run=true" + assumed_types(change.body), json_of(change.body));
     if (!reply.good()) {
-      add_errors(change.name, reply);
+      add_errors(reply, out);
       return false;
     }
     const auto record = content_of(reply);
     for (const auto& warning : list_of(record, "warnings"))
-      plan_.warnings.push_back(definition_label(section_, change.name) + ": " + text_of(warning));
+      out.warnings.push_back(text_of(warning));
     change.after = node_.body_of(section_, record);
     if (section_ == "receivers") {
       const auto hidden = count_hidden_secrets(*change.after);
@@ -194,8 +218,8 @@ private:
       return true;
     const auto target = text_of(change.body, "target");
     if (target.contains(hidden_secret) && (!change.before || target != text_of(*change.before, "target"))) {
-      fail(change.name,
-           "/target: *** is a placeholder for a secret that this node does not have: write the secret itself");
+      out.errors.emplace_back(
+        "/target: *** is a placeholder for a secret that this node does not have: write the secret itself");
       return false;
     }
     const auto hidden = count_hidden_secrets(*change.after);
@@ -212,7 +236,7 @@ private:
     return true;
   }
 
-  void add_errors(const std::string& name, const rest_reply& reply) {
+  static void add_errors(const rest_reply& reply, verdict& out) {
     static const std::set<long> about_content{400, 404, 405, 409, 413, 414, 422};
     const auto content = parse_json(reply.body);
     const auto* error = content ? find_field(*content, "error") : nullptr;
@@ -220,9 +244,9 @@ private:
       throw failure_of(reply);
     const auto& parts = list_of(*error, "errors");
     if (parts.empty())
-      fail(name, text_of(*error, "message"));
+      out.errors.push_back(text_of(*error, "message"));
     for (const auto& part : parts)
-      fail(name, text_of(part, "field") + ": " + text_of(part, "message"));
+      out.errors.push_back(text_of(part, "field") + ": " + text_of(part, "message"));
   }
 
   // The node validates each monitor alone, so the relations between them are checked here.
@@ -278,7 +302,7 @@ private:
       plan_.changes.push_back(change->second);
   }
 
-  const rest_client& client_;
+  const concurrent_client& client_;
   node_definitions node_;
   bool prune_;
   apply_plan plan_;
@@ -303,7 +327,7 @@ std::string definition_change::state_field() const {
   return body.contains(field) ? field : std::string{};
 }
 
-apply_plan plan_apply(const rest_client& client, const definition_files& files, bool prune) {
+apply_plan plan_apply(const concurrent_client& client, const definition_files& files, bool prune) {
   return apply_planner{client, prune}.run(files);
 }
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "runtime/cli/client/command.hpp"
+#include "runtime/cli/commands/definitions/concurrent_client.hpp"
 #include "runtime/cli/commands/definitions/definition_file.hpp"
 
 #include <optional>
@@ -33,6 +33,6 @@ struct apply_plan {
 
 /// Has the node validate each definition, and compares the result with what it stores. Changes nothing. With `prune`,
 /// the plan deletes what the files' sections lack. Throws `command_failure` if the node cannot be asked.
-apply_plan plan_apply(const rest_client& client, const definition_files& files, bool prune);
+apply_plan plan_apply(const concurrent_client& client, const definition_files& files, bool prune);
 
 } // namespace overwatch::cli

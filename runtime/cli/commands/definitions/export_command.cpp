@@ -57,7 +57,7 @@ bool exports_receivers(const command_context& context, const node_definitions& n
 }
 
 // Without declared types, the file also suits an earlier release.
-void export_task_types(const rest_client& client, bool is_named, boost::json::object& document) {
+void export_task_types(const concurrent_client& client, bool is_named, boost::json::object& document) {
   boost::json::array list;
   for (const auto& [name, is_declared] : known_task_types(client))
     if (is_declared)
@@ -68,7 +68,7 @@ void export_task_types(const rest_client& client, bool is_named, boost::json::ob
 
 exit_code export_definitions(const command_context& context, const std::vector<std::string>& wanted,
                              bool with_ping_tokens) {
-  const auto client = context.client();
+  const concurrent_client client{context};
   const node_definitions node{client};
   boost::json::object document;
   if (wanted.empty() || std::ranges::contains(wanted, task_types_section))

@@ -22,7 +22,7 @@ std::vector<std::string> gates_of_definition(const boost::json::value& body) {
 }
 
 // Empty if there is none.
-std::string unfinished_task_requiring(const rest_client& client, const std::string& gate) {
+std::string unfinished_task_requiring(const concurrent_client& client, const std::string& gate) {
   const auto query = "/tasks?status=pending,queued,running,retrying&limit=1&required_gate=" + percent_encode(gate);
   for (std::string cursor;;) {
     const auto reply = client.request("GET", query + cursor);
@@ -36,8 +36,8 @@ std::string unfinished_task_requiring(const rest_client& client, const std::stri
   }
 }
 
-void check_deleted_gates(const rest_client& client, const node_definitions& node, const std::set<std::string>& deleted,
-                         apply_plan& plan) {
+void check_deleted_gates(const concurrent_client& client, const node_definitions& node,
+                         const std::set<std::string>& deleted, apply_plan& plan) {
   auto refuse = [&](const std::string& gate, const std::string& user) {
     plan.errors.push_back(definition_label("gates", gate) + ": --prune cannot delete it, because " + user +
                           " requires it: keep the gate in the file");
@@ -57,7 +57,7 @@ void check_deleted_gates(const rest_client& client, const node_definitions& node
 
 } // namespace
 
-void check_gate_relations(const rest_client& client, const node_definitions& node, apply_plan& plan) {
+void check_gate_relations(const concurrent_client& client, const node_definitions& node, apply_plan& plan) {
   std::set<std::string> created;
   std::set<std::string> deleted;
   std::optional<std::map<std::string, stored_definition>> stored;

@@ -61,7 +61,7 @@ bool is_built_in_definition(std::string_view section, const boost::json::value& 
 
 } // namespace
 
-node_definitions::node_definitions(const rest_client& client) : client_{client} {
+node_definitions::node_definitions(const concurrent_client& client) : client_{client} {
   const auto api = content_of(client.request("GET", "/openapi.json"));
   for (const auto section : definition_sections) {
     const auto path = "/api/overwatch/" + std::string{section} + "/{name}";
@@ -96,7 +96,7 @@ boost::json::object node_definitions::body_of(std::string_view section, const bo
   return result;
 }
 
-std::map<std::string, bool> known_task_types(const rest_client& client) {
+std::map<std::string, bool> known_task_types(const concurrent_client& client) {
   const auto content = content_of(client.request("GET", "/task-types"));
   std::map<std::string, bool> result;
   for (const auto& x : list_of(content, "task_types"))

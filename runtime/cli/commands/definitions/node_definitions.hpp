@@ -1,6 +1,6 @@
 #pragma once
 
-#include "runtime/cli/client/command.hpp"
+#include "runtime/cli/commands/definitions/concurrent_client.hpp"
 
 #include <boost/json/object.hpp>
 
@@ -21,7 +21,7 @@ struct stored_definition {
 class node_definitions {
 public:
   /// Reads the writable fields from the node's OpenAPI document. `client` must outlive this object.
-  explicit node_definitions(const rest_client& client);
+  explicit node_definitions(const concurrent_client& client);
 
   /// By name. Silences that have ended and the receivers of configuration files are left out.
   std::map<std::string, stored_definition> list(std::string_view section) const;
@@ -30,12 +30,12 @@ public:
   boost::json::object body_of(std::string_view section, const boost::json::value& record) const;
 
 private:
-  const rest_client& client_;
+  const concurrent_client& client_;
   std::map<std::string_view, std::set<std::string>> writable_; // by section
 };
 
 /// The task types that the node accepts, each with whether it is declared instead of built in.
-std::map<std::string, bool> known_task_types(const rest_client& client);
+std::map<std::string, bool> known_task_types(const concurrent_client& client);
 
 /// The field that pauses a schedule, monitor or rule.
 struct pause_field {
