@@ -35,14 +35,14 @@ public:
   /// True: somebody was left running.
   bool run(const launch_plan& plan) {
     leaves_running_ = plan.leaves_running;
-    rusage own{};
-    ::getrusage(RUSAGE_SELF, &own);
-    report_.own_memory_bytes = static_cast<uint64_t>(own.ru_maxrss) * 1024;
     ::poll(waited_, 3, 0);
     if (waited_[1].revents != 0)
       report_.lease_ended = true;
     else
       report_.failure = launch(plan, report_.program);
+    rusage own{};
+    ::getrusage(RUSAGE_SELF, &own); // after the launch, which has used this memory
+    report_.own_memory_bytes = static_cast<uint64_t>(own.ru_maxrss) * 1024;
     say();
     if (report_.failure.at != launch_failure::step::none) {
       ::waitpid(-1, nullptr, 0);

@@ -24,6 +24,7 @@
 #include <mutex>
 #include <set>
 #include <sstream>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -32,10 +33,12 @@ namespace overwatch {
 namespace {
 
 constexpr int killing_pause_ms = 10;
+constexpr int idle_guard_ms = 1000; // idle guards end when the keeper has had nothing to do for this long
+constexpr size_t max_idle_guards = 16;
 
 // What the descriptors of a message are. A program has these: plan, connection, standard input, output and errors, and
-// a lease if there is one.
-enum class request : char { program, lock };
+// a lease if there is one. An idle guard offers a socket, on which it waits for its next program.
+enum class request : char { program, lock, offer };
 constexpr size_t descriptors_of_program = 5;
 constexpr size_t max_descriptors = descriptors_of_program + 1;
 
@@ -56,6 +59,14 @@ struct message {
   message(const message&) = delete;
   message& operator=(const message&) = delete;
 };
+
+// Both are empty after a failure.
+std::pair<owned_fd, owned_fd> connected_sockets() {
+  int ends[2];
+  if (::socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) != 0)
+    return {};
+  return {owned_fd{ends[0]}, owned_fd{ends[1]}};
+}
 
 bool send(int socket, request kind, const std::vector<int>& descriptors) {
   message x;
@@ -122,6 +133,35 @@ void close_all_but(int fd) {
 
 constexpr int left_running = 2; // exit status of a guard
 
+// True if the program has left something running.
+bool guard_one_program(std::vector<owned_fd> descriptors) {
+  launch_plan plan;
+  struct stat file {};
+  ::fstat(descriptors[0].get(), &file);
+  std::string text(static_cast<size_t>(file.st_size), '\0');
+  auto n = ::pread(descriptors[0].get(), text.data(), text.size(), 0);
+  if (n != file.st_size || !decode(text, plan))
+    ::_exit(1);
+  for (size_t i = 0; i < 3; ++i)
+    plan.standard[i] = descriptors[2 + i].get();
+  guard_links links{std::move(descriptors[1]), {}};
+  if (descriptors.size() > descriptors_of_program)
+    links.lease = std::move(descriptors.back());
+  return guard_program(plan, links);
+}
+
+// In an idle guard. Empty if the keeper does not need it any more, or is gone.
+std::vector<owned_fd> await_next_program(int offers) {
+  auto [here, there] = connected_sockets();
+  std::vector<owned_fd> descriptors;
+  if (!here || !send(offers, request::offer, {there.get()}))
+    return descriptors;
+  there.reset();
+  request kind{};
+  receive(here.get(), kind, descriptors);
+  return descriptors;
+}
+
 class keeper {
 public:
   explicit keeper(owned_fd node) : node_{std::move(node)} {
@@ -129,14 +169,19 @@ public:
     ::sigemptyset(&children);
     ::sigaddset(&children, SIGCHLD);
     children_ = owned_fd{::signalfd(-1, &children, SFD_CLOEXEC | SFD_NONBLOCK)};
+    retire_guards();
   }
 
   void run() {
     while (node_ || !guards_.empty() || orphans_) {
-      pollfd waited[2] = {{node_.get(), POLLIN, 0}, {children_.get(), POLLIN, 0}};
-      ::poll(waited, 2, orphans_ ? killing_pause_ms : -1);
+      pollfd waited[3] = {{node_.get(), POLLIN, 0}, {children_.get(), POLLIN, 0}, {offers_.get(), POLLIN, 0}};
+      const auto idle_limit_ms = idle_.empty() ? -1 : idle_guard_ms;
+      if (::poll(waited, 3, orphans_ ? killing_pause_ms : idle_limit_ms) == 0)
+        idle_.clear();
       if (waited[1].revents != 0 || orphans_)
         reap();
+      if (waited[2].revents != 0)
+        take_offer();
       if (waited[0].revents != 0)
         hear();
     }
@@ -174,9 +219,12 @@ private:
     std::vector<owned_fd> descriptors;
     if (!receive(node_.get(), kind, descriptors)) {
       node_.reset();
+      retire_guards();
     } else if (kind == request::lock && descriptors.size() == 1) {
       lock_ = std::move(descriptors.front());
-    } else if (kind == request::program && descriptors.size() >= descriptors_of_program) {
+      retire_guards(); // they do not have it
+    } else if (kind == request::program && descriptors.size() >= descriptors_of_program &&
+               !pass_to_idle_guard(descriptors)) {
       auto pid = ::fork();
       if (pid == 0)
         guard(std::move(descriptors));
@@ -185,29 +233,50 @@ private:
     }
   }
 
+  // None of the present guards gets another program, so each ends as soon as it is idle.
+  void retire_guards() {
+    idle_.clear();
+    std::tie(offers_, offers_of_guards_) = connected_sockets();
+  }
+
+  void take_offer() {
+    request kind{};
+    receive(offers_.get(), kind, idle_);
+    if (idle_.size() > max_idle_guards)
+      idle_.pop_back();
+  }
+
+  // If it is false, `idle_` is empty. A new guard therefore inherits no socket that would keep another one waiting.
+  bool pass_to_idle_guard(const std::vector<owned_fd>& descriptors) {
+    std::vector<int> numbers;
+    for (const auto& x : descriptors)
+      numbers.push_back(x.get());
+    auto is_passed = false;
+    for (; !is_passed && !idle_.empty(); idle_.pop_back())
+      is_passed = send(idle_.back().get(), request::program, numbers);
+    return is_passed;
+  }
+
   [[noreturn]] void guard(std::vector<owned_fd> descriptors) {
     ::prctl(PR_SET_CHILD_SUBREAPER, 1);
     ::prctl(PR_SET_NAME, "program-guard");
     node_.reset();
     children_.reset();
-    launch_plan plan;
-    struct stat file {};
-    ::fstat(descriptors[0].get(), &file);
-    std::string text(static_cast<size_t>(file.st_size), '\0');
-    auto n = ::pread(descriptors[0].get(), text.data(), text.size(), 0);
-    if (n != file.st_size || !decode(text, plan))
-      ::_exit(1);
-    for (size_t i = 0; i < 3; ++i)
-      plan.standard[i] = descriptors[2 + i].get();
-    guard_links links{std::move(descriptors[1]), {}};
-    if (descriptors.size() > descriptors_of_program)
-      links.lease = std::move(descriptors.back());
-    ::_exit(guard_program(plan, links) ? left_running : 0);
+    offers_.reset();
+    while (descriptors.size() >= descriptors_of_program) {
+      if (guard_one_program(std::move(descriptors)))
+        ::_exit(left_running);
+      descriptors = await_next_program(offers_of_guards_.get());
+    }
+    ::_exit(0);
   }
 
   owned_fd node_;
   owned_fd children_;
-  owned_fd lock_; // guards have it, too
+  owned_fd offers_;            // only the keeper has this end, so that idle guards end with it
+  owned_fd offers_of_guards_;  // the other end
+  std::vector<owned_fd> idle_; // the sockets of guards that have no children
+  owned_fd lock_;              // guards have it, too
   std::set<pid_t> guards_;
   std::set<pid_t> left_; // running, by programs that may
   bool orphans_ = false;
@@ -245,10 +314,9 @@ struct keeper_connection {
   bool start() {
     if (socket)
       return true;
-    int ends[2];
-    if (::socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) != 0)
+    auto [here, low] = connected_sockets();
+    if (!here)
       return false;
-    owned_fd here{ends[0]}, low{ends[1]};
     owned_fd there{::fcntl(low.get(), F_DUPFD_CLOEXEC, 3)}; // the keeper puts its streams below
     if (!there)
       return false;

@@ -311,7 +311,7 @@ process_end process::run(int stop_fd, const on_output& output) {
 // A background process that still has a pipe would be killed by SIGPIPE at its next write. The pipe gets a reader that
 // outlives the node and ends with the last writer.
 void process::discard_further_output() {
-  constexpr int guard_exit_ms = 100; // the guard has the pipes too, and exits right after its report
+  constexpr int guard_exit_ms = 100; // the guard has the pipes too, and closes them right after its report
   for (const auto& pipe : streams_) {
     pollfd closed{pipe.get(), 0, 0};
     if (::poll(&closed, 1, guard_exit_ms) > 0)

@@ -94,6 +94,17 @@ void become(const user_identity& who, int report) {
   fail(report, step::exec);
 }
 
+// vfork copies no address space. It is safe because a guard has one thread and blocks all signals, and the child writes
+// only to its own stack frames and errno. A process of another user must not share memory with the guard.
+pid_t start_child(const launch_plan& plan, const exec_arrays& arrays, int report) {
+  const auto parent = ::getpid();
+  // NOLINTNEXTLINE(clang-analyzer-security.insecureAPI.vfork,bugprone-unsafe-functions): posix_spawn sets no limits
+  const auto pid = plan.switch_user ? ::fork() : ::vfork();
+  if (pid == 0)
+    become_program(plan, arrays, report, parent); // NOLINT(clang-analyzer-unix.Vfork): it execs or exits
+  return pid;
+}
+
 } // namespace
 
 std::optional<user_identity> find_user(const std::string& name) {
@@ -161,10 +172,7 @@ launch_failure launch(const launch_plan& plan, pid_t& pid) {
     return {step::pipe, errno};
   owned_fd failed{ends[0]};
   owned_fd report{ends[1]};
-  auto parent = ::getpid();
-  pid = ::fork();
-  if (pid == 0)
-    become_program(plan, arrays, report.get(), parent);
+  pid = start_child(plan, arrays, report.get());
   if (pid < 0)
     return {step::fork, errno};
   report.reset();

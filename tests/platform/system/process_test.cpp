@@ -53,6 +53,12 @@ bool is_running(pid_t pid) {
   return process && process->state != 'Z' && process->state != 'X';
 }
 
+bool process_ends_soon(pid_t pid) {
+  for (auto tries = 0; is_running(pid) && tries < 3000; ++tries)
+    ::poll(nullptr, 0, 10);
+  return !is_running(pid);
+}
+
 } // namespace
 
 TEST(ProcessTest, OutputErrorsAndExitStatus) {
@@ -319,9 +325,7 @@ TEST(ProcessTest, DeathOfItsGuardIsItsDeath) {
   });
   EXPECT_NE(end.lost, "");
   auto child = std::stoi(output.substr(output.find(' ')));
-  for (auto tries = 0; is_running(child) && tries < 200; ++tries)
-    ::poll(nullptr, 0, 10);
-  EXPECT_FALSE(is_running(child));
+  EXPECT_TRUE(process_ends_soon(child));
   EXPECT_EQ(run(shell("echo fine")).output, "fine\n");
 }
 
@@ -330,6 +334,36 @@ TEST(ProcessTest, KeeperThatWasKilledIsReplaced) {
   for (auto pid : procfs::process_ids())
     if (auto found = procfs::read_process_stat(pid); found && found->parent == ::getpid())
       ::kill(pid, SIGKILL);
+  EXPECT_EQ(run(shell("echo fine")).output, "fine\n");
+}
+
+TEST(ProcessTest, GuardTakesTheNextProgramWithoutTheSettingsOfTheLast) {
+  const auto plain = shell("echo $PPID; ulimit -n; echo \"$SECRET\"; ls /proc/self/fd");
+  const auto after_guard = [](const std::string& output) { return output.substr(output.find('\n')); };
+  const auto expected = after_guard(run(plain).output);
+  auto special = shell("echo $PPID");
+  special.open_files = 17;
+  special.environment["SECRET"] = "x";
+  auto was_reused = false;
+  for (auto tries = 0; !was_reused && tries < 1000; ++tries) { // the request can overtake the guard's offer
+    const auto guard = std::stoi(run(special).output);
+    const auto next = run(plain).output;
+    ASSERT_EQ(after_guard(next), expected);
+    was_reused = std::stoi(next) == guard;
+  }
+  EXPECT_TRUE(was_reused);
+}
+
+TEST(ProcessTest, IdleGuardEnds) { EXPECT_TRUE(process_ends_soon(std::stoi(run(shell("echo $PPID")).output))); }
+
+TEST(ProcessTest, IdleGuardEndsWithItsKeeper) {
+  const auto output = run(shell("echo $PPID; cut -d ' ' -f 4 /proc/$PPID/stat")).output;
+  ::kill(std::stoi(output.substr(output.find('\n'))), SIGKILL);
+  EXPECT_TRUE(process_ends_soon(std::stoi(output)));
+}
+
+TEST(ProcessTest, IdleGuardThatWasKilledIsReplaced) {
+  ::kill(std::stoi(run(shell("echo $PPID")).output), SIGKILL);
   EXPECT_EQ(run(shell("echo fine")).output, "fine\n");
 }
 
