@@ -10,8 +10,10 @@
 #include <boost/json.hpp>
 
 #include <cstdlib>
+#include <map>
 #include <ostream>
 #include <set>
+#include <string_view>
 
 namespace overwatch {
 
@@ -150,6 +152,20 @@ void add_commands(CLI::App& app, command_context& context) {
   add_version_command(app, context);
 }
 
+using command_adder = void (*)(CLI::App&, command_context&);
+
+// Building all commands takes a fifth of a short call. For a command that scripts call in loops, this returns the
+// function that adds only it and its neighbours. Null for any other.
+command_adder adder_of_script_command(const std::vector<std::string>& arguments) {
+  static const std::map<std::string_view, command_adder> adders{
+    {"step", add_step_commands},         {"signal", add_step_commands},    {"value", add_step_commands},
+    {"create-task", add_create_command}, {"list-tasks", add_list_command}, {"show", add_task_commands},
+    {"logs", add_task_commands},         {"keys", add_key_commands},       {"status", add_node_commands},
+    {"monitors", add_monitor_commands}};
+  const auto found = arguments.size() > 1 ? adders.find(arguments[1]) : adders.end();
+  return found != adders.end() ? found->second : nullptr;
+}
+
 // The heading under which the help and the man page list a command.
 const char* help_topic(const std::string& command) {
   static const std::vector<std::pair<const char*, std::set<std::string>>> topics{
@@ -187,8 +203,9 @@ int fail(const console& console, const command_failure& failure) {
   return static_cast<int>(failure.code);
 }
 
+// `add_some`: if not null, it is tried first. Help and errors always come from the whole command tree.
 int run_arguments(const std::vector<std::string>& arguments, const cli_hooks& hooks, cli::console& console,
-                  bool may_correct) {
+                  bool may_correct, command_adder add_some = nullptr) {
   CLI::App app{description, "overwatch"};
   command_context context{console, hooks, {}, {}, arguments};
   app.require_subcommand(0, 1);
@@ -197,7 +214,7 @@ int run_arguments(const std::vector<std::string>& arguments, const cli_hooks& ho
   app.set_help_flag("-h,--help", "Show help for this command");
   app.set_version_flag("--version", "overwatch " OVERWATCH_VERSION, "Print the version");
   add_global_options(app, context);
-  add_commands(app, context);
+  (add_some != nullptr ? add_some : add_commands)(app, context);
   for (auto* command : app.get_subcommands([](CLI::App*) { return true; }))
     command->group(help_topic(command->get_name()));
   app.footer(footer);
@@ -206,6 +223,8 @@ int run_arguments(const std::vector<std::string>& arguments, const cli_hooks& ho
   try {
     app.parse(std::vector<std::string>{arguments.rbegin(), arguments.rend() - 1}); // CLI11 takes them in reverse
   } catch (const CLI::ParseError& error) {
+    if (add_some != nullptr)
+      return run_arguments(arguments, hooks, console, may_correct);
     if (may_correct && error.get_exit_code() != 0)
       if (const auto corrected = corrected_arguments(app, arguments))
         return run_arguments(*corrected, hooks, console, false);
@@ -234,7 +253,8 @@ int run_arguments(const std::vector<std::string>& arguments, const cli_hooks& ho
 } // namespace
 
 int run_cli(int argc, const char* const* argv, const cli_hooks& hooks, cli::console& console) {
-  return run_arguments({argv, argv + argc}, hooks, console, true);
+  const std::vector<std::string> arguments{argv, argv + argc};
+  return run_arguments(arguments, hooks, console, true, adder_of_script_command(arguments));
 }
 
 int run_cli(int argc, const char* const* argv, const cli_hooks& hooks) {
