@@ -10,6 +10,7 @@
 #include <cctype>
 #include <charconv>
 #include <cmath>
+#include <utility>
 
 namespace overwatch::http {
 
@@ -17,10 +18,8 @@ namespace {
 
 // -- repairing the text ----------------------------------------------------------
 
-struct json_substitutes {
-  std::string_view character;
-  std::string_view value;
-};
+constexpr size_t report_entry_depth = 3;                 // as in {"attempts": [{"result": ...}]}
+constexpr const char* repaired_mark = "result_repaired"; // a member that only exists between the functions below
 
 // Of a `\uXXXX` at the front of `text`; 0 if there is none.
 unsigned escaped_code_unit(std::string_view text) {
@@ -31,10 +30,11 @@ unsigned escaped_code_unit(std::string_view text) {
   return std::from_chars(text.data() + 2, text.data() + size, unit, 16).ptr == text.data() + size ? unit : 0;
 }
 
-// Moves one string literal from the front of `text` to `out`.
-void repair_json_string(std::string_view& text, std::string_view substitute, std::string& out) {
+// Moves one string literal from the front of `text` to `out`. Returns true if it had to be changed.
+bool repair_json_string(std::string_view& text, std::string& out) {
   auto is_high = [](unsigned unit) { return unit >= 0xD800 && unit < 0xDC00; };
   auto is_low = [](unsigned unit) { return unit >= 0xDC00 && unit < 0xE000; };
+  bool is_changed = false;
   out += '"';
   text.remove_prefix(1);
   for (bool closed = false; !text.empty() && !closed;) {
@@ -45,9 +45,11 @@ void repair_json_string(std::string_view& text, std::string_view substitute, std
       is_valid = is_high(unit) && is_low(escaped_code_unit(text.substr(6)));
       size = is_valid ? 12 : 6;
     }
-    out += is_valid ? text.substr(0, size) : substitute;
+    out += is_valid ? text.substr(0, size) : "\uFFFD";
+    is_changed = is_changed || !is_valid;
     text.remove_prefix(std::max<size_t>(size, 1));
   }
+  return is_changed;
 }
 
 size_t size_of_nonfinite(std::string_view text) {
@@ -57,24 +59,36 @@ size_t size_of_nonfinite(std::string_view text) {
   return 0;
 }
 
-std::string repaired_json(std::string_view text, const json_substitutes& with) {
+// Adds `repaired_mark` to each entry whose `result` had to be changed.
+std::string repaired_json(std::string_view text) {
   std::string out;
   std::string too_deep; // discarded
   size_t depth = 0;
+  bool in_result = false;
+  bool is_result_changed = false;
   while (!text.empty()) {
-    auto next = text.front();
+    const auto next = text.front();
     if ((next == '[' || next == '{') && ++depth == usual_json_depth + 1)
-      out += with.value;
-    auto& target = depth > usual_json_depth ? too_deep : out;
+      out += "null";
+    if (next == '}' && depth == report_entry_depth && std::exchange(is_result_changed, false))
+      out += std::string{",\""} + repaired_mark + "\":true";
+    if (depth < report_entry_depth || (depth == report_entry_depth && next == ','))
+      in_result = false;
+    else if (depth == report_entry_depth && text.starts_with("\"result\""))
+      in_result = true;
+    auto is_changed = depth > usual_json_depth;
+    auto& target = is_changed ? too_deep : out;
     if (next == '"') {
-      repair_json_string(text, with.character, target);
+      is_changed = repair_json_string(text, target) || is_changed;
     } else if (auto size = size_of_nonfinite(text); size > 0) {
-      target += with.value;
+      target += "null";
+      is_changed = true;
       text.remove_prefix(size);
     } else {
       target += next;
       text.remove_prefix(1);
     }
+    is_result_changed = is_result_changed || (in_result && is_changed);
     if ((next == ']' || next == '}') && depth > 0)
       --depth;
   }
@@ -85,17 +99,13 @@ json::value* member_in(json::value& object, const char* name) {
   return object.is_object() ? object.get_object().if_contains(name) : nullptr;
 }
 
-// The two documents were repaired with different substitutes, so they differ exactly where they were repaired.
-void fail_repaired_results(json::value* items, json::value* twins) {
-  if (items == nullptr || twins == nullptr || !items->is_array() || !twins->is_array())
+void fail_repaired_results(json::value* items) {
+  if (items == nullptr || !items->is_array())
     return;
-  for (size_t i = 0; i < std::min(items->get_array().size(), twins->get_array().size()); ++i) {
-    auto& item = items->get_array()[i];
-    const auto* result = member_in(item, "result");
-    const auto* twin = member_in(twins->get_array()[i], "result");
-    const auto* status = member_in(item, "status");
-    if (result == nullptr || twin == nullptr || json_of(*result) == json_of(*twin) ||
-        (status != nullptr && if_text(*status) != "completed"))
+  for (auto& item : items->get_array()) {
+    if (!item.is_object() || item.get_object().erase(repaired_mark) == 0)
+      continue;
+    if (const auto* status = member_in(item, "status"); status != nullptr && if_text(*status) != "completed")
       continue;
     auto& fields = item.get_object();
     fields.erase("result");
@@ -268,15 +278,13 @@ void read_outcomes(const input& in, attempt_list<worker_outcome>& out) {
 }
 
 std::optional<syntax_error> parse_worker_report(std::string_view text, json::value& out) {
-  auto error = parse_bounded_json(text, out.storage(), out, opaque_members{"result", 3});
+  auto error = parse_bounded_json(text, out.storage(), out, opaque_members{"result", report_entry_depth});
   if (!error)
     return std::nullopt;
-  json::value twin;
-  if (parse_bounded_json(repaired_json(text, {"\xEF\xBF\xBD", "null"}), {}, out) ||
-      parse_bounded_json(repaired_json(text, {"?", "0"}), {}, twin))
+  if (parse_bounded_json(repaired_json(text), {}, out))
     return error;
   for (const auto* name : {"attempts", "finish"})
-    fail_repaired_results(member_in(out, name), member_in(twin, name));
+    fail_repaired_results(member_in(out, name));
   return std::nullopt;
 }
 

@@ -247,14 +247,15 @@ TEST_F(WorkersTest, ResultThatIsNotJsonFailsOnlyItsOwnTask) {
   auto deep = std::string(40, '[') + std::string(40, ']');
   auto body = R"({"attempts":[)" + named(1, R"(,"result":{"mean":-Infinity})") + ',' +
               named(2, R"(,"result":"\ud800")") + ',' + named(3, R"(,"result":)" + deep) + ',' +
-              named(4, R"(,"result":"NaN \\ud800","log":["\ud800"])") + "]}";
+              named(4, R"(,"result":"NaN \\ud800","log":["\ud800"])") + ',' +
+              named(5, R"(,"message":"result","log":[{"message":"m","data":{"result":NaN}}],"result":1)") + "]}";
   ASSERT_EQ(call("POST", "/workers/" + worker + "/finish", body).status, 200);
   std::lock_guard lock{node->mutex};
   const auto& sent = node->finishes.at(0).attempts;
-  ASSERT_EQ(sent.size(), 4u);
+  ASSERT_EQ(sent.size(), 5u);
   for (size_t i = 0; i < 3; ++i)
     EXPECT_FALSE(sent[i].completed || sent[i].retryable) << i;
-  EXPECT_TRUE(sent[3].completed);
+  EXPECT_TRUE(sent[3].completed && sent[4].completed);
   EXPECT_EQ(sent[3].result, R"("NaN \\ud800")");
 }
 
