@@ -90,25 +90,17 @@ private:
   bool at_end_ = false;
 };
 
-// Deflate is the format of zlib by its standard; some clients leave zlib's two bytes out.
-bool has_zlib_head(std::string_view text) {
-  auto at = [&](size_t i) { return static_cast<unsigned char>(text[i]); };
-  return text.size() >= 2 && (at(0) & 0xF) == Z_DEFLATED && (at(0) * 256 + at(1)) % 31 == 0;
-}
-
-std::unique_ptr<unpacker> unpacker_of(packing how, std::string_view packed) {
+std::unique_ptr<unpacker> unpacker_of(packing how) {
   constexpr int gzip_format = 16;
   if (how == packing::zstd)
     return std::make_unique<zstd_unpacker>();
-  if (how == packing::gzip)
-    return std::make_unique<zlib_unpacker>(MAX_WBITS + gzip_format);
-  return std::make_unique<zlib_unpacker>(has_zlib_head(packed) ? MAX_WBITS : -MAX_WBITS);
+  return std::make_unique<zlib_unpacker>(how == packing::gzip ? MAX_WBITS + gzip_format : MAX_WBITS);
 }
 
 // Passes each decompressed piece to `take` until that returns false. False if `packed` is malformed or incomplete.
 template <class Take>
 bool for_each_piece(packing how, std::string_view packed, Take take) {
-  auto source = unpacker_of(how, packed);
+  auto source = unpacker_of(how);
   std::string piece(room_bytes, '\0');
   for (;;) {
     auto before = packed.size();
