@@ -44,13 +44,9 @@ std::string charset_label(std::string text, std::string_view start, std::string_
   return text.substr(0, text.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-_"));
 }
 
-// In a browser's order: byte order mark, Content-Type, declaration in the document, guess.
+// The one that Content-Type declares, or else the document; otherwise UTF-8.
 std::string charset_of(const http_look& response) {
   const auto front = response.body.substr(0, charset_search_bytes);
-  if (without_mark(front).size() < front.size())
-    return "utf-8";
-  if (front.starts_with("\xff\xfe") || front.starts_with("\xfe\xff"))
-    return "utf-16";
   // Browsers read these labels as a larger character set.
   static const std::map<std::string, std::string> supersets{
     {"iso-8859-1", "cp1252"}, {"latin1", "cp1252"}, {"us-ascii", "cp1252"},     {"gb2312", "gb18030"},
@@ -59,7 +55,7 @@ std::string charset_of(const http_look& response) {
                             charset_label(front, "<meta", "charset="), charset_label(front, "<?xml", "encoding=")})
     if (!label.empty())
       return supersets.contains(label) ? supersets.at(label) : label;
-  return is_utf8(response.body) ? "utf-8" : "cp1252";
+  return "utf-8";
 }
 
 // The body in UTF-8, with U+FFFD for invalid bytes. Unchanged if the system does not know its character set.

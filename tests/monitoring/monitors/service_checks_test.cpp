@@ -196,17 +196,20 @@ TEST(HttpCheckTest, TargetThatCannotBeRequestedIsRefused) {
     EXPECT_EQ(refusal(definition_of(monitor_kind::service, target)), "");
 }
 
-TEST(HttpCheckTest, TextIsFoundInEveryCharacterSet) {
+TEST(HttpCheckTest, TextIsFoundInTheDeclaredCharacterSetAndInRawBytes) {
   const option_map greeting{{"text", "Grüße €"}};
   const std::string windows = "Gr\xfc\xdf\x65 \x80";
   EXPECT_EQ(check_page(windows, greeting, "Content-Type: text/html; Charset=\"ISO-8859-1\"\r\n").problem, "");
-  EXPECT_EQ(check_page(windows, greeting).problem, "") << "it is not UTF-8";
+  EXPECT_NE(check_page(windows, greeting).problem, "") << "nothing is guessed";
+  EXPECT_EQ(check_page(windows + "Grüße €", greeting).problem, "") << "invalid bytes are no error";
   EXPECT_EQ(check_page("Grüße €", greeting, "Content-Type: text/html; charset=latin1\r\n").problem, "");
   EXPECT_EQ(check_page("Grüße €", greeting, "Content-Type: text/html; charset=unknown\r\n").problem, "");
   EXPECT_NE(check_page(windows, greeting, "Content-Type: text/html; charset=utf-8\r\n").problem, "");
   EXPECT_EQ(check_page("<META charset='koi8-r'>" + std::string(9000, ' ') + "\xc4\xc1", {{"text", "да"}}).problem, "");
-  EXPECT_EQ(check_page(std::string{"\xff\xfeo\0k\0", 6}, {{"text", "ok"}}).problem, "");
-  EXPECT_NE(check_page(windows, {{"absent-text", "Grüße"}}).problem, "");
+  const std::string wide{"\xff\xfeo\0k\0", 6};
+  EXPECT_EQ(check_page(wide, {{"text", "ok"}}, "Content-Type: text/plain; charset=utf-16\r\n").problem, "");
+  EXPECT_NE(check_page(wide, {{"text", "ok"}}).problem, "");
+  EXPECT_NE(check_page(windows, {{"absent-text", "Grüße"}}, "Content-Type: text/html; charset=latin1\r\n").problem, "");
 }
 
 TEST(HttpCheckTest, AbsentTextNeedsTheWholeBody) {
