@@ -133,11 +133,11 @@ class HandlerTest(NodeTestCase):
 
         self.start_worker(self.app)
         handle = odd.submit()
-        with self.assertRaisesRegex(overwatch.TaskFailedError, r"OSError: caf\\xe9\.jpg"):
+        with self.assertRaisesRegex(overwatch.TaskFailedError, r"OSError: caf\\udce9\.jpg"):
             handle.result(WAIT)
         lines = list(handle.logs())
         self.assertEqual(
-            [x["message"] for x in lines[:4]], ["converted caf\\xe9.jpg", "é" * 2048, "é" * 952, "\\ud800\0"]
+            [x["message"] for x in lines[:4]], ["converted caf\\udce9.jpg", "é" * 2048, "é" * 952, "\\ud800\0"]
         )
         self.assertEqual((lines[0]["data"], lines[1]["level"]), ({"logger": "test.odd"}, "debug"))
 

@@ -28,11 +28,8 @@ def digest(value: object) -> str:
 
 
 def split(text: str) -> Iterator[str]:
-    """Yields pieces of at most `MESSAGE_BYTES`. Undecodable bytes, as in file names, become escapes such as `\\xe9`."""
-    try:
-        data = text.encode(errors="surrogateescape").decode(errors="backslashreplace").encode()
-    except UnicodeEncodeError:
-        data = text.encode(errors="backslashreplace")
+    """Yields pieces of at most `MESSAGE_BYTES`. Undecodable bytes, as in file names, become escapes like `\\udce9`."""
+    data = text.encode(errors="backslashreplace")
     start = 0
     while True:
         piece = data[start : start + MESSAGE_BYTES].decode(errors="ignore")  # drops only a split last character
