@@ -83,7 +83,7 @@ built_using() {
       [[ ! -e $directory/debian/changelog ]] || sed -n '1s/ (\(.*\)).*/ (= \1)/p' "$directory/debian/changelog"
     done <"$build/bundled_sources.txt"
     dpkg-query --admindir "$sysroot/var/lib/dpkg" --show --showformat '${source:Package} (= ${source:Version})\n' \
-      libraft-dev libcli11-dev
+      libraft-dev libcli11-dev libutfcpp-dev
   } | sort -u | paste -sd , | sed 's/,/, /g'
 }
 

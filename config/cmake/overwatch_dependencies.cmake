@@ -82,6 +82,11 @@ overwatch_find(sodium sodium.h sodium libsodium-dev)
 overwatch_find(sqlite sqlite3.h sqlite3 libsqlite3-dev)
 overwatch_find(zstd zstd.h zstd libzstd-dev)
 overwatch_find(zlib zlib.h z zlib1g-dev)
+overwatch_find(csv csv.h csv libcsv-dev) # shared, because its LGPL has no exception for static linking
+find_path(UTFCPP_INCLUDE utf8.h PATH_SUFFIXES utf8cpp)
+if(NOT UTFCPP_INCLUDE)
+  overwatch_missing("utf8.h of utfcpp" libutfcpp-dev)
+endif()
 # The one that was compiled as C++: its errors are exceptions, so destructors run.
 overwatch_find(lua lua5.4/lua.h lua5.4-c++ liblua5.4-dev)
 

@@ -81,6 +81,7 @@ bundle "$top/bin/overwatch"
 
 credit libraft-dev
 credit libcli11-dev
+credit libutfcpp-dev
 credit_compiled_sources
 cp -- /usr/share/common-licenses/* "$licenses/common-licenses/"
 cp -r -- "$root/LICENSE" "$root/README.md" "$root/docs" "$documents/"

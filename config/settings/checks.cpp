@@ -73,6 +73,10 @@ void check_edge(const settings& values, std::vector<check_finding>& findings) {
   if (!edge.join_file.empty() && (edge.port != 0 || !values.cluster.nodes.empty()))
     findings.push_back({"edge.join-file", "makes this an edge node, which cannot also be a server: remove it, or "
                                           "edge.port and cluster.nodes"});
+  if (std::error_code ignored; std::filesystem::exists(edge.join_file, ignored)) // it may be deleted after the join
+    if (const auto error = secret_file_error(edge.join_file); !error.empty())
+      findings.push_back(
+        {"edge.join-file", quoted_secret_path(edge.join_file) + ' ' + error + "; the node will not start", false});
 }
 
 void check_network(const settings& values, std::vector<check_finding>& findings) {

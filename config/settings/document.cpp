@@ -1,8 +1,6 @@
 #include "config/settings/document.hpp"
 
 #include "config/text/duration_text.hpp"
-#include "config/text/encoding.hpp"
-#include "config/text/text_file.hpp"
 
 #include <cstdint> // before the next one, which lacks it
 #include <caf/atom.hpp>
@@ -333,9 +331,9 @@ void remove_leading_zeros(std::string& text, size_t begin, size_t end) {
   text.replace(begin, end - begin, text.substr(begin + zeros, end - begin - zeros) + std::string(zeros, ' '));
 }
 
-/// Puts what people write into the words of CAF's parser, without moving anything: comments (which may begin with `#`
-/// and have any encoding) are blanked, numbers are decimal, and where one of our own durations is, a number of the same
-/// length stands for it. The dot of `header.NAME` becomes a dash.
+/// Puts what people write into the words of CAF's parser, without moving anything: comments (which may begin with
+/// `#`) are blanked, numbers are decimal, and where one of our own durations is, a number of the same length stands for
+/// it. The dot of `header.NAME` becomes a dash.
 /// @param before the last character in front of `text` that is neither blank nor in a comment
 own_syntax translate(std::string& text, char before) {
   own_syntax result;
@@ -381,23 +379,8 @@ config_document parse_document(std::string_view input) {
     return result;
   }
   std::string text{input};
-  auto reason = make_utf8(text); // comments may be in any encoding
-  normalize_line_endings(text);
-  auto nul = text.find('\0'); // CAF's parser would stop there
   const auto own = translate(text, '\0');
   source_text source{text};
-  if (nul != std::string::npos) {
-    auto is_utf16 = reason.find("UTF-16") != std::string::npos;
-    result.errors.push_back(
-      {source.position(nul), is_utf16 ? std::move(reason) : "a NUL byte: this is not a text file"});
-    return result;
-  }
-  if (auto invalid = find_invalid_utf8(text)) {
-    result.errors.push_back(
-      {source.position(*invalid),
-       "this character is not UTF-8 (it may be Windows-1252 or Latin-1): save the file as UTF-8"});
-    return result;
-  }
   parser_state state{text.data(), text.data() + text.size()};
   tree_builder builder{state, source, own};
   caf::detail::parser::read_ini(state, builder);

@@ -59,7 +59,7 @@ struct config_limits {
   static constexpr size_t depth = 16; ///< of lists and maps in each other
 };
 
-/// Reads a whole file's text with CAF's own parser.
+/// Reads a whole file's text, as `read_text_file` returns it, with CAF's own parser.
 config_document parse_document(std::string_view input);
 
 /// Reads one value (`8080`, `30s`, `["a", "b"]`) with CAF's own parser; `unusable` when the text is not

@@ -9,7 +9,6 @@
 #include "config/settings/options.hpp"
 #include "config/settings/replaced_variables.hpp"
 #include "config/text/address.hpp"
-#include "config/text/encoding.hpp"
 #include "config/text/strings.hpp"
 #include "config/text/text_file.hpp"
 
@@ -61,9 +60,7 @@ void hide_url_secrets(std::string& message) {
 }
 
 // Sections are lowercase, so an uppercase name outside of one is a variable.
-bool is_env_file(std::string text) {
-  make_utf8(text);
-  normalize_line_endings(text);
+bool is_env_file(std::string_view text) {
   const auto file = parse_env_file(text, {});
   return file.errors.empty() && std::any_of(file.variables.begin(), file.variables.end(),
                                             [](const auto& x) { return x.first[0] >= 'A' && x.first[0] <= 'Z'; });
@@ -132,7 +129,7 @@ private:
   void read_file(const std::string& file) {
     file_ = file;
     const auto earlier_problems = static_cast<std::ptrdiff_t>(result_.problems.size());
-    const auto content = read_file_bytes(file, config_limits::file_bytes);
+    const auto content = read_text_file(file, config_limits::file_bytes);
     if (!content.error.empty())
       return problem({}, content.error);
     if (is_env_file(content.text))

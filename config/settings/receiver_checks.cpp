@@ -229,6 +229,19 @@ struct receiver_check {
   }
 };
 
+// Managed receivers are stored in the cluster, so it is unknown here which of the files they use.
+void check_secrets_directory(const std::string& directory, std::vector<check_finding>& findings) {
+  constexpr size_t max_files = 1000;
+  std::error_code failed;
+  std::filesystem::directory_iterator entry{directory, failed};
+  for (size_t i = 0; i < max_files && !failed && entry != std::default_sentinel; ++i, entry.increment(failed))
+    if (std::error_code ignored; entry->is_regular_file(ignored))
+      if (const auto error = secret_file_error(entry->path()); !error.empty())
+        findings.push_back({"notify.secrets-dir",
+                            quoted_secret_path(entry->path()) + ' ' + error + "; receivers that use it will fail",
+                            false});
+}
+
 } // namespace
 
 bool receiver_uses(std::string_view option, std::string_view kind) { return is_used(option, kind); }
@@ -250,6 +263,7 @@ void check_receivers(const settings& values, std::vector<check_finding>& finding
     if (auto error = secret_file_error(path); !error.empty())
       findings.push_back(
         {"notify.heartbeat-url-file", quoted_secret_path(path) + ' ' + error + "; no heartbeat will be sent", false});
+  check_secrets_directory(notify.secrets_dir, findings);
 }
 
 } // namespace overwatch

@@ -43,8 +43,8 @@ std::string pem_file_error(const std::string& path) {
     return file.error;
   if (text.starts_with("\x30\x82")) // an ASN.1 sequence
     return "is DER or PKCS #12: convert it to PEM with `openssl x509 -inform der` or `openssl pkcs12`";
-  if (text.contains('\0') && !text.contains(pem_begin))
-    return "is UTF-16 or binary: save it as PEM in UTF-8";
+  if (auto error = text_error(text); !error.empty() && !text.contains(pem_begin)) // OpenSSL skips bytes around blocks
+    return error;
   if (text.contains('\r') && !text.contains('\n'))
     return "has CR line endings: save it with LF or CRLF";
   return pem_framing_error(text);

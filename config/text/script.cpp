@@ -31,8 +31,10 @@ std::string script_fault(const std::string& path) {
   auto text = front_of(path);
   auto shown = '"' + path + '"';
   auto end = text.find('\n');
+  if (!text.empty() && character_size(text) == 0) // the rest of a script is its interpreter's business
+    return shown + ' ' + text_error(text);
   if (!names_interpreter(text))
-    return make_utf8(text).empty() && names_interpreter(text)
+    return names_interpreter(without_mark(text))
              ? shown + " begins with a byte order mark, which hides its first line: save it as UTF-8 without one"
              : std::string{};
   if (end == std::string::npos || text[end - 1] != '\r')

@@ -35,14 +35,10 @@ file_text read_file_bytes(const std::string& path, size_t max_bytes) {
 
 file_text read_text_file(const std::string& path, size_t max_bytes) {
   auto file = read_file_bytes(path, max_bytes);
-  make_utf8(file.text); // its message quotes the content, so what it rejects is diagnosed below
+  if (auto error = text_error(file.text); !error.empty())
+    return {{}, std::move(error)};
+  file.text = std::string{without_mark(file.text)};
   normalize_line_endings(file.text);
-  if (file.text.contains('\0'))
-    return {{}, "has NUL bytes, so it is binary, damaged UTF-16 or UTF-16 without a byte order mark: save it as UTF-8"};
-  if (const auto offset = find_invalid_utf8(file.text))
-    return {{},
-            "is not UTF-8 at " + position_text(file.text, *offset) +
-              " (it may be Windows-1252 or Latin-1): save it as UTF-8"};
   return file;
 }
 
@@ -71,16 +67,6 @@ void normalize_line_endings(std::string& text) {
     previous = c;
   }
   text.resize(size);
-}
-
-std::optional<size_t> find_invalid_utf8(std::string_view text) {
-  for (size_t offset = 0; offset < text.size();) {
-    const auto size = character_size(text.substr(offset));
-    if (size == 0)
-      return offset;
-    offset += size;
-  }
-  return std::nullopt;
 }
 
 std::string_view trim_whitespace(std::string_view text) {

@@ -1,7 +1,6 @@
 #pragma once
 
 #include <cstddef>
-#include <optional>
 #include <string>
 #include <string_view>
 
@@ -20,8 +19,8 @@ struct file_text {
 /// The unchanged bytes of a file or pipe. More than `max_bytes` is an error.
 file_text read_file_bytes(const std::string& path, size_t max_bytes);
 
-/// A file as UTF-8 with LF line endings and no byte order mark. Converts UTF-16 that has a byte order mark, CRLF and
-/// CR. Any other encoding, a NUL byte, or more than `max_bytes` on disk is an error.
+/// A UTF-8 file without its byte order mark, and with LF for CRLF and CR. What `text_error` refuses, or more than
+/// `max_bytes` on disk, is an error.
 file_text read_text_file(const std::string& path, size_t max_bytes);
 
 /// A key, token, password or URL: the first non-blank line of a text file, trimmed. A blank file is an error.
@@ -32,9 +31,6 @@ std::string quoted_secret_path(const std::string& path);
 
 /// Replaces CRLF and CR with LF.
 void normalize_line_endings(std::string& text);
-
-/// The offset of the first byte that is not part of a UTF-8 character.
-std::optional<size_t> find_invalid_utf8(std::string_view text);
 
 /// `text` without leading and trailing whitespace, including the invisible characters that copy and paste brings
 /// along: no-break space, zero-width space and byte order mark.

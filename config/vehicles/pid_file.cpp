@@ -1,5 +1,6 @@
 #include "config/vehicles/pid_file.hpp"
 
+#include "config/text/csv.hpp"
 #include "config/text/encoding.hpp"
 #include "config/text/text_file.hpp"
 
@@ -35,36 +36,22 @@ char pid_separator_of(std::string_view text) {
   });
 }
 
-// Reads one row as in RFC 4180 and moves `at` past it. A quote that is never closed is an ordinary character.
+// Moves `at` past the row. Quotes that do not enclose a whole cell are ordinary characters.
 pid_cells read_pid_row(std::string_view text, char separator, size_t& at) {
-  const std::string ends{separator, '\n'};
+  const auto next = [&] { return at < text.size() ? static_cast<unsigned char>(text[at++]) : -1; };
   pid_cells result;
-  do {
-    at = std::min(text.find_first_not_of(' ', at), text.size());
-    pid_cell cell{{}, at};
-    if (text.substr(at, 1) == "\"") {
-      std::string quoted;
-      auto end = at + 1;
-      for (; end < text.size(); ++end) {
-        if (text[end] == '"') {
-          ++end;
-          if (text.substr(end, 1) != "\"") // else it is a doubled quote
-            break;
-        }
-        quoted += text[end];
-      }
-      const auto next = std::min(text.find_first_not_of(' ', end), text.size());
-      if (text[end - 1] == '"' && (next == text.size() || ends.contains(text[next]))) {
-        cell = {std::move(quoted), at + 1};
-        at = next;
-      }
+  for (auto end = csv_end::separator; end == csv_end::separator;) {
+    const auto start = std::min(text.find_first_not_of(' ', at), text.size());
+    csv_cell cell;
+    at = start;
+    end = read_csv_cell(next, separator, csv_quotes::enclose, cell);
+    if (end == csv_end::text_after_quote || end == csv_end::unclosed_quote) {
+      cell = {};
+      at = start;
+      end = read_csv_cell(next, separator, csv_quotes::literal, cell);
     }
-    const auto end = std::min(text.find_first_of(ends, at), text.size());
-    cell.text += text.substr(at, end - at);
-    cell.text = std::string{trim_whitespace(cell.text)};
-    result.push_back(std::move(cell));
-    at = end + 1;
-  } while (at <= text.size() && text[at - 1] == separator);
+    result.push_back({std::string{trim_whitespace(cell.text)}, cell.quoted ? start + 1 : start});
+  }
   return result;
 }
 
@@ -141,29 +128,6 @@ struct pid_row {
   custom_pid pid;
   status state = status::unresolved;
 };
-
-// Files from Windows often have a degree sign in this encoding.
-std::string utf8_of_latin1(std::string_view text) {
-  std::string result;
-  for (const unsigned char c : text) {
-    if (c >= 0x80)
-      result += static_cast<char>(0xC0 | c >> 6);
-    result += static_cast<char>(c >= 0x80 ? c & 0xBF : c);
-  }
-  return result;
-}
-
-// Returns why it cannot be read, or nothing.
-std::string read_pid_source(pid_source& source) {
-  auto file = read_file_bytes(source.path, pid_set::max_file_bytes);
-  if (file.error.empty() && !make_utf8(file.text).empty())
-    file.text = utf8_of_latin1(without_mark(file.text));
-  if (file.text.contains('\0'))
-    file.error = "is not a text file: save it as CSV in UTF-8";
-  normalize_line_endings(file.text);
-  source.text = std::move(file.text);
-  return file.error;
-}
 
 std::vector<std::string> csv_files_in(const std::filesystem::path& directory) {
   std::vector<std::string> result;
@@ -274,10 +238,13 @@ private:
     if (!is_new || !reads_siblings_)
       return place->second;
     for (const auto& path : csv_files_in(directory.empty() ? "." : directory)) {
-      pid_source source{directory.empty() ? path.substr(2) : path, {}};
-      if (!read_pid_source(source).empty())
+      const auto shown = directory.empty() ? path.substr(2) : path;
+      auto content = read_text_file(path, pid_set::max_file_bytes);
+      if (!content.error.empty()) {
+        result_.warnings.push_back(shown + ": no references are looked up in this file, because it " + content.error);
         continue;
-      files_.push_back(std::move(source));
+      }
+      files_.push_back({shown, std::move(content.text)});
       for (auto& row : rows_of(files_.size() - 1))
         place->second.push_back(std::move(row));
     }
@@ -419,11 +386,10 @@ pid_set read_pid_files(const std::vector<std::string>& paths) {
   std::vector<pid_source> files;
   std::vector<std::string> errors;
   for (const auto& path : paths) {
-    pid_source file{path, {}};
-    if (const auto error = read_pid_source(file); error.empty())
-      files.push_back(std::move(file));
+    if (auto file = read_text_file(path, pid_set::max_file_bytes); file.error.empty())
+      files.push_back({path, std::move(file.text)});
     else
-      errors.push_back(path + ' ' + error);
+      errors.push_back(path + ' ' + file.error);
   }
   auto result = pid_reader{files, true}.run();
   result.errors.insert(result.errors.begin(), errors.begin(), errors.end());

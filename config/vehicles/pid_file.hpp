@@ -55,8 +55,8 @@ struct pid_source {
 /// Parses the files of one vehicle. A formula may refer to a PID in any of them.
 pid_set parse_pid_files(const std::vector<pid_source>& files);
 
-/// Reads and parses them. Accepts UTF-8, UTF-16 with a byte order mark, and Latin-1. A `val{NAME}` that none of them
-/// defines is looked up in the other `.csv` files of the formula's directory, and that row is added. Blocks.
+/// Reads and parses them; they must be UTF-8. A `val{NAME}` that none of them defines is looked up in the other `.csv`
+/// files of the formula's directory, and that row is added. Blocks.
 pid_set read_pid_files(const std::vector<std::string>& paths);
 
 } // namespace overwatch::vehicles

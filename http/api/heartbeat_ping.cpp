@@ -71,15 +71,9 @@ std::string end_of_ping_body(std::string_view body) {
   constexpr size_t max_lines = 20;
   body = body.substr(0, body.find_last_not_of(" \t\r\n") + 1);
   body.remove_prefix(body.size() - std::min(body.size(), max_bytes));
-  std::string text;
-  while (!body.empty()) {
-    const auto size = character_size(body);
-    if (size == 0 || body.front() == '\0')
-      text += '?';
-    else if (body.front() != '\r')
-      text += body.substr(0, size);
-    body.remove_prefix(std::max<size_t>(size, 1));
-  }
+  auto text = replace_invalid_utf8(body, '?'); // U+FFFD would make it longer
+  std::erase(text, '\r');
+  std::ranges::replace(text, '\0', '?');
   for (auto lines = static_cast<size_t>(std::count(text.begin(), text.end(), '\n')); lines >= max_lines; --lines)
     text.erase(0, text.find('\n') + 1);
   return text;

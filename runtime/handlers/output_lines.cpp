@@ -22,19 +22,7 @@ std::string valid_utf8(std::string_view text, size_t limit) {
       --end;
     text = text.substr(0, end);
   }
-  std::string result;
-  result.reserve(text.size());
-  while (!text.empty()) {
-    auto size = character_size(text);
-    if (size == 0) {
-      result += "\xEF\xBF\xBD";
-      text.remove_prefix(1);
-    } else {
-      result.append(text.substr(0, size));
-      text.remove_prefix(size);
-    }
-  }
-  return result;
+  return replace_invalid_utf8(text);
 }
 
 std::optional<progress_line> parse_progress_line(std::string_view line) {

@@ -66,8 +66,8 @@ private:
   uint64_t size_ = 0; // of the begun line, with what was not kept
 };
 
-/// `text` with every byte that is no part of valid UTF-8 replaced by U+FFFD, cut to `limit` bytes between
-/// characters (before the replacement).
+/// `text` with U+FFFD for each sequence of bytes that is not UTF-8, cut to `limit` bytes between characters (before the
+/// replacement).
 std::string valid_utf8(std::string_view text, size_t limit);
 
 /// The content of a line `::progress 40 text`; nothing for any other.

@@ -53,7 +53,7 @@ TEST(SentTextTest, NumbersAreShownAsTheyAre) {
 
 TEST(SentTextTest, FilesOfOtherProgramsAreTaken) {
   const std::string workflow = R"({"name":"w","tasks":[{"name":"a"}]})";
-  for (const auto& content : {workflow + "\r\n", "\xEF\xBB\xBF" + workflow + "\r\n", utf16(workflow + "\r\n")}) {
+  for (const auto& content : {workflow + "\r\n", "\xEF\xBB\xBF" + workflow + "\r\n"}) {
     stub_node node;
     node.on("POST /workflows", {200, R"({"id":"w1","status":"running","tasks":[]})"});
     const support::written_file file{content};
@@ -72,7 +72,8 @@ TEST(SentTextTest, WhatCannotBeReadIsNamed) {
   };
   EXPECT_THAT(error("{\"name\": \"Gr\xFC\xDF"
                     "e\"}"),
-              HasSubstr("0xFC at line 1, column 13 is not UTF-8"));
+              HasSubstr("is not UTF-8 text at line 1"));
+  EXPECT_THAT(error(utf16("{}")), HasSubstr("is not UTF-8 text at line 1"));
   EXPECT_THAT(error("{\"name\": \"w\",}"), HasSubstr("not JSON at line 1, column 14"));
 }
 

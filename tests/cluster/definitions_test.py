@@ -49,6 +49,13 @@ class CrontabImportTest(unittest.TestCase):
         self.assertEqual([schedule[x] for x in ("time_zone", "missed", "overlap")], ["Europe/Berlin", "skip", "allow"])
         self.assertIn("-01-01T01:30:00", schedule["next"])
 
+    def test_a_crontab_in_another_encoding_is_refused(self):
+        node = Node(self)
+        (node.home / "old.cron").write_bytes("@daily true\n# Büro\n".encode("latin-1"))
+        refused = node.run("import", "--from", "crontab", "old.cron", code=2)
+        self.assertIn("'old.cron' is not UTF-8 text at line 2: save it as UTF-8", refused.stderr)
+        self.assertFalse((node.conf_d / "old.conf").exists())
+
     def test_a_restart_reruns_nothing_and_only_a_boot_runs_reboot_lines(self):
         node = Node(self)
         crontab = f"HOME={node.home}\n@reboot echo up >> boots\n@yearly date >> starts; sleep 1000\n"

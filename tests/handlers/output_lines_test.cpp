@@ -46,10 +46,10 @@ TEST(OutputLinesTest, InvalidUtf8IsReplaced) {
   const std::string bad = "\xEF\xBF\xBD";
   EXPECT_EQ(valid_utf8("a\xFFz", 100), "a" + bad + "z");
   EXPECT_EQ(valid_utf8("\xC3\xA9 \xE2\x82\xAC \xF0\x9F\x98\x80", 100), "\xC3\xA9 \xE2\x82\xAC \xF0\x9F\x98\x80");
-  EXPECT_EQ(valid_utf8("\xC0\x80", 100), bad + bad) << "overlong";
-  EXPECT_EQ(valid_utf8("\xED\xA0\x80", 100), bad + bad + bad) << "surrogate";
-  EXPECT_EQ(valid_utf8("\xF4\x90\x80\x80", 100), bad + bad + bad + bad) << "above U+10FFFF";
-  EXPECT_EQ(valid_utf8("\xE2\x82", 100), bad + bad) << "truncated";
+  EXPECT_EQ(valid_utf8("\xC0\x80", 100), bad) << "overlong";
+  EXPECT_EQ(valid_utf8("\xED\xA0\x80", 100), bad) << "surrogate";
+  EXPECT_EQ(valid_utf8("\xF4\x90\x80\x80", 100), bad) << "above U+10FFFF";
+  EXPECT_EQ(valid_utf8("\xE2\x82", 100), bad) << "truncated";
   EXPECT_EQ(valid_utf8(std::string_view{"\0", 1}, 100), std::string(1, '\0'));
 }
 

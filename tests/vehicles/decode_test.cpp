@@ -1,6 +1,8 @@
 #include "runtime/cli/commands/vehicles/decode.hpp"
 
-#include <gtest/gtest.h>
+#include "runtime/cli/render/console.hpp"
+
+#include <gmock/gmock.h>
 
 #include <sstream>
 #include <string>
@@ -13,7 +15,7 @@ namespace {
 std::string decoded(const std::string& entries, size_t errors = 0) {
   std::istringstream in{entries};
   std::ostringstream out;
-  EXPECT_EQ(decode_lines(in, out), errors) << entries;
+  EXPECT_EQ(decode_lines(in, "file", out), errors) << entries;
   return out.str();
 }
 
@@ -126,11 +128,16 @@ TEST(DecodeTest, FilesAsPeopleSaveThem) {
   EXPECT_EQ(decoded("// from the van\n" + both_entries), both);
   EXPECT_EQ(decoded("```jsonl\n" + both_entries + "```\n"), both);
   EXPECT_EQ(decoded("\n[\n" + with_ends(both_entries.substr(0, both_entries.size() - 1), ",\n") + "\n]\n"), both);
-  std::string wide = "\xFF\xFE";
-  for (const char c : with_ends(both_entries, "\r\n"))
-    wide += {c, '\0'};
-  EXPECT_EQ(decoded(wide), both);
   EXPECT_EQ(decoded(""), "");
+}
+
+TEST(DecodeTest, OtherEncodingsAreRefused) {
+  const auto refused_at = [](const std::string& line) {
+    return testing::ThrowsMessage<command_failure>(testing::StartsWith("file is not UTF-8 text at line " + line));
+  };
+  EXPECT_THAT([] { decoded({"\xFF\xFE{\0}\0", 6}); }, refused_at("1:"));
+  EXPECT_THAT([] { decoded(both_entries + "# B\xFCro\n"); }, refused_at("3:"));
+  EXPECT_THAT([] { decoded("[\r\n{},\r\n\"\xFC\"]"); }, refused_at("3:"));
 }
 
 // Who asks line by line waits for each answer.
@@ -161,7 +168,7 @@ TEST(DecodeTest, AnswersBeforeTheNextLine) {
   std::ostringstream out;
   slow_entries buffer{out};
   std::istream in{&buffer};
-  EXPECT_EQ(decode_lines(in, out), 0u);
+  EXPECT_EQ(decode_lines(in, "file", out), 0u);
   EXPECT_EQ(buffer.said_before_second, rpm + "\n");
   EXPECT_EQ(out.str(), both);
 }

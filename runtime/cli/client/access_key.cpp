@@ -39,7 +39,7 @@ std::string checked_secret(std::string_view content, const std::string& source) 
 }
 
 std::string read_secret(const std::string& file) {
-  const auto content = read_text_file(file, 4 * max_secret_bytes); // room for UTF-16 and whitespace
+  const auto content = read_text_file(file, 4 * max_secret_bytes); // room for whitespace
   const auto source = "the key file " + printable(quoted_secret_path(file));
   if (!content.error.empty())
     throw usage_failure(source + ' ' + content.error);

@@ -108,10 +108,11 @@ std::string text_argument(const std::string& argument, const char* flag, size_t 
 }
 
 std::string read_text_source(const std::string& file, const char* flag, size_t limit, std::istream& standard_input) {
-  auto text = read_source(file, flag, limit, standard_input);
-  if (const auto reason = make_utf8(text); !reason.empty())
-    throw usage_failure(std::string{flag} + ": '" + printable(file) + "': " + reason);
-  return text;
+  const auto text = read_source(file, flag, limit, standard_input);
+  if (const auto error = text_error(text); !error.empty())
+    throw usage_failure(std::string{flag} + ": " + (file == "-" ? "standard input " : "'" + printable(file) + "' ") +
+                        error);
+  return std::string{without_mark(text)};
 }
 
 boost::json::object object_argument(const std::string& text, const char* flag, const std::string& expected) {

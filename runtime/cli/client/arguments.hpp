@@ -41,8 +41,7 @@ boost::json::object labels_argument(const std::vector<std::string>& texts);
 /// All of a file, or of `standard_input` when `file` is `-`; at most `limit` bytes.
 std::string read_source(const std::string& file, const char* flag, size_t limit, std::istream& standard_input);
 
-/// The same of a text file, as UTF-8 without a byte order mark: what other programs saved in another encoding is
-/// converted where its mark names it, and refused by name otherwise.
+/// The same of a UTF-8 file, without its byte order mark. Any other encoding is refused.
 std::string read_text_source(const std::string& file, const char* flag, size_t limit, std::istream& standard_input);
 
 /// The argument itself, or what `@FILE` or `-` (standard input) name.

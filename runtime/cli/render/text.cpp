@@ -23,14 +23,10 @@ struct code_point {
 
 // The first character of `text` (not empty); overlong forms, surrogates and cut sequences are invalid.
 code_point decode(std::string_view text) {
-  const auto byte = [&](size_t i) { return static_cast<unsigned char>(text[i]); };
   const auto size = character_size(text);
-  if (size <= 1)
-    return {byte(0), 1, size == 1};
-  auto value = static_cast<char32_t>(byte(0) & (0xFF >> (size + 1)));
-  for (size_t i = 1; i < size; ++i)
-    value = (value << 6) | (byte(i) & 0x3F);
-  return {value, size, true};
+  if (size == 0)
+    return {static_cast<unsigned char>(text.front()), 1, false};
+  return {first_character(text), size, true};
 }
 
 bool turns_direction(char32_t c) {

@@ -1,21 +1,18 @@
 #include "runtime/importers/crontab/crontab.hpp"
 
 #include "config/settings/document.hpp"
-#include "config/text/encoding.hpp"
 #include "config/text/text_file.hpp"
 #include "runtime/importers/crontab/crontab_times.hpp"
 
 #include <algorithm>
 #include <functional>
 #include <optional>
-#include <set>
 
 namespace overwatch::cli {
 
 namespace {
 
 constexpr size_t bytes_around_variable = 12; // indentation, `=`, quotes and the line ending
-constexpr size_t shown_variable_bytes = 100;
 constexpr std::string_view crontab_blanks = " \t";
 constexpr std::array<std::string_view, 8> crontab_nicknames{"@reboot", "@yearly", "@annually", "@monthly",
                                                             "@weekly", "@daily",  "@midnight", "@hourly"};
@@ -112,24 +109,15 @@ private:
     variable_bytes_ += (is_new ? name.size() + bytes_around_variable : 0) + value->size();
     variable_bytes_ -= variable->second.value.size();
     variable->second = {std::string{*value}, line_};
-    if (is_utf8(*value))
-      not_utf8_.erase(name);
-    else
-      not_utf8_.insert(name);
     return {};
   }
 
   std::string read_entry(std::string_view rest) {
     if (result_.entries.size() == max_crontab_entries)
       return "a crontab may have at most " + std::to_string(max_crontab_entries) + " commands: split the file";
-    if (!is_utf8(rest))
-      return "the line is not UTF-8 (it may be Latin-1): save the file as UTF-8";
     if (copied_bytes_ + variable_bytes_ > config_limits::file_bytes)
       return "each command gets a copy of the variables above it, and together they exceed " +
              std::to_string(config_limits::file_bytes) + " bytes: split the file";
-    if (const auto name = not_utf8_.begin(); name != not_utf8_.end())
-      return "the value of " + name->substr(0, shown_variable_bytes) + " in line " +
-             std::to_string(variables_.at(*name).line) + " is not UTF-8 (it may be Latin-1): save the file as UTF-8";
     crontab_entry entry;
     entry.line = line_;
     if (rest.front() == '-') // cronie: do not log the run
@@ -198,9 +186,8 @@ private:
   unsigned line_ = 0;
   std::vector<std::string> notes_; // of this line
   std::map<std::string, crontab_variable> variables_;
-  std::set<std::string> not_utf8_; // names of variables
-  size_t variable_bytes_ = 0;      // that one command needs for them in a configuration file
-  size_t copied_bytes_ = 0;        // that all commands so far need
+  size_t variable_bytes_ = 0; // that one command needs for them in a configuration file
+  size_t copied_bytes_ = 0;   // that all commands so far need
   crontab result_;
 };
 

@@ -38,8 +38,8 @@ struct crontab {
   std::vector<crontab_remark> notes;  ///< lines that are converted, and need a look
 };
 
-/// Parses the syntax of Debian's cron and of cronie. `text` has LF line endings and no byte order mark; comments may be
-/// in any encoding. `has_users`: a system crontab, with a user name after the times.
+/// Parses the syntax of Debian's cron and of cronie. `text` is UTF-8 with LF line endings and no byte order mark.
+/// `has_users`: a system crontab, with a user name after the times.
 crontab parse_crontab(std::string_view text, bool has_users);
 
 /// Removes the first word and the blanks after it from `text`, which starts with no blank.

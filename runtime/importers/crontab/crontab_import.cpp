@@ -1,7 +1,6 @@
 #include "runtime/importers/crontab/crontab_import.hpp"
 
 #include "config/settings/document.hpp"
-#include "config/text/encoding.hpp"
 #include "config/text/json.hpp"
 #include "config/text/strings.hpp"
 #include "config/text/text_file.hpp"
@@ -29,12 +28,9 @@ namespace overwatch::cli {
 namespace {
 
 std::string read_crontab_text(const std::string& file, std::istream& standard_input) {
-  auto text = read_source(file, "FILE", max_crontab_bytes, standard_input);
-  const auto reason = make_utf8(text); // comments may be in any encoding
-  if (text.contains('\0'))
-    throw usage_failure(printable(file) + ": " + (reason.empty() ? "this is not a text file" : reason));
+  auto text = read_text_source(file, "FILE", max_crontab_bytes, standard_input);
   normalize_line_endings(text);
-  return std::string{without_mark(text)};
+  return text;
 }
 
 // Whether the lines have a user field. A word that is both an account and a program (`mail`, `sync`), or neither,

@@ -5,56 +5,36 @@
 
 namespace overwatch::cli {
 
-namespace {
-
-// From the opening quote to behind the closing one.
-void read_quoted(import_file& in, std::string& out) {
-  const auto line = in.line();
-  in.get();
-  while (true) {
-    const int c = in.get();
-    if (c == import_file::at_end)
-      in.fail(line, "a quote opened here is never closed: is the file truncated?");
-    if (c == '"' && in.peek() != '"')
-      return;
-    if (c == '"')
-      in.get();
-    out += static_cast<char>(c);
-    if (out.size() > max_record_bytes)
-      in.fail(line, "this value is larger than " + format_bytes(max_record_bytes));
-  }
-}
-
-} // namespace
-
 bool read_csv_row(import_file& in, char separator, std::vector<csv_cell>& row) {
   row.clear();
   if (in.peek() == import_file::at_end)
     return false;
   const auto line = in.line();
-  size_t bytes = 0;
-  row.emplace_back();
-  while (true) {
-    const int c = in.peek();
-    auto& cell = row.back();
-    if (c == '"' && !cell.quoted && cell.text.find_first_not_of(' ') == std::string::npos) {
-      cell = {{}, true}; // spaces around the quotes are not part of the value
-      read_quoted(in, cell.text);
-      while (in.peek() == ' ')
-        in.get();
-      bytes += cell.text.size();
-      continue;
-    }
-    if (c == import_file::at_end || in.skip_line_ending())
-      return true;
-    in.get();
-    if (c == separator)
-      row.emplace_back();
-    else
-      cell.text += static_cast<char>(c);
-    if (++bytes > max_record_bytes)
+  size_t bytes = 0; // of the cells that are complete, with their separators
+  size_t read = 0;  // of the current cell, whose quotes may be doubled
+  const auto check_size = [&](size_t size) {
+    if (size > max_record_bytes)
       in.fail(line, "this row is larger than " + format_bytes(max_record_bytes));
+  };
+  int last = 0;
+  const std::function<int()> next = [&] {
+    check_size(bytes + (read++ / 2));
+    return last = in.get();
+  };
+  for (auto end = csv_end::separator; end == csv_end::separator; read = 0) {
+    const auto cell_line = in.line();
+    auto& cell = row.emplace_back();
+    end = read_csv_cell(next, separator, csv_quotes::enclose, cell);
+    if (end == csv_end::unclosed_quote)
+      in.fail(cell_line, "a quote opened here is never closed: is the file truncated?");
+    if (end == csv_end::text_after_quote)
+      end = read_csv_cell(next, separator, csv_quotes::literal, cell);
+    bytes += cell.text.size() + (end == csv_end::separator ? 1 : 0);
+    check_size(bytes);
   }
+  if (last == '\r' && in.peek() == '\n')
+    in.get();
+  return true;
 }
 
 } // namespace overwatch::cli

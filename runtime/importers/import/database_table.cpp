@@ -1,6 +1,5 @@
 #include "runtime/importers/import/database_table.hpp"
 
-#include "config/text/encoding.hpp"
 #include "config/text/json.hpp"
 #include "config/text/text_file.hpp"
 #include "messages/task_id.hpp"
@@ -98,8 +97,6 @@ size_t count_time_fields(std::string_view text) {
 }
 
 std::string value_of(const database_column& column, const csv_cell& cell, const import_file& in, size_t line) {
-  if (const auto reason = why_not_utf8(cell.text); !reason.empty())
-    in.fail(line, reason);
   const auto text = trimmed_cell(cell.text);
   std::string result;
   if (column.kind == column_kind::json) {

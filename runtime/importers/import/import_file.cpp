@@ -15,10 +15,7 @@ namespace overwatch::cli {
 
 namespace {
 
-constexpr size_t buffer_bytes = 64 * 1024; // even: UTF-16 is read by it
-
-constexpr std::string_view little_endian{"\xFF\xFE", 2};
-constexpr std::string_view big_endian{"\xFE\xFF", 2};
+constexpr size_t buffer_bytes = 64 * 1024;
 
 struct known_archive {
   std::string_view front;
@@ -29,11 +26,6 @@ const std::array<known_archive, 3> archives{
   {{{"\x1F\x8B", 2}, "is compressed with gzip: decompress it first (gunzip)"},
    {{"PK\x03\x04", 4}, "is a workbook or a zip archive: save its sheets as CSV, or extract it"},
    {{"PGDMP", 5}, "is a pg_dump archive: convert it to SQL first (pg_restore -f tasks.sql FILE)"}}};
-
-// The first half of a character that takes two units of UTF-16.
-bool is_first_half(std::string_view unit, bool is_little) {
-  return (static_cast<unsigned char>(unit[is_little ? 1 : 0]) & 0xFC) == 0xD8;
-}
 
 } // namespace
 
@@ -82,11 +74,8 @@ import_file::import_file(const std::string& name, std::istream& standard_input)
   for (const auto& archive : archives)
     if (buffer_.starts_with(archive.front))
       throw usage_failure("the file '" + name_ + "' " + archive.message);
-  if (buffer_.starts_with(little_endian) || buffer_.starts_with(big_endian))
-    convert_utf16();
-  if (buffer_.find('\0') < 2)
-    throw usage_failure("the file '" + name_ +
-                        "' is UTF-32, binary, or UTF-16 without a byte order mark: save it as UTF-8");
+  check_text();
+  rewind();
 }
 
 int import_file::get() {
@@ -142,28 +131,20 @@ bool import_file::fill() {
   return !buffer_.empty();
 }
 
-// Piece by piece, each with the mark that `make_utf8` goes by.
-void import_file::convert_utf16() {
-  const bool is_little = buffer_.starts_with(little_endian);
-  const std::string mark{is_little ? little_endian : big_endian};
-  auto converted = temporary_file();
-  std::string held; // half a character
-  for (at_ = mark.size(); at_ < buffer_.size() || fill();) {
-    auto piece = mark + held + buffer_.substr(at_);
-    at_ = buffer_.size();
-    held.clear();
-    if (piece.size() > mark.size() + 1 && is_first_half(std::string_view{piece}.substr(piece.size() - 2), is_little)) {
-      held = piece.substr(piece.size() - 2);
-      piece.resize(piece.size() - 2);
-    }
-    if (const auto reason = make_utf8(piece); !reason.empty())
-      throw usage_failure("the file '" + name_ + "': " + reason);
-    write_all(converted.get(), piece);
+void import_file::check_text() {
+  constexpr size_t max_continuation_bytes = 3;
+  std::string piece;
+  const auto is_complete = [&] {
+    const auto inside_character = (peek() & 0xC0) == 0x80;
+    return peek() == at_end || piece.size() >= buffer_bytes + (inside_character ? max_continuation_bytes : 0);
+  };
+  while (peek() != at_end) {
+    const auto first_line = line_;
+    for (piece.clear(); !is_complete();)
+      piece += static_cast<char>(get());
+    if (const auto error = text_error(piece, first_line); !error.empty())
+      throw usage_failure(name_ + ' ' + error);
   }
-  if (!held.empty())
-    throw usage_failure("the file '" + name_ + "' ends in the middle of a character: is it truncated?");
-  file_ = std::move(converted);
-  rewind();
 }
 
 } // namespace overwatch::cli

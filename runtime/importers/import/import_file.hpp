@@ -21,8 +21,8 @@ file_ptr temporary_file();
 /// Writes all of `text`, or throws `command_failure`.
 void write_all(std::FILE* file, std::string_view text);
 
-/// A file that somebody saved, read byte by byte as UTF-8 and as often as needed, however big it is. What is UTF-16, or
-/// comes from a pipe, is copied to a temporary file first. Throws `command_failure` for what is no text.
+/// A file that somebody saved, read byte by byte as UTF-8 and as often as needed, however big it is. What comes from a
+/// pipe is copied to a temporary file first. The constructor throws `command_failure` unless all of it is UTF-8 text.
 class import_file {
 public:
   static constexpr int at_end = -1;
@@ -56,7 +56,7 @@ public:
 
 private:
   bool fill();
-  void convert_utf16();
+  void check_text();
 
   std::string name_; ///< for messages
   file_ptr file_;

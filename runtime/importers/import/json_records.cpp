@@ -1,6 +1,5 @@
 #include "runtime/importers/import/import_records.hpp"
 
-#include "config/text/encoding.hpp"
 #include "config/text/json.hpp"
 #include "runtime/cli/render/local_time.hpp"
 #include "runtime/cli/render/text.hpp"
@@ -53,9 +52,8 @@ public:
   }
 
 private:
-  // Between texts there may be byte order marks, too: of files that were put together.
   void skip_blanks() {
-    while (is_blank(in_.peek()) || in_.peek() == 0xEF || in_.peek() == 0xBB || in_.peek() == 0xBF)
+    while (is_blank(in_.peek()))
       in_.get();
   }
 
@@ -169,8 +167,6 @@ private:
     if (is_answer)
       return;
     record.text += '}';
-    if (const auto reason = why_not_utf8(record.text); !reason.empty())
-      in_.fail(record.line, reason);
     if (!owner.empty()) {
       record.is_line = true;
       record.id = owner;
@@ -218,8 +214,6 @@ private:
     const auto* id = value.as_object().if_contains("id");
     if (id == nullptr || !id->is_string() || !value.as_object().contains("problem_id"))
       return false;
-    if (const auto reason = why_not_utf8(text); !reason.empty())
-      in_.fail(line, reason);
     take_({false, std::string{id->as_string()}, {}, text, line});
     return true;
   }

@@ -1,6 +1,7 @@
 #include "runtime/tasks/security/finding.hpp"
 
 #include "config/text/digits.hpp"
+#include "config/text/encoding.hpp"
 #include "config/text/strings.hpp"
 #include "messages/fnv1a.hpp"
 #include "runtime/handlers/output_lines.hpp"
@@ -27,7 +28,13 @@ const rule& rule_named(std::string_view name) {
 }
 
 std::string id_of(std::string_view rule_name, std::string_view where) {
-  auto id = valid_utf8(std::string{rule_name} + ":" + std::string{where}, 2 * max_id);
+  // Suppressions store the id, so it keeps one U+FFFD for each invalid byte, where `valid_utf8` merges them.
+  auto id = std::string{rule_name} + ":";
+  for (auto rest = where; !rest.empty() && id.size() <= 2 * max_id;) {
+    const auto size = character_size(rest);
+    id += size == 0 ? "\uFFFD" : rest.substr(0, size);
+    rest.remove_prefix(std::max<size_t>(size, 1));
+  }
   if (id.size() <= max_id)
     return id;
   return valid_utf8(id, max_id - 17) + "#" + short_hash(where);

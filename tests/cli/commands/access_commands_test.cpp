@@ -105,8 +105,9 @@ TEST_F(AccessCommandsTest, AKeyFileMayBeSavedOnWindows) {
   node.on("GET /gates", {200, R"({"gates":[]})"});
   run({"--key-file", write("file", "\xEF\xBB\xBFone\r\n"), "gates"});
   EXPECT_EQ(sent_key(), "Bearer one");
-  run({"--key-file", write("file", std::string{"\xFF\xFEt\0w\0o\0\r\0\n\0", 12}), "gates"});
-  EXPECT_EQ(sent_key(), "Bearer two");
+  const auto wide = run({"--key-file", write("file", std::string{"\xFF\xFEt\0w\0o\0\r\0\n\0", 12}), "gates"});
+  EXPECT_EQ(wide.code, 2);
+  EXPECT_THAT(wide.err, HasSubstr("is not UTF-8 text at line 1"));
 }
 
 TEST_F(AccessCommandsTest, WhatIsNoKeyIsNeitherSentNorShown) {

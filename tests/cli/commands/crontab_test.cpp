@@ -85,9 +85,9 @@ public:
   }
 
   std::string noise() {
-    static const std::vector<std::string> parts{
-      "* ", "* * * * * ", "@daily ", "0 ", "A=", "_b = ", "HOME=", "\"", "'",   "\\", "%",    "#", ";", "{",
-      "}",  " ",          "\t",      "~",  "-",  "/",     ",",     "x",  "5s ", "ä",  "\xE4", "$", "="};
+    static const std::vector<std::string> parts{"* ", "* * * * * ", "@daily ", "0 ", "A=",  "_b = ", "HOME=", "\"", "'",
+                                                "\\", "%",          "#",       ";",  "{",   "}",     " ",     "\t", "~",
+                                                "-",  "/",          ",",       "x",  "5s ", "ä",     "$",     "="};
     std::string text;
     for (auto count = between(0, 8); count > 0; --count)
       text += parts[between(0, static_cast<unsigned>(parts.size()) - 1)];
@@ -180,11 +180,10 @@ TEST(CrontabTest, EachBadLineIsNamedWithItsReason) {
          {"MAILTO\u00A0ann", "no-break space"},
          {"@DAILY x", "unknown nickname"},
          {"@daily x \\", "does not continue"},
-         {"@daily caf\xE9", "not UTF-8"},
          {"export A=secret", "no `export`"},
          {"A=\"secret", "not closed"},
          {"A=\"secret\" # c", "after its closing quote"}}) {
-    const auto parsed = parse_crontab("# caf\xE9\n" + line + "\n@daily good\n", false);
+    const auto parsed = parse_crontab("# café\n" + line + "\n@daily good\n", false);
     EXPECT_THAT(remark_lines(parsed.errors),
                 ElementsAre(testing::AllOf(testing::StartsWith("2: "), HasSubstr(reason), Not(HasSubstr("secret")))));
     EXPECT_EQ(parsed.entries.size(), 1U) << line;

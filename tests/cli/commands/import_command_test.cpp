@@ -191,25 +191,30 @@ TEST_F(ImportCommandTest, DumpsOfTheDatabaseAreReadAsTheyAre) {
   EXPECT_EQ(json::parse(json::serialize(tasks)), json::parse(one_row));
 }
 
-TEST_F(ImportCommandTest, Utf16IsReadPieceByPiece) {
-  // Characters outside the plane of 16 bits, at every place in a buffer.
-  std::string parameters = "\"{\"\"a\"\": \"\"";
-  std::u16string wide = u"\xFEFF";
-  for (int i = 0; i < 40'000; ++i)
-    parameters += i % 7 == 0 ? "x" : "\xF0\x9F\x98\x80";
-  parameters += "\"\"}\"";
-  const auto text = columns + row_of(first_id, parameters);
-  for (size_t i = 0; i < text.size(); ++i)
-    if (text[i] == '\xF0') {
-      wide += u"\xD83D\xDE00";
-      i += 3;
-    } else {
-      wide += static_cast<char16_t>(text[i]);
-    }
-  const auto plain = shown({file("a", text)});
-  const auto bytes = std::string{reinterpret_cast<const char*>(wide.data()), wide.size() * 2};
-  EXPECT_EQ(shown({file("b", bytes)}), plain);
-  EXPECT_GT(json::serialize(plain).size(), 100'000U);
+TEST_F(ImportCommandTest, AllOfAFileMustBeUtf8BeforeAnythingIsSent) {
+  std::string value;
+  for (int i = 0; i < 40'000; ++i) // characters that cross the ends of buffers
+    value += i % 7 == 0 ? "x" : "\U0001F600";
+  const auto text = columns + row_of(first_id, "\"{\"\"a\"\": \"\"" + value + "\"\"}\"");
+  for (const auto& end : {std::string{"hunter\xE4"}, std::string{"hunter\0", 7}, std::string{"hunter\xF0\x9F"}}) {
+    const auto done = run({file("late.csv", text + end)});
+    EXPECT_EQ(done.code, 2);
+    EXPECT_THAT(done.err, HasSubstr("late.csv is not UTF-8 text at line 3: save it as UTF-8"));
+    EXPECT_THAT(done.err, testing::Not(HasSubstr("hunter")));
+  }
+  EXPECT_THAT(run({"-"}, {"\xFF\xFE[\0]\0", 6}).err, HasSubstr("standard input is not UTF-8 text at line 1"));
+  EXPECT_TRUE(node_.requests().empty());
+  EXPECT_EQ(std::string{shown({file("a", text)}).at(0).at("parameters").at("a").as_string()}, value);
+}
+
+TEST_F(ImportCommandTest, MessagesKeepTheirSpacesAndStrayQuotes) {
+  const auto lines =
+    "task_id,message\n" + first_id + ",  at 5\" disk \r\n" + first_id + ",\"a\"b\"c\n" + first_id + ",d\n";
+  const auto tasks = shown({file("logs.csv", lines), file("tasks.csv", columns + row_of(first_id))});
+  std::vector<std::string> messages;
+  for (const auto& line : tasks.at(0).at("logs").as_array())
+    messages.emplace_back(line.at("message").as_string());
+  EXPECT_THAT(messages, testing::UnorderedElementsAre("  at 5\" disk ", "ab\"c", "d"));
 }
 
 TEST_F(ImportCommandTest, LogsComeWithTheirTasks) {
@@ -252,7 +257,7 @@ TEST_F(ImportCommandTest, SavedAnswersAreReadHoweverTheyStand) {
     R"({"tasks":[)" + task + R"(],"count":1})",
     R"({"count": 1, "tasks": [ )" + task + " ]}\n",
     "[" + (R"({"tasks":[)" + task) + "]}]", // jq -s
-    "\xEF\xBB\xBF{\"tasks\":[]}\n\xEF\xBB\xBF" + task,
+    "\xEF\xBB\xBF{\"tasks\":[]}\n" + task,
     "--_curl_--http://old/api/tasks/1\n" + task + "--_curl_--http://old/api/tasks/2\n{\"tasks\":[]}",
     "HTTP/1.1 200 OK\r\nContent-Type: application/json\r\n\r\n" + task,
   };
@@ -308,7 +313,7 @@ TEST_F(ImportCommandTest, WhatIsNoTableOfTasksIsNamed) {
   EXPECT_THAT(error_of(columns + row_of(first_id, "{a}")), HasSubstr("line 2: the column parameters is not JSON"));
   EXPECT_THAT(error_of(columns + first_id + ",p,failed,{},,,,01/02/2025 10:00,,,\n"),
               HasSubstr("the column created_at has '01/02/2025 10:00'"));
-  EXPECT_THAT(error_of(columns + first_id + ",p\xE4,failed,{},,,,,,,\n"), HasSubstr("Windows-1252"));
+  EXPECT_THAT(error_of(columns + first_id + ",p\xE4,failed,{},,,,,,,\n"), HasSubstr("is not UTF-8 text at line 2"));
   EXPECT_THAT(error_of(R"({"tasks":[{"id":"a")"), HasSubstr("is truncated"));
   EXPECT_EQ(run({(folder_ / "missing").string()}).code, 2);
   EXPECT_EQ(run({folder_.string()}).code, 2);

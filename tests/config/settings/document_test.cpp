@@ -52,41 +52,6 @@ TEST(DocumentTest, KeysAndValuesHaveTheirPositions) {
   EXPECT_EQ(std::get<caf::timespan>(items[1].data), caf::timespan{std::chrono::seconds{30}});
 }
 
-TEST(DocumentTest, WindowsLineEndsAndByteOrderMarkAreRead) {
-  auto document = parse_document("\xEF\xBB\xBFhttp {\r\n  port = 1\r\n}\r\n");
-  EXPECT_TRUE(document.errors.empty());
-  ASSERT_EQ(document.sections.entries.size(), 1u);
-  EXPECT_EQ(entry(document.sections, 0).key, "http");
-  expect_position(entry(document.sections, 0).position, 1, 1);
-}
-
-TEST(DocumentTest, Utf16IsReadWhereAMarkSaysSoAndNamedElse) {
-  std::string text;
-  for (char c : std::string_view{"port = 1\r\n"})
-    text.append({c, '\0'});
-  EXPECT_EQ(parse_document("\xFF\xFE" + text).sections.entries.size(), 1u);
-  auto unmarked = parse_document(text);
-  ASSERT_EQ(unmarked.errors.size(), 1u);
-  EXPECT_NE(unmarked.errors[0].message.find("UTF-16"), std::string::npos);
-  EXPECT_TRUE(parse_document("port = 1 ; gr\xF6\xDF"
-                             "er\n")
-                .errors.empty())
-    << "comments may be in any encoding";
-}
-
-TEST(DocumentTest, ACommentEndsAtACarriageReturn) {
-  auto document = parse_document("# our node\rhttp {\r  port = 1 ; one\r}\r");
-  ASSERT_TRUE(document.errors.empty());
-  expect_position(entry(map_of(entry(document.sections, 0).value), 0).position, 3, 3);
-}
-
-TEST(DocumentTest, AValueInAnotherEncodingIsRefused) {
-  auto document = parse_document("# B\xFCro\na = \"B\xFCro\"\n");
-  ASSERT_EQ(document.errors.size(), 1u);
-  expect_position(document.errors[0].position, 2, 7);
-  EXPECT_NE(document.errors[0].message.find("Windows-1252"), std::string::npos);
-}
-
 TEST(DocumentTest, LeadingZerosAreDecimal) {
   auto document = parse_document("a = 030\nb = [009,00]\nc { 007 = 010s}\n");
   ASSERT_TRUE(document.errors.empty()) << document.errors[0].message;
@@ -137,7 +102,6 @@ TEST(DocumentTest, SyntaxErrorsSayWhereAndWhat) {
     {"port = 1 level = 2", 1, 10, "on a new line"},
     {"text = \"\\q\"", 1, 10, "unknown escape"},
     {"number = 99999999999999999999", 1, 28, "too large"},
-    {std::string{"a = 1\nb\0 = 2", 13}, 2, 2, "NUL byte"},
   };
   for (auto& one : cases) {
     auto document = parse_document(one.text);

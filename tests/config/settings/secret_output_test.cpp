@@ -62,7 +62,7 @@ TEST(SecretOutputTest, ShownUrlsHaveNoCredentials) {
 TEST(SecretOutputTest, AnUnusableSecretFileIsReportedWithItsCause) {
   const support::written_file file{"x4711\xE4"};
   const auto diagnostics = diagnostics_of(R"(heady { api-key-file = ")" + file.path() + R"(" })");
-  EXPECT_THAT(diagnostics, HasSubstr("Windows-1252"));
+  EXPECT_THAT(diagnostics, HasSubstr("is not UTF-8 text at line 1"));
   EXPECT_THAT(diagnostics, Not(HasSubstr("x4711")));
 }
 

@@ -24,27 +24,36 @@ std::string utf16(std::u16string_view text, bool little_endian) {
 
 } // namespace
 
-TEST(EncodingTest, TakesMarkedTextAsItIsMeant) {
-  for (const auto& written : {std::string{sample}, "\xEF\xBB\xBF" + std::string{sample},
-                              utf16(u"\uFEFF{\"name\": \"Gr\u00FC\u00DFe \u20AC \U0001F600\"}\r\n", true),
-                              utf16(u"\uFEFF{\"name\": \"Gr\u00FC\u00DFe \u20AC \U0001F600\"}\r\n", false)}) {
-    auto text = written;
-    EXPECT_EQ(make_utf8(text), "");
-    EXPECT_EQ(text, sample);
-  }
+TEST(EncodingTest, OnlyALeadingByteOrderMarkIsIgnored) {
+  const auto marked = "\uFEFF" + std::string{sample};
+  EXPECT_EQ(text_error(marked), "");
+  EXPECT_EQ(without_mark(marked), sample);
+  EXPECT_EQ(without_mark(" " + marked), " " + marked);
+  EXPECT_EQ(without_mark("\xEF\xBB"), "\xEF\xBB");
 }
 
-TEST(EncodingTest, NamesOtherEncodings) {
-  auto reason = [](std::string text) { return make_utf8(text); };
-  EXPECT_THAT(reason(utf16(u"{\"a\": 1}", true)), HasSubstr("UTF-16"));
-  EXPECT_THAT(reason(utf16(u"{\"a\": 1}", false)), HasSubstr("UTF-16"));
-  EXPECT_THAT(reason(utf16(u"\uFEFF\xD83D", true)), HasSubstr("invalid character"));
-  EXPECT_THAT(reason("\xFF\xFE{"), HasSubstr("invalid character"));
-  EXPECT_THAT(reason("\x1F\x8B\x08"), HasSubstr("gzip"));
-  EXPECT_THAT(reason("{\n \"Gr\xFC\xDF"
-                     "e\"}"),
-              testing::AllOf(HasSubstr("0xFC at line 2, column 5"), HasSubstr("\"\xC3\xBC\"")));
-  EXPECT_THAT(reason("\x80 5"), HasSubstr("0x80"));
+TEST(EncodingTest, EverythingButUtf8GetsOneError) {
+  for (const auto& text : {utf16(u"\uFEFFsecret", true), utf16(u"\uFEFFsecret", false), utf16(u"secret", true),
+                           utf16(u"secret", false), std::string{"secr\xE9t"}, std::string{"secret\xE2\x82"}})
+    EXPECT_EQ(text_error(text), "is not UTF-8 text at line 1: save it as UTF-8; PowerShell's `>` writes UTF-16, and "
+                                "Excel needs CSV UTF-8");
+}
+
+TEST(EncodingTest, TheErrorNamesTheFirstWrongLine) {
+  EXPECT_THAT(text_error("a\nb\r\nc\r\xFC\n\xFC"), HasSubstr("line 4:"));
+  EXPECT_THAT(text_error({"a\n\0\n\xFC", 5}), HasSubstr("line 2:"));
+  EXPECT_THAT(text_error("a\n\xFC", 10), HasSubstr("line 11:"));
+}
+
+TEST(EncodingTest, CompressedDataIsNamed) { EXPECT_THAT(why_not_utf8("\x1F\x8B\x08"), HasSubstr("gzip")); }
+
+TEST(EncodingTest, ACharacterDoesNotDependOnWhatFollows) {
+  EXPECT_EQ(character_size("a\xFF"), 1U);
+  EXPECT_EQ(character_size("ä\xFF"), 2U);
+  EXPECT_EQ(character_size("€€"), 3U);
+  EXPECT_EQ(character_size("\U0001F600"), 4U);
+  EXPECT_EQ(character_size("\xE2\x82"), 0U);
+  EXPECT_EQ(first_character("€a"), U'€');
 }
 
 TEST(EncodingTest, TellsUtf8FromWhatIsNone) {

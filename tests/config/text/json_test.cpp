@@ -78,10 +78,10 @@ TEST(JsonTest, ReadsTheNearestDouble) {
   }
 }
 
-TEST(JsonTest, TakesAByteOrderMarkAndNamesOtherEncodings) {
+TEST(JsonTest, TakesAByteOrderMarkAndRefusesOtherEncodings) {
   EXPECT_EQ(json_of(parsed("\xEF\xBB\xBF[1]\r\n")), "[1]");
-  EXPECT_THAT(refusal({"{\0\"\0a\0\"\0", 8}), HasSubstr("not JSON: this is UTF-16"));
-  EXPECT_THAT(refusal("{\"a\": \"Gr\xFC\"}"), HasSubstr("0xFC at line 1, column 10"));
+  EXPECT_THAT(refusal({"{\0\"\0a\0\"\0", 8}), HasSubstr("not JSON: the input is not UTF-8 text at line 1"));
+  EXPECT_THAT(refusal("{\"a\": \"Gr\xFC\"}"), HasSubstr("is not UTF-8 text at line 1"));
 }
 
 TEST(JsonTest, SaysWhereTheSyntaxIsWrong) {

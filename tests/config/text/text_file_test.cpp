@@ -27,10 +27,9 @@ std::string pem_error_of(const std::string& content) { return pem_file_error(wri
 
 } // namespace
 
-TEST(TextFileTest, EncodingsAndLineEndingsGiveTheSameText) {
-  for (const auto& content : std::vector<std::string>{
-         "a\n\nb\n", "a\r\n\r\nb\r\n", "a\r\rb\r", "\357\273\277a\n\r\nb\r",
-         "\xFF\xFE" + ascii_as_utf16("a\r\n\r\nb\r\n", true), "\xFE\xFF" + ascii_as_utf16("a\n\nb\n", false)}) {
+TEST(TextFileTest, AByteOrderMarkAndAllLineEndingsGiveTheSameText) {
+  for (const auto& content :
+       std::vector<std::string>{"a\n\nb\n", "a\r\n\r\nb\r\n", "a\r\rb\r", "\357\273\277a\n\r\nb\r"}) {
     const auto file = read_text_file(written_file{content}.path(), 100);
     EXPECT_EQ(file.error, "");
     EXPECT_EQ(file.text, "a\n\nb\n");
@@ -41,9 +40,9 @@ TEST(TextFileTest, ErrorsNameTheCause) {
   const auto error_of = [](const std::string& content) {
     return read_text_file(written_file{content}.path(), 10).error;
   };
-  EXPECT_THAT(error_of("a\rB\xFCro"), HasSubstr("line 2, column 2 (it may be Windows-1252"));
-  EXPECT_THAT(error_of(ascii_as_utf16("key", true)), HasSubstr("UTF-16 without a byte order mark"));
-  EXPECT_THAT(error_of("\xFF\xFE" + ascii_as_utf16("key", true) + "x"), HasSubstr("damaged UTF-16"));
+  EXPECT_THAT(error_of("a\rB\xFCro"), HasSubstr("is not UTF-8 text at line 2"));
+  EXPECT_THAT(error_of(ascii_as_utf16("key", false)), HasSubstr("is not UTF-8 text at line 1"));
+  EXPECT_THAT(error_of("\xFF\xFE" + ascii_as_utf16("key", true)), HasSubstr("is not UTF-8 text at line 1"));
   EXPECT_EQ(error_of("0123456789"), "");
   EXPECT_EQ(error_of("0123456789x"), "has more than 10 bytes");
   EXPECT_THAT(read_text_file("/", 10).error, HasSubstr("Is a directory"));
@@ -51,8 +50,7 @@ TEST(TextFileTest, ErrorsNameTheCause) {
 
 TEST(TextFileTest, ASecretIsTheFirstNonBlankLine) {
   for (const auto& content : std::vector<std::string>{"two words", " two words \t\r\n", "\n\ntwo words\rcomment",
-                                                      "two words\xC2\xA0\n", "\xEF\xBB\xBFtwo words\xE2\x80\x8B",
-                                                      "\xFF\xFE" + ascii_as_utf16("two words\r\n", true)})
+                                                      "two words\xC2\xA0\n", "\xEF\xBB\xBFtwo words\xE2\x80\x8B"})
     EXPECT_EQ(read_secret_file(written_file{content}.path()).text, "two words") << content;
   EXPECT_EQ(read_secret_file(written_file{" \r\n"}.path()).error, "is empty");
 }
@@ -65,7 +63,8 @@ TEST(TextFileTest, ASecretInPlaceOfAPathIsNotShown) {
 TEST(PemTest, ErrorsNameTheCause) {
   const std::string block = "-----BEGIN CERTIFICATE-----\r\nAAAA\r\n-----END CERTIFICATE-----";
   EXPECT_EQ(pem_error_of("\xEF\xBB\xBF" + block + "\nsubject=x\n" + block), "");
-  EXPECT_THAT(pem_error_of("\xFF\xFE" + ascii_as_utf16(block, true)), HasSubstr("UTF-16"));
+  EXPECT_THAT(pem_error_of("\xFF\xFE" + ascii_as_utf16(block, true)), HasSubstr("is not UTF-8 text at line 1"));
+  EXPECT_EQ(pem_error_of("friendlyName: B\xFCro\n" + block), "") << "OpenSSL accepts it";
   EXPECT_THAT(pem_error_of("\x30\x82\x01"), HasSubstr("DER"));
   EXPECT_THAT(pem_error_of("-----BEGIN X-----\rAAAA\r-----END X-----\r"), HasSubstr("CR line endings"));
   EXPECT_THAT(pem_error_of(block + block), HasSubstr("in front of -----BEGIN at line 3"));

@@ -33,8 +33,7 @@ TEST(PidFileTest, EverySpellingOfARowGivesTheSamePid) {
          "Temp,T,220101,b-40,,,°C,7e4\r\n",
          "My car\n\n# a comment, with, four, cells\n\"Cell, \"\"Temp\"\"\" , T, 22 01 01, \"MAX(B-40,0)\",0,1, degC, "
          "7E4,,,1\n,,,\n",
-         "Cell Temp;T;220101;B-40;-40,5;80,5;\xB0"
-         "C;7E4\r",
+         "Cell Temp;T;220101;B-40;-40,5;80,5;°C;7E4\r",
          "header\tunit\tformula\trequest\tname\n7E4\tC\tB-40\t220101\tcell_temp\n",
        }) {
     const auto read = read_pid_files({support::written_file{text}.path()});
@@ -46,6 +45,18 @@ TEST(PidFileTest, EverySpellingOfARowGivesTheSamePid) {
     EXPECT_EQ(pid.unit, "C");
     EXPECT_EQ(pid.formula.evaluate({0, 60}, {}), 20);
   }
+}
+
+TEST(PidFileTest, OtherEncodingsAreRefused) {
+  const support::written_file file{"Speed,,2101,A\nAngle,,2101,B,,,\xB0\n"};
+  EXPECT_THAT(read_pid_files({file.path()}).errors,
+              ElementsAre(StartsWith(file.path() + " is not UTF-8 text at line 2: ")));
+}
+
+TEST(PidFileTest, QuotesThatEncloseNoCellAreOrdinaryCharacters) {
+  const auto read = parsed_pids("\"Big\" Battery,,2101,A\n17\" Wheel,,2101,B\n\"Open,,2101,C\nLast,,2101,D\n");
+  ASSERT_THAT(pid_names(read), ElementsAre("pid_big_battery", "pid_17_wheel", "pid_open", "pid_last"));
+  EXPECT_EQ(read.pids.front().description, "\"Big\" Battery");
 }
 
 TEST(PidFileTest, BadRowsAreSkippedWithTheirPlace) {

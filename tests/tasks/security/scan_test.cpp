@@ -275,6 +275,7 @@ TEST(ScanTest, IdsOfLongPlacesStayDistinctAndShort) {
   EXPECT_LE(one.size(), max_id);
   EXPECT_NE(one, id_of("rule", place + "2"));
   EXPECT_EQ(one, id_of("rule", place + "1"));
+  EXPECT_EQ(id_of("rule", "/\xE9\xB0/ä"), "rule:/\uFFFD\uFFFD/ä") << "as earlier releases stored it";
 }
 
 } // namespace overwatch::security

@@ -15,7 +15,8 @@ boost::json::object decode_entry(const boost::json::value& entry);
 
 /// Writes what each line of `in` means as a line of its own, as soon as it is read. Blank lines, comments (`#`, `//`)
 /// and fences of a copied text are passed over; one array with all entries will do, too. A line that cannot be read is
-/// {"line": 3, "error": "..."}, and the rest goes on. Returns how many there were.
-size_t decode_lines(std::istream& in, std::ostream& out);
+/// {"line": 3, "error": "..."}, and the rest goes on. Returns how many there were. Text that is not UTF-8 throws
+/// `command_failure`, whose message starts with `name`.
+size_t decode_lines(std::istream& in, const std::string& name, std::ostream& out);
 
 } // namespace overwatch::cli

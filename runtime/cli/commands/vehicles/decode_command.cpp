@@ -37,7 +37,8 @@ void add_decode_command(CLI::App* group, command_context& context) {
     std::ifstream opened;
     if (*file != "-")
       open_entries(opened, *file);
-    const auto errors = decode_lines(*file == "-" ? context.console.in : opened, context.console.out);
+    const auto errors = *file == "-" ? decode_lines(context.console.in, "standard input", context.console.out)
+                                     : decode_lines(opened, "'" + printable(*file) + "'", context.console.out);
     return errors == 0 ? exit_code::good : exit_code::failed;
   });
 }

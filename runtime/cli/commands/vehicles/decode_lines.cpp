@@ -10,9 +10,9 @@
 #include <istream>
 #include <iterator>
 #include <ostream>
-#include <sstream>
 #include <string>
 #include <string_view>
+#include <utility>
 
 /// The lines of `overwatch vehicles decode`, as people save them.
 namespace overwatch::cli {
@@ -22,10 +22,11 @@ namespace {
 constexpr std::string_view blanks = " \t\v\f";
 constexpr size_t longest_line = 1024 * 1024;
 
-/// Lines that end as on Linux, Windows or old Macs, each as soon as it is whole.
+/// Lines that end as on Linux, Windows or old Macs, each as soon as it is whole. Throws `command_failure` at one that
+/// is not text.
 class entry_lines {
 public:
-  explicit entry_lines(std::istream& in) : in_{&in} {}
+  entry_lines(std::istream& in, std::string name) : in_{&in}, name_{std::move(name)} {}
 
   bool next(std::string& line) {
     line.clear();
@@ -34,46 +35,40 @@ public:
       after_return_ = c == '\r';
       if (second_half)
         continue;
-      if (c == '\n' || c == '\r') {
-        ++number_;
-        return true;
-      }
+      if (c == '\n' || c == '\r')
+        return accept(line);
       if (line.size() < longest_line) // what is longer is no entry
         line += static_cast<char>(c);
     }
-    if (line.empty())
-      return false;
-    ++number_;
-    return true;
+    return !line.empty() && accept(line);
   }
 
   size_t number() const { return number_; }
 
-  /// The first line and all that follows, as UTF-8.
-  void convert(std::string& line) {
-    auto all = line + (after_return_ ? '\r' : '\n') + std::string{std::istreambuf_iterator<char>{*in_}, {}};
-    if (const auto reason = make_utf8(all); !reason.empty())
-      throw command_failure{exit_code::usage, "the entries cannot be read: " + reason};
-    converted_.str(all);
-    in_ = &converted_;
-    number_ = 0;
-    after_return_ = false;
-    next(line);
+  std::string rest() {
+    std::string text{std::istreambuf_iterator<char>{*in_}, {}};
+    check(text, after_return_ && text.starts_with('\n') ? number_ : number_ + 1);
+    return text;
   }
 
-  std::string rest() { return {std::istreambuf_iterator<char>{*in_}, {}}; }
-
 private:
+  bool accept(std::string_view line) {
+    ++number_;
+    if (line.size() < longest_line) // else it may have been cut inside a character
+      check(line, number_);
+    return true;
+  }
+
+  void check(std::string_view text, size_t first_line) const {
+    if (const auto error = text_error(text, first_line); !error.empty())
+      throw command_failure{exit_code::usage, name_ + ' ' + error};
+  }
+
   std::istream* in_;
-  std::istringstream converted_;
+  std::string name_;
   size_t number_ = 0;
   bool after_return_ = false;
 };
-
-bool is_utf16(std::string_view line) {
-  return line.find('\0') != std::string_view::npos || line.substr(0, 2) == "\xFF\xFE" ||
-         line.substr(0, 2) == "\xFE\xFF";
-}
 
 bool is_no_entry(std::string_view line) {
   return line.empty() || line.front() == '#' || line.substr(0, 2) == "//" || line.substr(0, 3) == "```";
@@ -129,14 +124,12 @@ void write_list(const std::string& text, meaning_writer& to) {
 
 } // namespace
 
-size_t decode_lines(std::istream& in, std::ostream& out) {
-  entry_lines lines{in};
+size_t decode_lines(std::istream& in, const std::string& name, std::ostream& out) {
+  entry_lines lines{in, name};
   meaning_writer to{out};
   std::string line;
   bool first = true;
   while (lines.next(line)) {
-    if (first && is_utf16(line))
-      lines.convert(line);
     auto text = strings::trim(first ? without_mark(line) : std::string_view{line}, blanks);
     if (is_no_entry(text))
       continue;
