@@ -1,5 +1,6 @@
 #include "runtime/monitoring/health_monitor/health_file.hpp"
 
+#include "config/text/iso_time.hpp"
 #include "messages/error_code.hpp"
 
 #include <sqlite3.h>
@@ -188,9 +189,9 @@ caf::error find_last(sqlite3* db, const sample& x, std::optional<stored_alert>& 
     .bind(x.resource_id)
     .bind(alert_type_of(x))
     .run([&](const statement& row) {
-      out = stored_alert{
-        row.number(0),
-        {parse_level(row.text(1)), parse_file_time(row.text(2)).value_or(timestamp{}), row.number(3) != 0}};
+      out =
+        stored_alert{row.number(0),
+                     {parse_level(row.text(1)), parse_utc_time(row.text(2)).value_or(timestamp{}), row.number(3) != 0}};
     });
 }
 

@@ -72,23 +72,4 @@ std::string file_time(timestamp time) {
   return std::string{text.data(), size} + fraction.data();
 }
 
-std::optional<timestamp> parse_file_time(std::string_view text) {
-  const std::string whole{text};
-  std::tm parts{};
-  const char* rest = strptime(whole.c_str(), "%Y-%m-%dT%H:%M:%S", &parts);
-  if (rest == nullptr)
-    return std::nullopt;
-  auto result =
-    std::chrono::time_point_cast<std::chrono::microseconds>(std::chrono::system_clock::from_time_t(timegm(&parts)));
-  if (*rest == '.') {
-    std::string digits{rest + 1};
-    digits.resize(6, '0');
-    int64_t fraction = 0;
-    if (std::from_chars(digits.data(), digits.data() + digits.size(), fraction).ec != std::errc{})
-      return std::nullopt;
-    result += std::chrono::microseconds{fraction};
-  }
-  return result;
-}
-
 } // namespace overwatch::health_monitor

@@ -51,7 +51,4 @@ std::string metadata_of(const sample& x);
 /// `2026-12-20T10:00:00.000000`: UTC, without a zone.
 std::string file_time(timestamp time);
 
-/// Nothing when it is none. Without a fraction of a second, too.
-std::optional<timestamp> parse_file_time(std::string_view text);
-
 } // namespace overwatch::health_monitor

@@ -2,6 +2,7 @@
 
 #include "actors/health/alerts/alert_text.hpp"
 #include "actors/health/alerts/schedule_alerts.hpp"
+#include "config/text/iso_time.hpp"
 #include "config/text/json.hpp"
 #include "config/text/json_member.hpp"
 #include "runtime/handlers/json_text.hpp"
@@ -10,8 +11,6 @@
 #include <boost/json.hpp>
 
 #include <algorithm>
-#include <cstdio>
-#include <ctime>
 
 /// The payload of a task of type `notification`. People read it, too (`overwatch show-task`), so it has names and times
 /// in words. Unknown members are ignored, missing ones keep their defaults: tasks outlive a change of the version.
@@ -91,15 +90,7 @@ json::object object_of(const alert_record& x) {
 
 /// What `iso_time` wrote.
 std::optional<timestamp> time_at(const json::object& object, std::string_view key) {
-  std::tm parts{};
-  int micros = 0;
-  if (std::sscanf(text_in(object, key).c_str(), "%d-%d-%dT%d:%d:%d.%6dZ", &parts.tm_year, &parts.tm_mon,
-                  &parts.tm_mday, // NOLINT(cert-err34-c): what does not fit is a missing time
-                  &parts.tm_hour, &parts.tm_min, &parts.tm_sec, &micros) != 7)
-    return std::nullopt;
-  parts.tm_year -= 1900;
-  parts.tm_mon -= 1;
-  return timestamp{std::chrono::seconds{::timegm(&parts)} + std::chrono::microseconds{micros}};
+  return parse_utc_time(text_in(object, key));
 }
 
 template <class Enum, size_t N>

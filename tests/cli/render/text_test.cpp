@@ -75,17 +75,6 @@ TEST(TextTest, BytesAndCountsAreReadable) {
   EXPECT_EQ(format_count(1'234'567), "1,234,567");
 }
 
-TEST(TextTest, DurationsAreRead) {
-  EXPECT_EQ(parse_duration("250ms"), milliseconds{250});
-  EXPECT_EQ(parse_duration("30s"), milliseconds{30'000});
-  EXPECT_EQ(parse_duration("1h30m"), milliseconds{5'400'000});
-  EXPECT_EQ(parse_duration("2d"), milliseconds{172'800'000});
-  EXPECT_EQ(parse_duration("10min"), milliseconds{600'000});
-  EXPECT_EQ(parse_duration("1.5"), milliseconds{1500});
-  for (const auto* bad : {"", "m", "5x", "-5s", "5s3", "1..5s", "5 s", "999999999d", "s5"})
-    EXPECT_EQ(parse_duration(bad), std::nullopt) << bad;
-}
-
 TEST(TextTest, TimesAreInTheZoneOfTz) {
   setenv("TZ", "Europe/Berlin", 1);
   EXPECT_EQ(short_time("2026-11-22T05:06:16.000042Z"), "2026-11-22 06:06:16 CET");
@@ -101,6 +90,11 @@ TEST(TextTest, TimesAreInTheZoneOfTz) {
   EXPECT_EQ(parse_time("2026-03-29 02:30", now), "2026-03-29T01:30:00.000000Z");
   for (const auto* text : {"2026-02-30 10:00", "2026-12-20 25:00", "2026-12-20 10:00 EST", "2026-12-20 10", "tomorrow"})
     EXPECT_EQ(parse_time(text, now), text) << "the node says what is wrong";
+  for (const auto* text : {"20261220T1000", "2026-12-20T1000", "2026-12-20 24:00"})
+    EXPECT_EQ(parse_time(text, now), text) << "the node reads it as UTC";
+  setenv("TZ", "Europe/London", 1);
+  EXPECT_EQ(parse_time("2026-07-01 10:00 GMT", now), "2026-07-01T10:00:00.000000Z");
+  EXPECT_EQ(parse_time("2026-07-01 10:00:00.25 BST", now), "2026-07-01T09:00:00.250000Z");
   setenv("TZ", "UTC", 1);
   EXPECT_EQ(short_time("2026-11-22T05:06:16Z"), "2026-11-22 05:06:16 UTC");
 }

@@ -1,6 +1,8 @@
 #include "runtime/monitoring/health_monitor/health_file.hpp"
 #include "tests/monitoring/health_monitor/original_file.hpp"
 
+#include "config/text/iso_time.hpp"
+
 #include <unistd.h>
 
 namespace overwatch::health_monitor {
@@ -23,7 +25,7 @@ protected:
   }
 
   static constexpr std::chrono::seconds cooldown{300};
-  const timestamp noon = *parse_file_time("2026-12-20T10:00:00");
+  const timestamp noon = *parse_utc_time("2026-12-20T10:00:00");
 };
 
 } // namespace

@@ -1,5 +1,7 @@
 #include "runtime/monitoring/health_monitor/sample.hpp"
 
+#include "config/text/iso_time.hpp"
+
 #include <gtest/gtest.h>
 
 namespace overwatch::health_monitor {
@@ -9,7 +11,7 @@ namespace {
 sample cpu(double value) { return {"cpu", "system", "cpu_usage_percent", value, 80, 95, "%"}; }
 sample active(double value) { return {"agent", "a1", "agent_active", value, 0.5, 0.1, "bool"}; }
 
-const timestamp noon = *parse_file_time("2026-12-20T12:00:00");
+const timestamp noon = *parse_utc_time("2026-12-20T12:00:00");
 constexpr std::chrono::seconds cooldown{300};
 
 alert_change change(level now_is, level last, std::chrono::seconds age, bool resolved) {
@@ -37,9 +39,9 @@ TEST(SampleTest, SaysWhatPythonSaid) {
 
 TEST(SampleTest, TimesHaveNoZone) {
   EXPECT_EQ(file_time(noon), "2026-12-20T12:00:00.000000");
-  EXPECT_EQ(parse_file_time("2026-12-20T12:00:00.000250"), noon + std::chrono::microseconds{250});
-  EXPECT_EQ(parse_file_time("2026-12-20T12:00:00.5"), noon + std::chrono::milliseconds{500});
-  EXPECT_FALSE(parse_file_time("noon"));
+  EXPECT_EQ(parse_utc_time("2026-12-20T12:00:00.000250"), noon + std::chrono::microseconds{250});
+  EXPECT_EQ(parse_utc_time("2026-12-20T12:00:00.5"), noon + std::chrono::milliseconds{500});
+  EXPECT_FALSE(parse_utc_time("noon"));
 }
 
 TEST(SampleTest, AnAlertIsWrittenAgainAfterTheCooldown) {
