@@ -27,7 +27,8 @@ constexpr std::string_view number_characters = "0123456789.";
 
 // The sum of `1h30m` in milliseconds; nothing when a part is no number with one of the units.
 template <size_t N>
-std::optional<double> sum_of(std::string_view text, const std::array<duration_unit, N>& units) {
+std::optional<double> sum_of(std::string_view text, const std::array<duration_unit, N>& units,
+                             bool allows_spaces = false) {
   double sum = 0;
   while (!text.empty()) {
     double number = 0;
@@ -36,12 +37,13 @@ std::optional<double> sum_of(std::string_view text, const std::array<duration_un
     if (read.ec != std::errc{} || read.ptr != text.data() + digits)
       return std::nullopt;
     text.remove_prefix(digits);
-    auto name = text.substr(0, text.find_first_of(number_characters));
+    const auto written = text.substr(0, text.find_first_of(number_characters));
+    const auto name = allows_spaces ? trim_whitespace(written) : written;
     auto unit = std::find_if(units.begin(), units.end(), [&](const duration_unit& x) { return x.name == name; });
     if (unit == units.end())
       return std::nullopt;
     sum += number * unit->milliseconds;
-    text.remove_prefix(name.size());
+    text.remove_prefix(written.size());
   }
   return sum;
 }
@@ -60,12 +62,14 @@ std::optional<double> sum_of_iso(std::string_view text) {
 
 std::optional<std::chrono::milliseconds> parse_duration(std::string_view text) {
   text = trim_whitespace(text);
+  if (text.starts_with('+'))
+    text.remove_prefix(1);
   if (text.empty())
     return std::nullopt;
   auto is_number = text.find_first_not_of(number_characters) == std::string_view::npos;
   auto sum = is_number             ? sum_of(std::string{text} + "s", usual_units)
              : text.front() == 'P' ? sum_of_iso(text.substr(1))
-                                   : sum_of(text, usual_units);
+                                   : sum_of(text, usual_units, true);
   if (!sum || *sum > longest_ms)
     return std::nullopt;
   return std::chrono::milliseconds{std::llround(*sum)};

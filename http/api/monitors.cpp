@@ -1,6 +1,8 @@
 #include "config/text/address.hpp"
 #include "config/monitors/monitor_home.hpp"
+#include "config/monitors/monitor_option_table.hpp"
 #include "config/monitors/monitor_options.hpp"
+#include "config/text/duration_text.hpp"
 #include "http/api/definitions.hpp"
 #include "http/api/described_bodies.hpp"
 #include "http/api/heartbeat_ping.hpp"
@@ -16,6 +18,7 @@
 #include "messages/immediate_check.hpp"
 
 #include <algorithm>
+#include <cctype>
 #include <set>
 #include <sstream>
 
@@ -174,6 +177,15 @@ bool implies_dns_lookup(const monitor_definition& x, const std::optional<monitor
 
 // What a body means: with `kind` a whole definition, else that of the stored monitor with the fields that the body
 // names. `name` is that of the path; without one the body may have it.
+// Options are stored as text, and a server or edge node of 0.8.0 reads `90min` but not `90 min` or `+90min`.
+void compact_duration_options(monitor_definition& x) {
+  for (const auto& option : monitors::all_options)
+    if (option.type == monitors::option_type::duration && option.kind == name_of(x.kind))
+      if (auto found = x.options.find(std::string{option.name});
+          found != x.options.end() && parse_duration(found->second))
+        std::erase_if(found->second, [](unsigned char c) { return std::isalnum(c) == 0 && c != '.'; });
+}
+
 std::optional<response> read_monitor(service& s, const request& x, std::string name, monitor_body& out) {
   json::value value;
   if (auto error = parse_bounded_json(x.body, {}, value))
@@ -205,6 +217,7 @@ std::optional<response> read_monitor(service& s, const request& x, std::string n
     errors.add(root.child("name"), "value_error", "the name differs from the one in the path; omit this field");
   if (implies_dns_lookup(out.definition, *stored))
     out.definition.options["lookup"] = "dns";
+  compact_duration_options(out.definition);
   take_sides_of_kind(s.options, out, errors);
   restore_hidden_secrets(*stored, out.definition, errors);
   if (!errors.empty())

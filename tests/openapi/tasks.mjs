@@ -103,7 +103,7 @@ export const wrongTasks = [
     { timeout: "x" },
     { timeout: -1 },
     { timeout: null },
-    { timeout: "5 m" },
+    { timeout: "5 y" },
     { timeout: [] },
     { retry: null },
     { retry: { max_attempts: 0 } },

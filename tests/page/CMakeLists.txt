@@ -4,7 +4,7 @@ set(npm_directory ${CMAKE_CURRENT_BINARY_DIR}/npm)
 add_test(NAME page.install COMMAND ${page_test} install ${npm_directory})
 set_tests_properties(page.install PROPERTIES LABELS npm SKIP_RETURN_CODE 77 TIMEOUT 300 FIXTURES_SETUP page_packages)
 foreach(name frame journeys looks layout day modules jobs task_views forms status_views public_status delivery receivers routing orders sysadmin many_monitors
-    actions truth outage)
+    actions truth outage durations)
   add_test(NAME page.${name} COMMAND ${page_test} ${name} ${npm_directory} $<TARGET_FILE:overwatch>
     ${CMAKE_CURRENT_BINARY_DIR}/pictures)
   set_tests_properties(page.${name} PROPERTIES LABELS "process;npm" SKIP_RETURN_CODE 77 TIMEOUT 900

@@ -56,6 +56,9 @@ export async function rejectedByTheCompiler(): Promise<void> {
   await resize.submit({ path: 'a.png' });
   // @ts-expect-error a duration needs a unit
   await report.submit({}, { timeout: 5000 });
+  // @ts-expect-error also as a string
+  await report.submit({}, { timeout: '5000' });
+  for (const timeout of ['90 min', '1h30m', '1 h 30 min', 'PT1H'] as const) await report.submit({}, { timeout });
   // @ts-expect-error the result has no such member
   (await (await resize.submit({ path: 'a.png', width: 1 })).result()).height;
   // @ts-expect-error the workflow has no such task

@@ -112,7 +112,7 @@ run_suite() {
     outbox) install_libraries "$1" '## The outbox' ;;
     middleware) install_libraries "$1" '### Middleware' context.ts ;;
   esac
-  cp "$here"/*.mjs "$here"/../{step_cases,outbox_scenarios,stored_tasks}.json "$here"/../../../docs/{typescript,migrating,entities}.md .
+  cp "$here"/*.mjs "$here"/../{duration_cases,step_cases,outbox_scenarios,stored_tasks}.json "$here"/../../../docs/{typescript,migrating,entities}.md .
   cp "$here/../../../examples/typescript_service/src/tasks.ts" service.txt
   if [[ -f $here/../scenario/$2.test.mjs ]]; then
     NGINX_BINARY=$(PATH=$PATH:/usr/sbin command -v nginx) || skip "nginx is not installed"

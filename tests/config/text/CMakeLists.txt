@@ -3,5 +3,7 @@ overwatch_test(text
     ../vehicles/vehicle_adapter_test.cpp text_file_test.cpp bounded_json_test.cpp postgres_connection_test.cpp glob_test.cpp
     path_text_test.cpp wildcards_test.cpp
     ../vehicles/pid_file_test.cpp ../vehicles/pid_formula_test.cpp minimal_json_test.cpp digits_test.cpp ../monitors/monitor_home_test.cpp comma_list_test.cpp
-    csv_test.cpp
+    csv_test.cpp duration_text_test.cpp
   LINK overwatch::vehicle_config overwatch::monitor_config)
+set_source_files_properties(duration_text_test.cpp PROPERTIES
+  COMPILE_DEFINITIONS DURATION_CASES_FILE="${PROJECT_SOURCE_DIR}/tests/clients/duration_cases.json")

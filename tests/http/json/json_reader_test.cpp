@@ -160,22 +160,6 @@ TEST(TimeTextTest, RefusesWhatIsNoTime) {
     EXPECT_EQ(parse_time(text, at(0)), std::nullopt) << text;
 }
 
-TEST(TimeTextTest, ReadsDurations) {
-  EXPECT_EQ(parse_duration("250ms"), milliseconds{250});
-  EXPECT_EQ(parse_duration("30s"), milliseconds{30'000});
-  EXPECT_EQ(parse_duration("1.5"), milliseconds{1500});
-  EXPECT_EQ(parse_duration("2h"), milliseconds{7'200'000});
-  EXPECT_EQ(parse_duration("1d"), milliseconds{86'400'000});
-  EXPECT_EQ(parse_duration("1h30m"), milliseconds{5'400'000});
-  EXPECT_EQ(parse_duration("10min"), milliseconds{600'000});
-  EXPECT_EQ(parse_duration(" 1w\r"), milliseconds{604'800'000});
-  EXPECT_EQ(parse_duration("PT1H30M"), milliseconds{5'400'000});
-  EXPECT_EQ(parse_duration("P1DT0.5S"), milliseconds{86'400'500});
-  for (const auto* text :
-       {"", "s", "-1s", "5 m", "5y", "nan", "inf", "1e999", "99999999999999999d", "1h30", "P", "PT", "P1M"})
-    EXPECT_EQ(parse_duration(text), std::nullopt) << text;
-}
-
 TEST(TaskReaderTest, NameIsEnough) {
   auto x = parse(R"({"name":"n"})");
   ASSERT_TRUE(x.task) << x.errors.summary();

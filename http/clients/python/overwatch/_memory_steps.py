@@ -12,8 +12,9 @@ from concurrent.futures import Future
 from datetime import datetime, timezone
 from typing import Any
 
+from ._duration import parse_duration
 from ._errors import NonRetryableError, describe
-from ._spec import TaskSpec, parse_duration
+from ._spec import TaskSpec
 from ._step_history import Key, Record, key_of, note_of
 from ._step_undos import is_undo_owed
 from ._text import encode
@@ -191,7 +192,10 @@ class MemorySteps:
 
 
 def _seconds(duration: float | str) -> float:
-    return (parse_duration(duration) or 0) if isinstance(duration, str) else duration
+    seconds = parse_duration(duration) if isinstance(duration, str) else duration
+    if seconds is None:
+        raise NonRetryableError(f"{duration!r} is not a duration; give seconds, a timedelta or a string like '5m'")
+    return seconds
 
 
 def _endless_wait(*signals: str) -> NonRetryableError:

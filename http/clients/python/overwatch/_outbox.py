@@ -8,8 +8,9 @@ from dataclasses import dataclass
 from datetime import datetime, timedelta, timezone
 
 from ._async_client import AsyncClient
+from ._duration import parse_duration
 from ._errors import ApiError, InvalidRequestError, OverwatchError, UnavailableError
-from ._spec import TaskSpec, check_submit, parse_duration
+from ._spec import TaskSpec, check_submit
 from ._submitter import Submission
 from ._text import encode
 

@@ -6,11 +6,11 @@ from __future__ import annotations
 import copy
 import enum
 import json
-import re
 from collections.abc import Mapping, Sequence
 from datetime import datetime, timedelta, timezone
 from typing import TYPE_CHECKING, Any, Literal, TypedDict, cast
 
+from ._duration import compact_duration
 from ._errors import InvalidRequestError
 from ._text import encode
 from ._values import plain_text, to_json
@@ -22,9 +22,11 @@ Duration = float | timedelta | str  # seconds, or a string such as "5m"
 Time = datetime | timedelta | str  # a timedelta counts from now; a naive datetime is local time
 
 _PAYLOAD_BYTES = 1 << 20
-_UNIT_SECONDS = {"ms": 0.001, "s": 1, "m": 60, "min": 60, "h": 3600, "d": 86400, "w": 604800}
-_DURATION_PART = re.compile(r"(\d+(?:\.\d+)?)(ms|min|s|m|h|d|w)")
-_DURATION = re.compile(f"(?:{_DURATION_PART.pattern})+")
+_DURATION_FIELDS = {
+    *("timeout", "base", "max", "unique_for", "max_delay", "ttl", "per", "keep_snapshot"),
+    *("interval", "for", "step", "spread"),
+}
+_DATA_FIELDS = {"payload", "metadata", "context", "labels", "options"}  # their keys are not field names
 _TIME_FIELDS = {"scheduled_at", "deadline", "starts_at", "ends_at", "created_from", "created_to", "from", "to", "time"}
 
 
@@ -221,25 +223,22 @@ def task_fields(spec: TaskSpec, parses_payload: bool = True) -> dict[str, Any]:
     return fields
 
 
-def parse_duration(text: str) -> float | None:
-    """Returns the seconds of a duration in the API's notation, such as `1h30min`, or None."""
-    if not _DURATION.fullmatch(text):
-        return None
-    return sum(float(number) * _UNIT_SECONDS[unit] for number, unit in _DURATION_PART.findall(text))
-
-
 def api_fields(fields: Mapping[str, object]) -> dict[str, Any]:
     """Returns a copy without the fields that are None, and with times and durations in the API's notation."""
     return {name: _api_value(name, value) for name, value in fields.items() if value is not None}
 
 
-def _api_value(name: str, value: object) -> object:
+def _api_value(name: str, value: object, is_data: bool = False) -> object:
+    if isinstance(value, str) and not is_data:
+        if name in _TIME_FIELDS and value.startswith(("+", "-")):
+            return value[0] + compact_duration(value[1:])
+        return compact_duration(value) if name in _DURATION_FIELDS else value
     if isinstance(value, datetime):
         return value.astimezone(timezone.utc).isoformat()
     if isinstance(value, timedelta):
         return f"{round(value.total_seconds() * 1000):+}ms" if name in _TIME_FIELDS else value.total_seconds()
     if isinstance(value, Mapping):
-        return {key: _api_value(key, member) for key, member in value.items()}
+        return {key: _api_value(key, member, is_data or name in _DATA_FIELDS) for key, member in value.items()}
     if isinstance(value, list | tuple):
-        return [_api_value(name, member) for member in value]
+        return [_api_value(name, member, is_data) for member in value]
     return value

@@ -15,8 +15,9 @@ from datetime import timedelta
 from typing import Any
 
 from ._bridge import call_any, new_future, on_event_loop, thread_scope, wait_at_most
+from ._duration import parse_duration
 from ._errors import NonRetryableError, RetryAfterError
-from ._spec import Duration, parse_duration
+from ._spec import Duration
 from ._step_errors import StepTimeoutError, leaves
 
 _LONGEST_SECONDS = 3650 * 86400

@@ -26,6 +26,7 @@ from datetime import datetime, timedelta, timezone
 from typing import Any, Literal, NamedTuple
 
 from ._bridge import call_any, on_event_loop, pause, run_inline
+from ._duration import compact_duration
 from ._errors import (
     ChildFailedError,
     ConversionError,
@@ -1044,7 +1045,7 @@ class Steps:
             return write
         if not isinstance(duration, int | float | str):
             raise TypeError(f"step {name!r} has the duration {duration!r}; give seconds, a timedelta or a string")
-        seconds = duration if isinstance(duration, str) else max(round(duration, 3), 0)
+        seconds = compact_duration(duration) if isinstance(duration, str) else max(round(duration, 3), 0)
         return {**write, "duration": seconds}
 
     def _signal_wait(self, name: str, note: Record, signal: str, timeout: Duration | None) -> Record:

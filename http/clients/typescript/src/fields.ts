@@ -13,8 +13,13 @@ const VERBATIM = new Set(
 const DURATIONS = new Set(
   'timeout base max unique_for max_delay ttl per keep_snapshot interval for step scan_time spread'.split(' '),
 );
+const TIMES = new Set('scheduled_at deadline starts_at ends_at created_from created_to from to time'.split(' '));
 const UNIT_MS: Record<string, number> = { ms: 1, s: 1000, m: 60_000, min: 60_000, h: 3_600_000, d: 86_400_000, w: 604_800_000 };
-const DURATION_PART = /(\d*\.?\d+)(ms|s|min|m|h|d|w)/g;
+// `tests/clients/duration_cases.json` keeps this grammar in agreement with the node's.
+const NUMBER = String.raw`(?:\d+(?:\.\d*)?|\.\d+)`;
+const DURATION_PART = new RegExp(String.raw`(${NUMBER})\s*(ms|min|[smhdw])`, 'g');
+const ISO_DURATION = `P(?=\\S)(?:${NUMBER}[DW])*(?:T(?:${NUMBER}[HMS])+)?`;
+const DURATION = new RegExp(String.raw`^\s*\+?(?:(?:${DURATION_PART.source}\s*)+|${ISO_DURATION}\s*)$`);
 const MAX_TIMER_MS = 24 * 86_400_000; // longer timers overflow
 
 export const snakeCase = (name: string) => name.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
@@ -24,17 +29,26 @@ function invalidDuration(name: string, value: unknown): TypeError {
   return new TypeError(`${name} is ${inspect(value)}; give a duration with a unit, such as '500ms', '30s' or '5m'`);
 }
 
-/** Checks a duration that the cluster times. */
+/**
+ * Returns `90 min` and `+90min` as `90min`, which a node of 0.8.0 reads too. Any other text is unchanged, because a step
+ * derives the id of a task from its fields.
+ */
+function compactDuration(text: string): string {
+  const compact = text.replace(/[\s+]/g, '');
+  return compact !== text.trim() && DURATION.test(text) ? compact : text;
+}
+
+/** Checks a duration that the cluster times, and returns it as it is sent. */
 export function checkDuration(name: string, duration: Duration): Duration {
   if (typeof duration !== 'string') throw invalidDuration(name, duration);
-  return duration;
+  return compactDuration(duration) as Duration;
 }
 
 /** Returns a duration of any length in milliseconds. */
 export function lengthOf(name: string, duration: Duration): number {
-  if (typeof duration !== 'string' || !duration || duration.replace(DURATION_PART, '')) throw invalidDuration(name, duration);
+  if (typeof duration !== 'string' || !DURATION.test(duration)) throw invalidDuration(name, duration);
   let ms = 0;
-  for (const [, amount, unit = ''] of duration.matchAll(DURATION_PART)) ms += Number(amount) * Number(UNIT_MS[unit]);
+  for (const [, amount, unit = ''] of duration.toLowerCase().matchAll(DURATION_PART)) ms += Number(amount) * Number(UNIT_MS[unit]);
   return ms;
 }
 
@@ -66,6 +80,8 @@ export function toApi(fields: unknown): Fields {
     const name = snakeCase(key);
     // The API reads a number as seconds, where JavaScript programs mean milliseconds.
     if (typeof value === 'number' && DURATIONS.has(name)) throw invalidDuration(key, value);
+    if (typeof value === 'string' && DURATIONS.has(name)) return [name, compactDuration(value)];
+    if (typeof value === 'string' && TIMES.has(name)) return [name, value.replace(/(?<=^[+-]).+/, compactDuration)];
     // JSON would turn it into null, which means that the time is not set.
     if (types.isDate(value) && Number.isNaN(value.getTime())) throw new TypeError(`${key} is an invalid Date`);
     if (name === 'thresholds') return [name, mapValues(value, toApi)];

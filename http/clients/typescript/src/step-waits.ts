@@ -28,14 +28,15 @@ interface WaitWrite {
 /** Waits until the condition is met. `isNew` means that no earlier attempt has stored what it waits for. */
 export type Await = (call: Call, condition: Condition, isNew: boolean) => Promise<boolean>;
 
-const NEGATIVE = /^-\d*\.?\d+(e[-+]?\d+)?(ms|s|min|m|h|d|w)$/;
+const NEGATIVE = /^-\d*\.?\d+(e[-+]?\d+)?\s*(ms|s|min|m|h|d|w)$/;
 const WITH_OFFSET = /T.*(Z|[+-]\d\d:\d\d)$/i;
 const NEVER: Condition = { met: () => false, announce: async () => {} };
 const ONE_PLACE = 'wait for it in one place, with a timeout or ctx.waitForFirst';
 
 /** A negative duration, such as the time until a moment that has passed, does not wait. */
 function timerOf(name: string, duration: Duration): Duration {
-  return NEGATIVE.test(checkDuration(name, duration)) ? '0ms' : duration;
+  const checked = checkDuration(name, duration);
+  return NEGATIVE.test(checked) ? '0ms' : checked;
 }
 
 function noteOf({ kind, base }: Call): Note | undefined {

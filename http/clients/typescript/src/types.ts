@@ -1,7 +1,12 @@
 // The data that the client sends and returns. Fields are those of the REST API, in camelCase.
 
-/** A duration always has a unit, such as `'250ms'` or `'5m'`. Durations that the cluster returns are in seconds. */
-export type Duration = `${number}${'ms' | 's' | 'm' | 'min' | 'h' | 'd' | 'w'}`;
+type Unit = 'ms' | 's' | 'm' | 'min' | 'h' | 'd' | 'w';
+
+/**
+ * A duration always has a unit, such as `'250ms'`, `'5m'`, `'1 h 30 min'` or `'PT1H'`. Durations that the cluster returns
+ * are in seconds.
+ */
+export type Duration = `${number}${Unit}` | `${number}${Unit}${string}${Unit}` | `P${string}${'W' | 'D' | 'H' | 'M' | 'S'}`;
 
 /** A `Date`, an RFC 3339 string, or an offset from now such as `'+5m'`. The cluster returns RFC 3339 strings. */
 export type Time = Date | string;

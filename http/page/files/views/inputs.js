@@ -28,22 +28,11 @@ export const exactDuration = (seconds) => durationParts(seconds).map((x) => `${x
 export const durationText = (seconds) => durationParts(seconds ?? 0).map((x) => `${x.count}${x.short}`).join('');
 
 /**
- * The milliseconds of a duration such as `1h30m`, `90 min` or `+2d`; null for other text.
+ * A typed duration as it is sent, which the node then validates: `1 h 30 min` becomes `1h30min`. Behind a load balancer, the request
+ * may reach a node of 0.8.0, which reads only that form.
  * @param {string} text
  */
-export function readDuration(text) {
-  const sizes = new Map([['w', 7 * 86400000], ...units.flatMap(([short, long, size]) => /** @type {[string, number][]} */ ([[short, size], [long, size]]))]);
-  const part = /(\d+(?:\.\d+)?)\s*(ms|min|[wdhms])\s*/g;
-  const parts = [...text.matchAll(part)];
-  if (parts.length === 0 || !/^\s*\+?$/.test(text.replace(part, ''))) return null;
-  return Math.round(parts.reduce((sum, [, count, unit]) => sum + Number(count) * (sizes.get(unit) ?? 0), 0));
-}
-
-/**
- * Typed text for the API, which refuses a duration as views show it: `1 min`. Other text is left to the node.
- * @param {string} text
- */
-export const apiDuration = (text) => (/\d\s+[a-z]|min/.test(text) && durationText((readDuration(text) ?? 0) / 1000)) || text.trim();
+export const apiDuration = (text) => text.trim().replace(/^\+(?=[\d.P])|(?<=[\d.])\s+(?=[a-z])|(?<=[a-z])\s+(?=[\d.])/g, '');
 
 /**
  * An error that a form shows at one of its fields.

@@ -32,7 +32,7 @@ export function Keys() {
   const access = useData((signal) => get('access', {}, signal), [], {every: 10000});
   const open = access.data?.mode === 'open';
   const create = async ({expires_at: expires, ...x}) => {
-    const made = await post('access/keys', {...x, expires_at: expires && readTime(/^\d[\d.]* ?[a-z]/.test(expires) ? `+${apiDuration(expires)}` : expires, 'expires_at')});
+    const made = await post('access/keys', {...x, expires_at: expires && readTime(/^(P|[\d.]+\s*[a-z])/.test(expires) ? `+${apiDuration(expires)}` : expires, 'expires_at')});
     showSecret({title: `Access key ${made.name}`, secret: made.secret, before: 'Copy it now. It cannot be shown again.'});
     access.reload();
   };
