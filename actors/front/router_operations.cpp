@@ -1,6 +1,7 @@
 #include "actors/front/router.hpp"
 
 #include "config/text/strings.hpp"
+#include "messages/needs_upgrade.hpp"
 #include "messages/snapshot_progress.hpp"
 
 #include <caf/event_based_actor.hpp>
@@ -178,7 +179,7 @@ void router_state::wait_for_leader(const operation_ptr& x) {
 void router_state::not_done(const operation_ptr& x, caf::error why) {
   const auto refusal = describe(why);
   const auto code = refusal.code;
-  if (code == ec::unavailable && refusal.message.find(newer_overwatch) != std::string::npos) { // waiting does not help
+  if (code == ec::unavailable && refusal.field == needs_upgrade_field) {
     fail(x, std::move(why));
     return;
   }

@@ -17,6 +17,7 @@
 #include "actors/state/values/wait_reason.hpp"
 #include "config/log/log.hpp"
 #include "messages/machine_tasks.hpp"
+#include "messages/needs_upgrade.hpp"
 #include "messages/required_gates.hpp"
 #include "messages/restore_pause.hpp"
 #include "messages/workflow_ancestor.hpp"
@@ -303,7 +304,8 @@ void scheduler_state::enter(propose_request&& x, propose_promise promise) {
     if (comes_soon && early_.size() < max_early)
       early_.emplace_back([this, x = std::move(x), promise]() mutable { enter(std::move(x), promise); });
     else
-      promise.deliver(make_error(ec::unavailable, upgrade_first(behind)));
+      promise.deliver(
+        make_error(ec::unavailable, upgrade_first(behind), std::string{behind.empty() ? "" : needs_upgrade_field}));
     return;
   }
   // A server of 0.8.0 forwards the submits of a client without waiting for its batches.

@@ -2,6 +2,7 @@
 
 #include "http/json/json_text.hpp"
 #include "messages/guarded_name.hpp"
+#include "messages/needs_upgrade.hpp"
 
 namespace overwatch::http {
 
@@ -99,7 +100,7 @@ problem to_problem(const failure& x) {
   problem out{status_of(x.code), to_string(x.code == ec::not_leader ? ec::unavailable : x.code), x.message, {}};
   if (out.status == 422)
     out.errors.push_back({x.field, location_of(x.field), "value_error", x.message, {}, {}});
-  if (!x.field.empty())
+  if (!x.field.empty() && x.field != needs_upgrade_field)
     out.message = x.field + ": " + x.message;
   return out;
 }

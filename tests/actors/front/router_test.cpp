@@ -2,6 +2,7 @@
 
 #include "actors/front/router_requests.hpp"
 #include "messages/compensation.hpp"
+#include "messages/needs_upgrade.hpp"
 #include "messages/settlement.hpp"
 #include "messages/worker.hpp"
 #include "tests/support/deterministic_node.hpp"
@@ -415,13 +416,13 @@ TEST(RouterProtocolTest, AFilterByGateNeedsANewerLeader) {
 TEST_F(RouterTest, ARefusalUntilNodesAreUpgradedIsNotRetried) {
   peer("there", true, caf::actor_cast<gateway_actor>(keep(system_.spawn([]() -> caf::behavior {
          return {[](const pause_tenant_request&) -> caf::result<paused_tenants_reply> {
-           return make_error(ec::unavailable, upgrade_first({"c"}));
+           return make_error(ec::unavailable, "upgrade c", std::string{needs_upgrade_field});
          }};
        }))));
   leader("there");
   const auto answer = send<paused_tenants_reply>(pause_tenant_request{"acme"});
   ASSERT_TRUE(*answer && !**answer);
-  EXPECT_EQ(describe((**answer).error()).message, upgrade_first({"c"}));
+  EXPECT_EQ(describe((**answer).error()).message, "upgrade c");
 }
 
 /// Gateways that return fixed metric history. Each part has one point; its count identifies it in a sum.

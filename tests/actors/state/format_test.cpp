@@ -1,4 +1,5 @@
 #include "actors/state/values/format.hpp"
+#include "messages/needs_upgrade.hpp"
 #include "tests/actors/scheduling/control_node.hpp"
 #include "tests/actors/state/played_partition.hpp"
 
@@ -123,6 +124,7 @@ TEST_F(FormatOfNodeTest, ACommandOfTheNextFormatIsRefusedWithTheMembersThatLackI
     failure fault;
     receive_reply<propose_reply>(*reply, &fault);
     EXPECT_EQ(fault.code, ec::unavailable);
+    EXPECT_EQ(fault.field, needs_upgrade_field);
     EXPECT_EQ(fault.message, upgrade_first({"b"}));
   }
   EXPECT_FALSE(submit("plain").error);
