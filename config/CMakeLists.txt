@@ -1,5 +1,6 @@
 add_subdirectory(fs)
 add_subdirectory(text)
+add_subdirectory(url)
 add_subdirectory(vehicles)
 add_subdirectory(monitors)
 add_subdirectory(tls)

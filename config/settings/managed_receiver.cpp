@@ -2,6 +2,7 @@
 
 #include "config/settings/body_template.hpp"
 #include "config/settings/cluster_nodes.hpp"
+#include "config/settings/receiver_checks.hpp"
 #include "config/settings/url_host.hpp"
 #include "config/text/address.hpp"
 #include "config/text/glob.hpp"
@@ -79,7 +80,7 @@ public:
     for (const auto& [name, value] : options)
       take(name, value);
     if (result_.findings.empty())
-      check_together();
+      result_.findings = check_managed_receiver(result_.values, policy_.commands);
     if (result_.error() == nullptr && knows_url_)
       kind == "apprise" ? check_apprise_scheme() : check_host();
     return std::move(result_);
@@ -166,20 +167,6 @@ private:
     return std::string{kind == "email" ? "smtps" : kind == "apprise" ? "json" : "https"} + "://localhost/secret";
   }
 
-  void check_together() {
-    constexpr std::string_view prefix = "receivers.x.";
-    settings all;
-    all.receivers["x"] = result_.values;
-    for (const auto& name : policy_.commands)
-      all.commands[name];
-    check_receivers(all, result_.findings);
-    for (auto& x : result_.findings) {
-      x.name.erase(0, prefix.size());
-      if (x.message.starts_with("is required") && x.message.contains(file_option_suffix))
-        x.message = "is required for a receiver of kind " + result_.values.kind;
-    }
-  }
-
   // Apprise makes its own connections, so only the scheme can limit where they go.
   void check_apprise_scheme() {
     const auto& url = result_.values.url;
@@ -198,10 +185,15 @@ private:
     if (!receiver_uses("url", x.kind))
       return;
     const auto host = x.url.empty() ? "api.telegram.org" : strings::lower(url_host(x.url));
-    auto matches = [&host](const std::string& one) { return glob_pattern{strings::lower(one)}.matches_name(host); };
+    const auto address = parse_ip(host);
+    auto matches = [&](const std::string& one) {
+      return glob_pattern{strings::lower(one)}.matches_name(host) || (address && address == parse_ip(one));
+    };
     const auto& allowed = policy_.allowed_hosts;
-    if (const auto address = parse_ip(host); address && is_link_local_or_metadata(*address))
+    if (address && is_link_local_or_metadata(*address))
       refuse("url", "has the link-local or metadata address " + host + ", which managed receivers may not use");
+    else if (!allowed.empty() && host.empty())
+      refuse("url", "is not a valid URL, so notify.allowed-hosts cannot allow it: check its host, port and password");
     else if (!allowed.empty() && std::ranges::none_of(allowed, matches))
       refuse("url", "has the host " + host +
                       ", which managed receivers may not use: add it to notify.allowed-hosts in the configuration file "

@@ -38,9 +38,9 @@ struct mcp_check {
     auto has_tls = server.url.rfind("https://", 0) == 0;
     if (!has_tls && server.url.rfind("http://", 0) != 0)
       return refuse("url", "must begin with https:// or http://");
-    if (url_host(server.url).empty())
-      return refuse("url", "has no host name");
-    if (!has_tls && !is_local_url(server.url))
+    if (auto finding = url_host_finding("mcp." + name + ".url", server.url))
+      findings.push_back(std::move(*finding));
+    else if (!has_tls && !is_local_url(server.url))
       warn("url", "does not use TLS, so requests and responses can be read and changed in transit: use https://");
     if (!server.token.empty() && !server.token_file.empty())
       refuse("token-file", "and `token` are both set: set only one");

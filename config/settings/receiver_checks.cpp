@@ -1,8 +1,9 @@
-#include "config/settings/checks.hpp"
+#include "config/settings/receiver_checks.hpp"
 
 #include "config/settings/body_template.hpp"
 #include "config/settings/options.hpp"
 #include "config/settings/secret_file_check.hpp"
+#include "config/text/address.hpp"
 #include "config/text/pem.hpp"
 #include "config/text/strings.hpp"
 #include "config/text/text_file.hpp"
@@ -10,6 +11,7 @@
 
 #include <algorithm>
 #include <cctype>
+#include <ranges>
 #include <set>
 
 /// What a receiver of alerts lacks is said when the node starts, not in the night when it is needed.
@@ -72,15 +74,21 @@ bool is_telegram_chat(string_view text) {
 }
 
 struct receiver_check {
-  const std::string& name;
+  std::string prefix; ///< of the option names in findings
   const receiver_settings& receiver;
+  bool is_managed;
   std::vector<check_finding>& findings;
 
   void refuse(const char* option, std::string message) const {
-    findings.push_back({"receivers." + name + "." + option, std::move(message)});
+    findings.push_back({prefix + option, std::move(message)});
   }
   void warn(const char* option, std::string message) const {
-    findings.push_back({"receivers." + name + "." + option, std::move(message), false});
+    findings.push_back({prefix + option, std::move(message), false});
+  }
+
+  /// `advice` is for a configuration file, where the value may also come from a file.
+  void require(const char* option, const std::string& advice) const {
+    refuse(option, is_managed ? "is required for a receiver of kind " + receiver.kind : "is required: " + advice);
   }
 
   void unused() const {
@@ -109,17 +117,17 @@ struct receiver_check {
   void url() const {
     auto mail = receiver.kind == "email";
     if (receiver.url.empty() && receiver.url_file.empty() && receiver.kind != "telegram")
-      return refuse("url", mail ? "must name the mail server: url = \"smtp://mail.example.org:587\""
-                                : "is required: set url = \"https://...\" or url-file");
+      return mail ? refuse("url", "must name the mail server: url = \"smtp://mail.example.org:587\"")
+                  : require("url", "set url = \"https://...\" or url-file");
     if (receiver.url.empty())
       return;
     if (mail ? !receiver.url.starts_with("smtp://") && !receiver.url.starts_with("smtps://")
              : !receiver.url.starts_with("https://") && !receiver.url.starts_with("http://"))
       return refuse("url", mail ? "must begin with smtp:// or smtps://" : "must begin with https:// or http://");
-    if (url_host(receiver.url).empty())
-      return refuse("url", "has no host name");
-    if (auto rest = receiver.url.substr(0, receiver.url.find('?')).substr(receiver.url.find("://") + 3);
-        receiver.kind == "ntfy" && rest.find('/') >= rest.size() - 1)
+    if (auto finding = url_host_finding(prefix + "url", receiver.url))
+      return findings.push_back(std::move(*finding));
+    if (const auto path = receiver.url.substr(0, receiver.url.find('?')).substr(url_origin(receiver.url).size());
+        receiver.kind == "ntfy" && (path == "/" || !path.starts_with('/')))
       return refuse("url", "has no topic: url = \"https://ntfy.sh/TOPIC\"");
     if (receiver.url.starts_with("http://") && !is_local_url(receiver.url))
       warn("url", "does not use TLS, so notifications and their secrets can be read in transit: use https://");
@@ -135,13 +143,14 @@ struct receiver_check {
     if (!receiver.sender.empty() && !is_mail_address(receiver.sender))
       refuse("sender", "must be an address such as overwatch@example.org, without a display name");
     auto has_password = !(receiver.password.empty() && receiver.password_file.empty());
-    if (receiver.encryption == "none" && has_password && !is_local_url(receiver.url))
+    const auto cannot_connect = !receiver.url.empty() && url_host(receiver.url).empty();
+    if (receiver.encryption == "none" && has_password && !is_local_url(receiver.url) && !cannot_connect)
       refuse("encryption", "must be \"required\": otherwise the password is sent unencrypted");
   }
 
   void telegram() const {
     if (receiver.token.empty() && receiver.token_file.empty())
-      refuse("token", "is required: set token or token-file to the bot's token from @BotFather");
+      require("token", "set token or token-file to the bot's token from @BotFather");
     if (receiver.to.size() != 1 || !is_telegram_chat(receiver.to.front()))
       refuse("to",
              "must name one chat: to = [\"-1001234567890\"], with :TOPIC after it for a topic, or [\"@channel\"]");
@@ -149,7 +158,7 @@ struct receiver_check {
 
   void apprise() const {
     if (receiver.url.empty() && receiver.url_file.empty())
-      refuse("url", "is required: set url = \"gotifys://HOST/TOKEN\" or another Apprise URL, or url-file");
+      require("url", "set url = \"gotifys://HOST/TOKEN\" or another Apprise URL, or url-file");
     else if (auto error = receiver.url.empty() ? "" : apprise_url_error(receiver.url); !error.empty())
       refuse("url", std::move(error));
   }
@@ -198,7 +207,7 @@ struct receiver_check {
       refuse(option, "has an empty entry: remove it, or write \"*\" to match every name");
   }
 
-  void run(const settings& values) const {
+  void run(const std::set<std::string>& commands) const {
     if (receiver.kind.empty())
       return refuse("kind", "is required, for example kind = \"email\"");
     unused();
@@ -206,7 +215,7 @@ struct receiver_check {
     patterns("schedules", receiver.schedules);
     patterns("tags", receiver.tags);
     if (receiver.kind == "command") {
-      if (values.commands.count(receiver.command) == 0)
+      if (!commands.contains(receiver.command))
         refuse("command", receiver.command.empty() ? "must name a command from `commands`"
                                                    : "\"" + receiver.command + "\" is not defined in `commands`");
     } else if (receiver.kind == "apprise") {
@@ -246,9 +255,17 @@ void check_secrets_directory(const std::string& directory, std::vector<check_fin
 
 bool receiver_uses(std::string_view option, std::string_view kind) { return is_used(option, kind); }
 
+std::vector<check_finding> check_managed_receiver(const receiver_settings& receiver,
+                                                  const std::set<std::string>& commands) {
+  std::vector<check_finding> findings;
+  receiver_check{"", receiver, true, findings}.run(commands);
+  return findings;
+}
+
 void check_receivers(const settings& values, std::vector<check_finding>& findings) {
+  const auto commands = values.commands | std::views::keys | std::ranges::to<std::set<std::string>>();
   for (const auto& [name, receiver] : values.receivers)
-    receiver_check{name, receiver, findings}.run(values);
+    receiver_check{"receivers." + name + ".", receiver, false, findings}.run(commands);
   const auto& notify = values.notify;
   if (!notify.heartbeat_url.empty() && !notify.heartbeat_url.starts_with("https://") &&
       !notify.heartbeat_url.starts_with("http://"))

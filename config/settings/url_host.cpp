@@ -1,23 +1,33 @@
 #include "config/settings/url_host.hpp"
 
-#include "config/settings/checks.hpp"
+#include "config/text/address.hpp"
+#include "config/text/strings.hpp"
+#include "config/url/url.hpp"
 
 #include <algorithm>
 
 namespace overwatch {
 
-std::string url_host(std::string_view url) {
-  url.remove_prefix(std::min(url.find("://") + 3, url.size()));
-  url = url.substr(0, url.find_first_of("/?#"));
-  url.remove_prefix(url.rfind('@') + 1); // 0 without one
-  if (!url.empty() && url.front() == '[')
-    return std::string{url.substr(1, url.find(']') - 1)};
-  return std::string{url.substr(0, url.find(':'))};
+std::string url_host(const std::string& url) {
+  if (url_origin(url).ends_with("://")) // libcurl would take `hook` for the host of `https:///hook`
+    return {};
+  return std::string{strings::trim(parse_url(url).host, "[]")};
 }
 
-bool is_local_url(std::string_view url) {
+bool is_local_url(const std::string& url) {
   auto host = url_host(url);
   return host == "localhost" || is_loopback(host).value_or(false);
+}
+
+std::optional<check_finding> url_host_finding(std::string option, const std::string& url) {
+  if (!url_host(url).empty())
+    return std::nullopt;
+  if (!parse_url(url).is_malformed)
+    return check_finding{std::move(option), "has no host name"};
+  return check_finding{std::move(option),
+                       "is not a valid URL, so every request will fail: check its host and port, and percent-encode "
+                       "@, / and # in its user name and password",
+                       false};
 }
 
 // Apprise reads blanks and commas as separators of URLs, and a leading `TAG=` or `include` as a directive.

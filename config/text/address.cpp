@@ -143,6 +143,10 @@ std::optional<std::string> with_stored_secrets(std::string_view address, std::st
   return result.append(address.substr(copied));
 }
 
+std::string_view login_of(std::string_view address) {
+  return text_at(address, credentials_of(address).value_or(span{}));
+}
+
 std::string take_password(std::string& address) {
   if (auto who = credentials_of(address)) {
     if (auto colon = address.find(':', who->begin); colon < who->end) {

@@ -25,6 +25,9 @@ bool has_same_server(std::string_view x, std::string_view y);
 /// Replaces each such `***` by the secret that `stored` has in that place; nothing if it lacks one.
 std::optional<std::string> with_stored_secrets(std::string_view address, std::string_view stored);
 
+/// `user:password` as the address has it, not decoded. Empty if there is none.
+std::string_view login_of(std::string_view address);
+
 /// Takes the password out of an address, also one that stands behind `password=`. Empty when there is none.
 std::string take_password(std::string& address);
 

@@ -87,7 +87,7 @@ const std::vector<wrapped_library>& libraries() {
     {"rocksdb/", {"runtime/storage", "tests/storage", "tests/bench"}, {}},
     {"raft.h", {"runtime/replication", "tests/replication"}, {}},
     {"raft/", {"runtime/replication", "tests/replication"}, {}},
-    {"curl/", {"runtime/platform/system"}, {}},
+    {"curl/", {"config/url", "runtime/platform/system"}, {}},
     {"boost/json", {}, {"actors", "messages"}},
     {"spdlog/", {}, {"actors", "messages"}},
   };
@@ -216,11 +216,12 @@ const std::vector<direction>& directions() {
     {"messages", {"messages"}},
     {"config/fs", {"config/fs"}},
     {"config/text", {"config/text"}},
+    {"config/url", {"config/url"}},
     {"config/vehicles", {"config/text", "config/vehicles"}},
     {"config/monitors", {"config/text", "config/monitors"}},
     {"config/tls", {"config/fs", "config/text", "config/tls"}},
     {"config/settings",
-     {"config/fs", "config/text", "config/vehicles", "config/monitors", "config/tls", "config/settings"}},
+     {"config/fs", "config/text", "config/url", "config/vehicles", "config/monitors", "config/tls", "config/settings"}},
     {"config/log", {"config/fs", "config/text", "config/tls", "config/settings", "config/log"}},
     {"config", {"config"}},
     {"actors", {"messages", "config"}}, // all of it lies in rooms

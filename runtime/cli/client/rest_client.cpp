@@ -1,6 +1,7 @@
 #include "runtime/cli/client/rest_client.hpp"
 
 #include "config/text/pem.hpp"
+#include "config/url/url.hpp"
 #include "runtime/cli/render/json_fields.hpp"
 #include "runtime/cli/render/text.hpp"
 #include "runtime/platform/system/curl_setup.hpp"
@@ -142,7 +143,7 @@ rest_client::rest_client(std::shared_ptr<node_addresses> nodes, milliseconds tim
                          std::string ca_file)
   : nodes_{std::move(nodes)}, timeout_{timeout}, key_{std::move(key)}, ca_file_{std::move(ca_file)} {
   for (const auto& one : nodes_->urls)
-    if (const auto url = base_url_of(one); parsed_url{url}.host().empty())
+    if (const auto url = base_url_of(one); !parse_url(url).scheme.starts_with("http"))
       throw transport_failure(url, CURLE_URL_MALFORMAT, false);
   handle_.reset(make_curl_handle().release());
   if (!handle_)

@@ -2,9 +2,11 @@
 
 #include "config/settings/url_host.hpp"
 #include "config/settings/values.hpp"
+#include "config/text/address.hpp"
 #include "config/text/json.hpp"
 #include "config/text/percent.hpp"
 #include "config/text/strings.hpp"
+#include "config/url/url.hpp"
 #include "runtime/cli/render/json_fields.hpp"
 #include "runtime/cli/render/text.hpp"
 
@@ -183,8 +185,9 @@ private:
 
   void http() {
     target_ = x_.trimmed("url");
-    const auto scheme = strings::lower(target_.substr(0, target_.find("://")));
-    if ((scheme != "http" && scheme != "https") || scheme.size() == target_.size() || url_host(target_).empty())
+    const auto origin = url_origin(without_secrets(target_)); // the monitor escapes the other parts
+    const auto scheme = parse_url(origin).scheme;
+    if ((scheme != "http" && scheme != "https") || !origin.contains("://") || url_host(origin).empty())
       throw kuma_omission{"its URL does not begin with http:// or https:// and a host"};
     target_.replace(0, scheme.size(), scheme);
     for (auto at = target_.find(' '); at != std::string::npos; at = target_.find(' ', at))
@@ -407,19 +410,16 @@ private:
 
   // redis[s]://[[USER]:PASSWORD@]HOST[:PORT][/DATABASE]
   void redis() {
+    constexpr int64_t default_redis_port = 6379;
     const auto url = x_.trimmed("database_connection_string");
     const auto has_tls = url.starts_with("rediss://");
     if (!has_tls && !url.starts_with("redis://"))
       throw kuma_omission{"its connection string does not begin with redis:// or rediss://"};
-    const auto authority = strings::split(url.substr(url.find("://") + 3), "/?#").front();
-    const auto at = authority.rfind('@');
-    const auto server = authority.substr(at + 1);
-    const auto colon = server.find(':', server.rfind(']') + 1);
-    const kuma_row address{{{"port", colon == std::string::npos ? "6379" : server.substr(colon + 1)}}};
-    connect(has_tls, server.substr(0, colon), address.integer("port"));
+    const auto origin = url_origin(without_secrets(url)); // Redis clients accept a password that libcurl does not
+    const auto port = parse_url(origin).port;
+    connect(has_tls, url_host(origin), port == 0 ? default_redis_port : port);
     auto& send = options_["send"];
-    if (at != std::string::npos && at > 0) {
-      const auto login = authority.substr(0, at);
+    if (const auto login = login_of(url); !login.empty()) {
       const auto user = percent_decode(login.substr(0, login.find(':')));
       const auto password = percent_decode(login.substr(std::min(login.find(':'), login.size() - 1) + 1));
       if (!user || !password)

@@ -2,6 +2,7 @@
 
 #include "config/text/digits.hpp"
 #include "config/monitors/monitor_options.hpp"
+#include "config/url/url.hpp"
 #include "runtime/handlers/output_lines.hpp"
 #include "runtime/monitoring/monitors/paths.hpp"
 #include "runtime/platform/system/curl_setup.hpp"
@@ -25,14 +26,12 @@ namespace {
 constexpr long first_status = 100;
 constexpr long last_status = 599;
 
-std::string origin_of(const parsed_url& x) {
-  return x.get(CURLUPART_SCHEME) + "://" + x.host() + ":" + x.get(CURLUPART_PORT, CURLU_DEFAULT_PORT);
-}
+std::string origin_of(const url_parts& x) { return x.scheme + "://" + x.host + ":" + std::to_string(x.port); }
 
 /// True for the same origin, and for its upgrade to HTTPS.
-bool trusts(const parsed_url& x, const parsed_url& other) {
+bool trusts(const url_parts& x, const url_parts& other) {
   return origin_of(x) == origin_of(other) ||
-         (origin_of(x) == "http://" + x.host() + ":80" && origin_of(other) == "https://" + x.host() + ":443");
+         (origin_of(x) == "http://" + x.host + ":80" && origin_of(other) == "https://" + x.host + ":443");
 }
 
 std::string common_name_of(const X509* certificate) {
@@ -164,8 +163,7 @@ private:
       return detail.empty() ? curl_easy_strerror(code) : detail;
     if (code == CURLE_COULDNT_CONNECT || code == CURLE_COULDNT_RESOLVE_PROXY)
       return "cannot connect to the proxy";
-    const auto names_proxy =
-      detail.find(parsed_url{"http" + proxy_.substr(proxy_.find(':'))}.host()) != std::string::npos;
+    const auto names_proxy = detail.find(parse_url(proxy_).host) != std::string::npos;
     return (detail.empty() || names_proxy ? curl_easy_strerror(code) : detail) + " (through the proxy)";
   }
 
@@ -274,14 +272,9 @@ std::string redirect_location(const http_look& response) {
 }
 
 // Makes `next` the request that follows a redirect to `url`, by the rules of the Fetch standard.
-void follow_redirect(const http_question& first, long status, parsed_url& url, http_question& next) {
-  const parsed_url start{first.address};
-  auto trusted = trusts(start, url);
-  if (trusted && url.get(CURLUPART_USER).empty())
-    for (auto part : {CURLUPART_USER, CURLUPART_PASSWORD})
-      if (auto text = start.get(part); !text.empty())
-        url.set(part, text);
-  next.address = url.get(CURLUPART_URL);
+void follow_redirect(const http_question& first, long status, const std::string& url, http_question& next) {
+  auto trusted = trusts(parse_url(first.address), parse_url(url));
+  next.address = trusted ? with_login_of(url, first.address) : url;
   if (status == 303 ? next.method != "HEAD" : next.method == "POST" && (status == 301 || status == 302))
     next.method = "GET";
   next.headers.clear();
@@ -313,22 +306,20 @@ http_look look_at_http(const http_question& x, milliseconds limit) {
   check_session session{x.trust, x.proxy, limit};
   auto& result = session.result;
   auto next = x;
-  parsed_url url{x.address};
   for (long redirects = 0; result.problem.empty(); ++redirects) {
     if (!session.request(next)) {
-      result.problem += redirects > 0 ? " (after a redirect to " + origin_of(url) + ")" : "";
+      result.problem += redirects > 0 ? " (after a redirect to " + origin_of(parse_url(next.address)) + ")" : "";
       break;
     }
     auto location = redirect_location(result);
     if (location.empty() || x.redirects == 0)
       break;
-    url.clear(CURLUPART_FRAGMENT); // libcurl would append a reference such as `?lang=en` to it
     if (redirects == x.redirects)
       result.problem = "more than " + std::to_string(x.redirects) + " redirects";
-    else if (!url.set(CURLUPART_URL, location, CURLU_URLENCODE | CURLU_ALLOW_SPACE))
-      result.problem = "a redirect has an invalid Location header";
+    else if (const auto url = resolve_url(next.address, location))
+      follow_redirect(x, *result.status, *url, next);
     else
-      follow_redirect(x, *result.status, url, next);
+      result.problem = "a redirect has an invalid Location header";
   }
   return std::move(result);
 }

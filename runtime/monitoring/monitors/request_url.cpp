@@ -1,7 +1,7 @@
 #include "runtime/monitoring/monitors/request_url.hpp"
 
 #include "config/text/percent.hpp"
-#include "runtime/platform/system/curl_setup.hpp"
+#include "config/url/url.hpp"
 
 #include <algorithm>
 #include <ranges>
@@ -48,7 +48,7 @@ std::optional<std::string> request_url(std::string_view target) {
   url += authority; // libcurl converts an international host name
   url += escape_url_part(take_url_part(rest, rest.find('?')), escaped_in_path);
   url += escape_url_part(rest, escaped_in_query);
-  if (std::ranges::any_of(authority, is_space_or_control) || parsed_url{url}.host().empty())
+  if (std::ranges::any_of(authority, is_space_or_control) || parse_url(url).host.empty())
     return std::nullopt;
   return url;
 }

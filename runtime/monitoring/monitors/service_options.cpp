@@ -3,12 +3,12 @@
 #include "config/text/address.hpp"
 #include "config/monitors/monitor_options.hpp"
 #include "config/text/strings.hpp"
+#include "config/url/url.hpp"
 #include "messages/error_code.hpp"
 #include "runtime/monitoring/monitors/dns_look.hpp"
 #include "runtime/monitoring/monitors/metrics.hpp"
 #include "runtime/monitoring/monitors/options.hpp"
 #include "runtime/monitoring/monitors/request_url.hpp"
-#include "runtime/platform/system/curl_setup.hpp"
 
 #include <sys/un.h>
 
@@ -181,7 +181,7 @@ caf::error read_socket_options(const monitor_definition& x, service_check& check
   constexpr std::array schemes{"http://", "https://", "socks4://", "socks4a://", "socks5://", "socks5h://"};
   const auto has_scheme = std::ranges::any_of(schemes, [&](auto y) { return proxy.starts_with(y); });
   if (proxy.empty() || (has_scheme && proxy.find_first_of(std::string_view{" \0", 2}) == std::string::npos &&
-                        !parsed_url{"http" + proxy.substr(proxy.find(':'))}.host().empty()))
+                        !parse_url(proxy).host.empty()))
     return {};
   return service_option_error(proxy_option, "must be SCHEME://[USER:PASSWORD@]HOST:PORT with the scheme http, https, "
                                             "socks4, socks4a, socks5 or socks5h; percent-encode the password");

@@ -1,10 +1,10 @@
 #include "runtime/monitoring/notify/secrets.hpp"
 
 #include "config/settings/url_host.hpp"
+#include "config/text/address.hpp"
 #include "config/text/percent.hpp"
 #include "config/text/strings.hpp"
 #include "config/text/text_file.hpp"
-#include "runtime/platform/system/curl_setup.hpp"
 
 #include <sodium.h>
 
@@ -25,6 +25,9 @@ void hide(std::string& text, std::string_view secret) {
     text.replace(at, secret.size(), cover);
 }
 
+// No check has seen the URL from a file, and libcurl sends a request even if it lacks a scheme.
+std::string with_explicit_scheme(const std::string& url) { return url.contains("://") ? url : "http://" + url; }
+
 // Any part of an Apprise URL may be a token, even its host.
 void add_apprise_secrets(receiver_secrets& x) {
   constexpr size_t shortest_token = 4;
@@ -42,11 +45,13 @@ void add_apprise_secrets(receiver_secrets& x) {
 
 // A server that repeats the header Authorization reveals the password in Base64. The URL may have a login too.
 void add_login_secrets(const std::string& user, receiver_secrets& x) {
-  const parsed_url url{x.url};
-  const auto password_in_url = url.get(CURLUPART_PASSWORD, CURLU_URLDECODE);
+  auto address = with_explicit_scheme(x.url);
+  const auto written = login_of(address);
+  const std::string user_in_url{written.substr(0, written.find(':'))};
+  const auto password_in_url = written.contains(':') ? take_password(address) : "";
   x.others.push_back(password_in_url);
   for (const auto& login :
-       {user + ':' + x.password, url.get(CURLUPART_USER, CURLU_URLDECODE) + ':' + password_in_url}) {
+       {user + ':' + x.password, percent_decode(user_in_url).value_or(user_in_url) + ':' + password_in_url}) {
     if (login == ":")
       continue;
     std::string encoded(sodium_base64_ENCODED_LEN(login.size(), sodium_base64_VARIANT_ORIGINAL), '\0');
@@ -89,7 +94,7 @@ receiver_secrets read_secrets(const receiver_settings& x) {
     auto end = result.url.substr(0, result.url.find('?')).find_last_not_of('/') + 1;
     auto begin = result.url.rfind('/', end - 1) + 1;
     result.topic = result.url.substr(begin, end - begin);
-    if (auto host = result.url.find("://"); result.problem.empty() && (host == std::string::npos || begin <= host + 3))
+    if (result.problem.empty() && begin <= url_origin(result.url).size())
       result.problem = "the URL has no topic; use the form https://ntfy.sh/TOPIC";
   }
   result.token = read_secret(x.token, x.token_file, result.problem);
@@ -122,12 +127,8 @@ std::string receiver_secrets::hidden_in(std::string text) const {
     hide(text, secret);
   if (!topic.empty())
     hide(text, '"' + topic + '"'); // as the server repeats it, however short it is
-  auto host = url.find("://");
-  auto path = host == std::string::npos ? host : url.find_first_of("/?", host + 3);
-  if (path == std::string::npos)
-    return text;
-  std::string_view rest{url};
-  rest.remove_prefix(path);
+  const auto address = with_explicit_scheme(url);
+  auto rest = std::string_view{address}.substr(url_origin(address).size());
   if (rest.size() >= shortest_hidden)
     hide(text, rest);
   while (!rest.empty()) {

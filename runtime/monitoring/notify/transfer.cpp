@@ -1,5 +1,6 @@
 #include "runtime/monitoring/notify/transfer.hpp"
 
+#include "config/url/url.hpp"
 #include "runtime/monitoring/notify/transfer_guard.hpp"
 #include "runtime/platform/system/curl_setup.hpp"
 
@@ -42,7 +43,7 @@ curl_ptr open(const server_access& server, const char* protocols, milliseconds c
 std::string explain(CURLcode code, const server_access& server) {
   if (code == CURLE_COULDNT_CONNECT && server.guard && !server.guard->refusal().empty())
     return server.guard->refusal();
-  auto host = parsed_url{server.url}.host();
+  auto host = parse_url(server.url).host;
   const std::string ca = server.guard ? "ca" : "ca-file";
   switch (code) {
   case CURLE_URL_MALFORMAT:
@@ -160,7 +161,7 @@ web_reply ask_web(const web_request& x, const stop_check& stop) {
   web_reply reply{static_cast<int>(status), std::move(into.body), {}, {}};
   const char* target = nullptr;
   if (curl_easy_getinfo(handle, CURLINFO_REDIRECT_URL, &target) == CURLE_OK && target != nullptr)
-    reply.moved = parsed_url{target}.host();
+    reply.moved = parse_url(target).host;
   if (curl_off_t seconds = 0; curl_easy_getinfo(handle, CURLINFO_RETRY_AFTER, &seconds) == CURLE_OK)
     reply.retry_after = std::chrono::seconds{std::clamp<curl_off_t>(seconds, 0, longest_retry_after.count())};
   return reply;
@@ -175,7 +176,7 @@ mail_reply send_mail(const mail_request& x, const stop_check& stop) {
     recipients.push_back("<" + address + ">");
   auto list = make_curl_list(recipients);
   auto server = x.server;
-  if (parsed_url{server.url}.get(CURLUPART_PATH) == "/") // libcurl sends the path with EHLO
+  if (parse_url(server.url).path == "/") // libcurl sends the path with EHLO
     server.url = server.url.substr(0, server.url.find_last_not_of('/') + 1) + '/' + x.greeting;
   auto opened = open(server, "smtp,smtps", mail_greeting_limit, mail_limit, stop);
   if (!opened)
@@ -215,10 +216,10 @@ mail_reply send_mail(const mail_request& x, const stop_check& stop) {
   auto refused = talk.answer.size() > 3 && (talk.answer.front() == '4' || talk.answer.front() == '5');
   reply.for_good = refused && talk.answer.front() == '5' && reply.deferred.empty();
   if (code == CURLE_LOGIN_DENIED && !talk.has_tried_login) {
-    reply.problem = parsed_url{x.server.url}.host() + " offers no login with a password; enable PLAIN or LOGIN there";
+    reply.problem = parse_url(x.server.url).host + " offers no login with a password; enable PLAIN or LOGIN there";
     return reply;
   }
-  reply.problem = refused && code != CURLE_LOGIN_DENIED ? parsed_url{x.server.url}.host() + " rejected the email"
+  reply.problem = refused && code != CURLE_LOGIN_DENIED ? parse_url(x.server.url).host + " rejected the email"
                                                         : explain(code, x.server);
   return reply;
 }

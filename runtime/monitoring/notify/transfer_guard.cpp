@@ -1,6 +1,7 @@
 #include "runtime/monitoring/notify/transfer_guard.hpp"
 
 #include "config/text/strings.hpp"
+#include "config/url/url.hpp"
 #include "runtime/platform/system/curl_setup.hpp"
 
 #include <ifaddrs.h>
@@ -10,7 +11,6 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <cstring>
 #include <memory>
 
@@ -81,12 +81,9 @@ std::string transfer_guard::refusal_of(const ip_address& to, uint16_t port) cons
 }
 
 void transfer_guard::apply(void* handle, const std::string& url) {
-  const parsed_url parsed{url};
-  const auto port_text = parsed.get(CURLUPART_PORT, CURLU_DEFAULT_PORT);
-  uint16_t port = 0;
-  std::from_chars(port_text.data(), port_text.data() + port_text.size(), port);
-  const auto address = parse_ip(strings::trim(parsed.host(), "[]"));
-  url_refusal_ = address ? refusal_of(*address, port) : std::string{};
+  const auto parsed = parse_url(url);
+  const auto address = parse_ip(strings::trim(parsed.host, "[]"));
+  url_refusal_ = address ? refusal_of(*address, parsed.port) : std::string{};
   refusal_.clear();
   curl_easy_setopt(handle, CURLOPT_OPENSOCKETFUNCTION, open_guarded_socket);
   curl_easy_setopt(handle, CURLOPT_OPENSOCKETDATA, this);

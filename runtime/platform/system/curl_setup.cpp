@@ -32,7 +32,7 @@ void configure_curl(CURL* handle, const curl_options& x) {
   curl_easy_setopt(handle, CURLOPT_NOSIGNAL, 1L);
   curl_easy_setopt(handle, CURLOPT_CONNECTTIMEOUT_MS, static_cast<long>(x.connect_timeout.count()));
   curl_easy_setopt(handle, CURLOPT_TIMEOUT_MS, static_cast<long>(x.timeout.count()));
-  auto direct = !x.use_proxy || is_local_url("http://" + parsed_url{x.url}.host());
+  auto direct = !x.use_proxy || is_local_url(x.url);
   curl_easy_setopt(handle, CURLOPT_PROXY, direct ? "" : nullptr); // null: the environment's
   auto cas = system_ca_locations(handle);
   curl_easy_setopt(handle, CURLOPT_CAINFO, or_null(x.ca_file.empty() ? cas.file : x.ca_file));
@@ -93,13 +93,6 @@ ca_locations system_ca_locations(CURL* handle, const std::string& root) {
     if (::access(file.c_str(), R_OK) == 0)
       return {file, directory};
   return {{}, directory};
-}
-
-std::string parsed_url::get(CURLUPart part, unsigned flags) const {
-  char* text = nullptr;
-  std::string result = curl_url_get(url_.get(), part, &text, flags) == CURLUE_OK ? text : "";
-  curl_free(text);
-  return result;
 }
 
 } // namespace overwatch

@@ -56,23 +56,4 @@ struct ca_locations {
 /// Unreadable files are skipped.
 ca_locations system_ca_locations(CURL* handle, const std::string& root = {});
 
-class parsed_url {
-public:
-  explicit parsed_url(const std::string& text) { set(CURLUPART_URL, text, CURLU_ALLOW_SPACE); }
-
-  /// A relative URL is resolved against the current one. False if `text` is invalid.
-  bool set(CURLUPart part, const std::string& text, unsigned flags = 0) {
-    return curl_url_set(url_.get(), part, text.c_str(), flags) == CURLUE_OK;
-  }
-
-  void clear(CURLUPart part) { curl_url_set(url_.get(), part, nullptr, 0); }
-
-  /// Empty if the URL is invalid or has no such part.
-  std::string get(CURLUPart part, unsigned flags = 0) const;
-  std::string host() const { return get(CURLUPART_HOST); }
-
-private:
-  std::unique_ptr<CURLU, void (*)(CURLU*)> url_{curl_url(), curl_url_cleanup};
-};
-
 } // namespace overwatch

@@ -238,6 +238,16 @@ TEST(MailTest, HeadersCannotBeMadeByNames) {
   EXPECT_THAT(text, Not(HasSubstr("\nBcc")));
 }
 
+TEST(SecretsTest, AreHiddenEvenIfTheUrlIsInvalidOrHasNoScheme) {
+  for (const auto* url :
+       {"https://ann:pass%21@chat.example:99999/verysecretpart", "ann:pass%21@chat.example/verysecretpart"}) {
+    receiver_settings receiver;
+    receiver.kind = "webhook";
+    receiver.url = url;
+    EXPECT_EQ(read_secrets(receiver).hidden_in("pass! YW5uOnBhc3Mh verysecretpart"), "*** *** ***") << url;
+  }
+}
+
 TEST(SecretsTest, AreHiddenInWhatServersRepeat) {
   receiver_secrets x{"https://chat.example/services/T0000/verysecretpart?sig=anothersecret", "tok", "pass", {}, {}};
   EXPECT_EQ(x.hidden_in("404 /services/T0000/verysecretpart?sig=anothersecret"), "404 ***");

@@ -5,6 +5,7 @@
 #include "config/settings/checks.hpp"
 #include "config/settings/url_host.hpp"
 #include "config/text/strings.hpp"
+#include "config/url/url.hpp"
 #include "runtime/cli/render/json_fields.hpp"
 #include "runtime/platform/system/procfs.hpp"
 
@@ -71,11 +72,10 @@ std::optional<subject> running_in(const std::string& directory) {
 
 // By its port, as a node without a leader does not name its directory.
 std::optional<subject> running_at(const std::string& url) {
-  const auto host = url.find("://") == std::string::npos ? 0 : url.find("://") + 3;
-  const auto address = read_node_address(url.substr(host, url.find('/', host) - host));
+  const auto port = parse_url(url).port;
   return find_running([&](const subject& x) {
     const auto all = http_addresses(x.config.values);
-    return address && std::any_of(all.begin(), all.end(), [&](const auto& one) { return one.second == address->port; });
+    return port != 0 && std::any_of(all.begin(), all.end(), [&](const auto& one) { return one.second == port; });
   });
 }
 
