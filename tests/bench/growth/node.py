@@ -52,7 +52,7 @@ class MeasuredNode(Server):
             data = None if body is None else json.dumps(body, separators=(",", ":")).encode()
             connection.request(method, f"/api/overwatch/{path}", data)
             response = connection.getresponse()
-            text = response.read()
+            text, self.connections.headers = response.read(), response.headers
         except (ConnectionError, http.client.HTTPException) as error:
             connection.close()
             raise Unavailable(f"{method} {path}: {error!r}") from error

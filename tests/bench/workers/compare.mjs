@@ -1,5 +1,6 @@
 // Gives each system a fresh server and load process for every row and round, and reports medians. run.sh starts it.
 
+import { execFileSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { LocalNode } from '@overwatch/client/testing';
 import { countingAllocations } from './counts.mjs';
@@ -9,7 +10,7 @@ import { ROWS } from './rows.mjs';
 import { RETENTION_SECONDS } from './systems.mjs';
 
 const text = { type: 'string' };
-const { values: options, positionals } = parseOptions({ load: text, previous: text });
+const { values: options, positionals } = parseOptions({ load: text, previous: text, 'previous-source': text });
 
 const SECONDS = options.quick ? 0.2 : 5;
 const FIGURES = {
@@ -38,6 +39,13 @@ async function startRedis(directory) {
   return { url: `redis://127.0.0.1:${port}`, ...server };
 }
 
+/** Builds the libraries of another source tree. Returns the environment variables with which a load uses them. */
+function librariesOf(source) {
+  const library = fileURLToPath(new URL('previous-library', import.meta.url));
+  execFileSync(`${source}/tests/clients/typescript/run.sh`, ['pack', library]);
+  return [`BENCH_LIBRARY=${library}/dist/index.js`, `PYTHONPATH=${source}/http/clients/python:${process.env.PYTHONPATH}`];
+}
+
 const node = [process.execPath, fileURLToPath(new URL('load.mjs', import.meta.url))];
 const python = [process.env.PYTHON, '-m', 'load'];
 const brief = `${RETENTION_SECONDS}s`;
@@ -50,7 +58,10 @@ const SYSTEMS = {
   celery: { start: startRedis, program: [...python, 'celery'], peerOf: 'python' },
 };
 if (options.previous) {
-  SYSTEMS.previous = { ...SYSTEMS.typescript, start: startNode(options.previous, brief), peerOf: 'typescript' };
+  const start = startNode(options.previous, brief);
+  const env = ['env', ...(options['previous-source'] ? librariesOf(options['previous-source']) : [])];
+  SYSTEMS.previous = { start, program: [...env, ...node, 'typescript'], peerOf: 'typescript' };
+  SYSTEMS['previous-python'] = { start, program: [...env, ...python, 'python'], peerOf: 'python' };
 }
 
 /** The values that begin with one of the option's comma-separated words; all without the option. */
@@ -85,13 +96,14 @@ function summary(name, rounds) {
     line[title] = withRange(rounds.map((round) => round[name][figure]), digits);
   }
   if (!rounds[0][ours]?.rate) return line;
-  return { ...line, 'our rate / this': ratio('rate'), 'our server CPU / this': ratio('serverCpu') };
+  const cpu = { 'our server CPU / this': ratio('serverCpu'), 'our client CPU / this': ratio('clientCpu') };
+  return { ...line, 'our rate / this': ratio('rate'), ...cpu };
 }
 
 // A row that is compared with another row of ours measures that one again, within its own rounds.
 for (const row of selected('load', Object.keys(ROWS))) {
   const { systems, base } = ROWS[row];
-  const taking = [...systems, 'previous'].filter((name) => names.includes(name));
+  const taking = [...systems, 'previous', systems.includes('python') && 'previous-python'].filter((name) => names.includes(name));
   if (!taking.length) continue;
   if (base) taking.push(base);
   const measureOne = (name) => (name === base ? measure(SYSTEMS.typescript, base) : measure(SYSTEMS[name], row));

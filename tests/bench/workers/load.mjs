@@ -62,11 +62,12 @@ async function lastOutcome() {
   if (succeeded !== submitted) throw new Error(`the handlers of ${submitted} tasks succeeded ${succeeded} times`);
 }
 
-async function submitSingly(goesOn) {
+async function submitSingly(goesOn, resultOf) {
   const lane = async () => {
     while (goesOn()) {
       submitted++;
-      await system.add(payload(), options);
+      const task = await system.add(payload(), options);
+      if (resultOf) await resultOf(task);
     }
   };
   await Promise.all(times(row.callers ?? IN_FLIGHT, lane));
@@ -130,6 +131,12 @@ const WORK = {
     if (options?.limited) await system.limitAll?.();
     await system.work(END_TO_END_SLOTS, handle);
     return measureWholeRun((goesOn) => submitSingly(goesOn).then(lastOutcome));
+  },
+
+  async waiting() {
+    const resultOf = await system.results();
+    await system.work(END_TO_END_SLOTS, handle);
+    return measureWholeRun((goesOn) => submitSingly(goesOn, resultOf).then(lastOutcome));
   },
 
   async drain() {

@@ -19,6 +19,7 @@ export const ROWS = {
   '300b end-to-end': { work: 'endToEnd', systems: [...NODE_JS, 'kept', 'python', 'celery'] },
   '300b callers-1': { work: 'endToEnd', callers: 1, systems: NODE_JS },
   '300b callers-64': { work: 'endToEnd', callers: 64, systems: NODE_JS },
+  '300b waiting': { work: 'waiting', systems: WITH_RESULTS },
   '300b submit': { work: 'submit', systems: NODE_JS },
   '300b bulk-submit': { work: 'bulkSubmit', systems: NODE_JS },
   '300b drain-1': { work: 'drain', slots: 1, systems: NODE_JS },

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Measures workers of the client libraries beside BullMQ, bee-queue and Celery. See README.md.
 #
-#   run.sh OVERWATCH [--quick] [--rounds N] [--only SYSTEM,...] [--load ROW,...] [--previous OVERWATCH] [--json]
+#   run.sh OVERWATCH [--quick] [--rounds N] [--only SYSTEM,...] [--load ROW,...] [--previous OVERWATCH [--previous-source DIR]] [--json]
 set -euo pipefail
 
 here=$(cd -- "$(dirname -- "${BASH_SOURCE[0]}")" && pwd)
