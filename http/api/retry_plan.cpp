@@ -11,7 +11,7 @@ namespace overwatch::http {
 
 namespace {
 
-constexpr size_t usual_requests = 20;
+constexpr size_t usual_requests = 5;
 constexpr size_t max_unique_key_bytes = size_t{64} << 20U;
 constexpr size_t unique_key_overhead = 96; // bytes of an entry in the map
 

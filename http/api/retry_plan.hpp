@@ -41,8 +41,8 @@ public:
     std::optional<retry_cursor> next;
   };
 
-  /// `usual`: the tasks that one request handles. Each request reads all matching tasks, so it handles a twentieth of
-  /// them if that is more. It never holds more than `most`.
+  /// `usual`: the tasks that one request handles. Each request reads all matching tasks, so it handles a fifth of them
+  /// if that is more. It never holds more than `most`.
   retry_plan(size_t usual, size_t most, const std::optional<retry_cursor>& cursor)
     : usual_{usual}, most_{most}, cursor_{cursor} {}
 

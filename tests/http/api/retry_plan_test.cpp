@@ -68,10 +68,10 @@ TEST_F(RetryPlanTest, TheRunsOfAScheduleOnOneNodeDoNotSupersedeEachOther) {
 }
 
 TEST_F(RetryPlanTest, FiveTimesTheTasksTakeNoMoreRequests) {
-  for (int i = 0; i < 200; ++i)
+  for (int i = 0; i < 50; ++i)
     add_task();
-  EXPECT_EQ(retry_all(2).size(), 200U);
-  EXPECT_EQ(requests, 20);
+  EXPECT_EQ(retry_all(2).size(), 50U);
+  EXPECT_EQ(requests, 5);
 }
 
 TEST_F(RetryPlanTest, ARequestNeverHoldsMoreThanItsLimit) {
