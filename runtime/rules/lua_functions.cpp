@@ -5,6 +5,7 @@
 
 #include <array>
 #include <cstring>
+#include <random>
 
 /// The functions that a chunk may call. Three of Lua's own ways out of its limits are closed here: work in C that no
 /// hook sees (patterns, loops over lengths that a metamethod invents), finalizers (they run with hooks off), and weak
@@ -311,6 +312,15 @@ void open_table(lua_State* lua) {
   lua_pop(lua, 1);
 }
 
+// Lua seeds a state with the second and the state's address, so all runs of a burst would get the same numbers.
+void open_math(lua_State* lua) {
+  thread_local std::mt19937_64 seeds{std::random_device{}()};
+  open_library(lua, LUA_MATHLIBNAME, luaopen_math);
+  lua_getfield(lua, -1, "randomseed");
+  lua_pushinteger(lua, static_cast<lua_Integer>(seeds()));
+  lua_call(lua, 1, 0);
+}
+
 // -- the prelude ---------------------------------------------------------------
 
 void load_prelude(lua_State* lua, std::string_view code, const char* mode) {
@@ -337,7 +347,7 @@ void open_functions(lua_State* lua) {
   open_basics(lua);
   open_string(lua);
   open_table(lua);
-  open_library(lua, LUA_MATHLIBNAME, luaopen_math);
+  open_math(lua);
   open_library(lua, LUA_UTF8LIBNAME, luaopen_utf8);
   lua_pop(lua, 2);
   luaL_newmetatable(lua, "array");

@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 
 #include <fstream>
+#include <set>
 
 namespace overwatch::test {
 
@@ -200,6 +201,13 @@ TEST(LuaSandboxTest, NothingIsKeptBetweenRuns) {
                             form::chunk, {});
   EXPECT_EQ(second.error, "");
   EXPECT_TRUE(second.result.boolean);
+}
+
+TEST(LuaSandboxTest, EachRunHasItsOwnRandomNumbers) {
+  std::set<std::string> numbers;
+  for (int i = 0; i < 100; ++i)
+    numbers.insert(value_of("return math.random(0)"));
+  EXPECT_THAT(numbers, SizeIs(100));
 }
 
 TEST(LuaSandboxTest, DamagedGlobalsHarmOnlyTheChunk) {
