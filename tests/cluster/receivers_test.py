@@ -120,6 +120,14 @@ class LifecycleTest(unittest.TestCase):
         wait_for(lambda: second.statuses("backup") == ["firing", "resolved"])
         self.assertEqual(first.statuses("backup"), ["firing"])
 
+    def test_a_secret_on_standard_input_is_read_like_a_text_file(self) -> None:
+        node, inbox = Node(self).start(), Inbox(self)
+        add_webhook(node, "hook", f"\ufeff{inbox.url}\r")
+        node.run("receivers", "test", "hook")
+        self.assertTrue(inbox.received)
+        refused = node.run("receivers", "set", "hook", "--secret=url", text="\0".join(inbox.url), code=2)
+        self.assertIn("save it as UTF-8", refused.stderr)
+
     def test_a_removal_cancels_the_notifications(self) -> None:
         node, inbox = Node(self).start(), Inbox(self)
         inbox.status = 503

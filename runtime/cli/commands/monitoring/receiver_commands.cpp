@@ -2,6 +2,7 @@
 #include "runtime/cli/commands/command_tree.hpp"
 
 #include "config/settings/managed_receiver.hpp"
+#include "config/text/encoding.hpp"
 #include "config/text/json.hpp"
 #include "messages/receiver.hpp"
 #include "runtime/cli/client/arguments.hpp"
@@ -57,6 +58,9 @@ std::string read_receiver_secret(const console& console, const std::string& name
   std::getline(console.in, line);
   if (is_terminal)
     ::tcsetattr(STDIN_FILENO, TCSANOW, &before);
+  if (const auto error = text_error(line); !error.empty())
+    throw usage_failure("the receiver's " + printable(name) + " " + error);
+  line = std::string{without_mark(line)};
   if (!line.empty() && line.back() == '\r')
     line.pop_back();
   if (line.empty())
