@@ -15,7 +15,7 @@ REDIS_PORT = 6379  # in the benchmark's own network namespace
 COMMANDS = {
     "nothing": ["/bin/true"],
     "talk": ["/bin/sh", "-c", 'seq -f "imported row %g of the customer file" "$(cat $HOME/size)"'],
-    "steps": ["/bin/sh", "-ec", 'for i in $(seq "$(cat $HOME/size)"); do "$OVERWATCH_BIN" step "s$i" -- /bin/true; done'],
+    "steps": ["/bin/sh", "-ec", 'for i in $(seq $(cat $HOME/size)); do "$OVERWATCH_BIN" step "s$i" -- /bin/true; done'],
 }
 
 

@@ -133,10 +133,10 @@ def find_in_page(query: str, cell: Cell, size: int) -> None:
     """Only the node's time counts, for all requests of a first visit."""
     store_orders(node := cell.start_node(size), size)
     flags = ["--disable-background-networking", f"--user-data-dir={cell.home}/browser", "--timeout=8000"]
-    flags += ["--no-sandbox"] if os.geteuid() == 0 else []
+    flags += ["--virtual-time-budget=5000", *(["--no-sandbox"] if os.geteuid() == 0 else [])]
 
     def visit() -> None:
-        command = ["chromium-headless-shell", *flags, "--virtual-time-budget=5000", "--dump-dom", f"{node.url}/#/tasks?{query}"]
+        command = ["chromium-headless-shell", *flags, "--dump-dom", f"{node.url}/#/tasks?{query}"]
         assert "order " in subprocess.run(command, capture_output=True, text=True, check=True).stdout
 
     node.settle(0, 30)
@@ -233,19 +233,19 @@ def rules(cell: Cell, size: int) -> None:
 
 XARGS = 'seq "$1" | xargs -P 10 -n 1 /bin/true'
 CURL = 'for i in $(seq "$1"); do /bin/true; curl -sf --noproxy "*" -X PUT -d x "$2/api/overwatch/keys/k"; done'
-PUT_BY_CLI = partial(call_cli, lambda size: ["keys", "put", "k", "x" * size])
+REPLIES = {"rest": reply, "cli": partial(call_cli, reply_words), **libraries("reply")}
+PUTS = {"rest": put_key, "cli": partial(call_cli, lambda size: ["keys", "put", "k", "x" * size]), **libraries("put")}
+APPLY, EXPORT = (partial(definitions, command) for command in ("apply", "export"))
 CHAINS: dict[str, Load] = {interface: partial(chain, interface) for interface in ("rest", "cli")}
 
 FEATURES = {
-    "reply": Feature(
-        (150, 30_000), "bytes", {"rest": reply, "cli": partial(call_cli, reply_words), **libraries("reply")}, bullmq("reply")
-    ),
+    "reply": Feature((150, 30_000), "bytes", REPLIES, bullmq("reply")),
     "batch": Feature((100, 20_000), "tasks", {"rest": batch, **libraries("batch")}, bullmq("batch")),
     "results": Feature((100, 5000), "tasks", {"rest": results, **libraries("results")}, bullmq("results")),
     "chain": Feature((10, 300), "tasks", CHAINS | libraries("chain"), bullmq("chain")),
     "map": Feature((100, 5000), "tasks", libraries("map"), bullmq("map")),
     "log": Feature((100, 50_000), "lines", {"rest": partial(one_command, "talk"), **libraries("log")}, bullmq("log")),
-    "put": Feature((100, 100_000), "bytes", {"rest": put_key, "cli": PUT_BY_CLI, **libraries("put")}, ("Redis", bullmq("put")[1])),
+    "put": Feature((100, 100_000), "bytes", PUTS, ("Redis", partial(library, "bullmq", "put"))),
     "list": Feature((1000, 50_000), "tasks", {"rest": list_all, **libraries("list")}, bullmq("list")),
     "by-key": lookup("unique_key=order:7", "--unique-key=order:7", libraries("by-key")),
     "by-tenant": lookup("fairness_key=shop-7", "--fairness-key=shop-7"),
@@ -254,6 +254,6 @@ FEATURES = {
     "delete": bulk_feature("delete"),
     "command": Feature((50, 1000), "commands", {"rest": commands}, ("`xargs`", partial(shell, XARGS))),
     "step": Feature((10, 100), "steps", {"cli": partial(one_command, "steps")}, ("`curl`", partial(shell, CURL))),
-    "apply": Feature((30, 3000), "definitions", {"cli": partial(definitions, "apply")}, ("`export`", partial(definitions, "export"))),
+    "apply": Feature((30, 3000), "definitions", {"cli": APPLY}, ("`export`", EXPORT)),
     "rule": Feature((1, 20), "rules", {"rest": rules}, ("a task", lambda cell, _: rules(cell, 0))),
 }
