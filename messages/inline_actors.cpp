@@ -1,5 +1,7 @@
 #include "messages/inline_actors.hpp"
 
+#include "messages/time_slices.hpp"
+
 #include <caf/actor_system.hpp>
 #include <caf/actor_system_config.hpp>
 #include <caf/policy/work_sharing.hpp>
@@ -40,6 +42,12 @@ class inline_scheduler final : public caf::scheduler::coordinator<Policy> {
 public:
   using caf::scheduler::coordinator<Policy>::coordinator;
 
+  // The option `scheduler.max-throughput` would also apply to the brokers on the network thread.
+  void init(caf::actor_system_config& config) override {
+    caf::scheduler::coordinator<Policy>::init(config);
+    this->max_throughput_ = 1;
+  }
+
 protected:
   void enqueue(caf::resumable* actor) override {
     if (auto* current = current_inline_actors())
@@ -78,8 +86,8 @@ void inline_actors::run(const std::function<bool()>& has_own_work, std::chrono::
 void load_inline_scheduler(caf::actor_system_config& config, bool work_sharing) {
   config.module_factories.emplace_back([work_sharing](caf::actor_system& system) -> caf::actor_system::module* {
     if (work_sharing)
-      return new inline_scheduler<caf::policy::work_sharing>{system};
-    return new inline_scheduler<caf::policy::work_stealing>{system};
+      return new inline_scheduler<time_sliced<caf::policy::work_sharing>>{system};
+    return new inline_scheduler<time_sliced<caf::policy::work_stealing>>{system};
   });
 }
 

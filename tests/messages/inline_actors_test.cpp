@@ -77,6 +77,27 @@ TEST_P(InlineActorsTest, ABusyActorMovesToTheScheduler) {
   EXPECT_FALSE(ended_on_this_thread());
 }
 
+TEST_P(InlineActorsTest, ABusyActorLetsOthersRun) {
+  bool other_has_run = false; // both actors use the only scheduler thread
+  std::promise<bool> saw_other;
+  const auto other = system_.spawn<caf::lazy_init>([&other_has_run] { other_has_run = true; });
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds{20};
+  const auto busy = system_.spawn([&](caf::event_based_actor* self) -> caf::behavior {
+    return {[&, self](int32_t count) {
+      if (count == 0)
+        self->send(other, 0);
+      if (!other_has_run && std::chrono::steady_clock::now() < deadline) {
+        self->send(self, 1);
+        return;
+      }
+      self->quit();
+      saw_other.set_value(other_has_run);
+    }};
+  });
+  caf::anon_send(busy, 0);
+  EXPECT_TRUE(saw_other.get_future().get());
+}
+
 TEST_P(InlineActorsTest, AnActorThatWasNotRunGoesToTheScheduler) {
   auto counter = spawn_counter();
   {

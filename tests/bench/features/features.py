@@ -162,7 +162,7 @@ def bulk(action: str, interface: str, cell: Cell, size: int) -> None:
     change_all(node, "cancel", "queued")
     with cell.measuring(size):
         if interface == "cli":
-            node.cli("bulk", action, "--status=cancelled", "--yes")
+            node.cli("bulk", action, "--status=cancelled")
         else:
             assert change_all(node, action, "cancelled") == size
 
