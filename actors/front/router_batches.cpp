@@ -6,8 +6,8 @@ namespace overwatch {
 
 namespace {
 
-// A link takes this many batches of any size, and more while they fit into `link_window`.
-constexpr size_t batches_per_link = 2;
+// A link takes one batch of any size, and more while they fit into this. The leader's only network thread decodes the
+// batches of all links, ahead of Raft's messages.
 constexpr write_load link_window{max_submit_tasks, size_t{2} << 20U};
 
 } // namespace
@@ -37,7 +37,7 @@ bool router_state::must_wait_for_link(const operation& x, const std::string& nod
       load = load + other->batch.value_or(write_load{});
     }
   }
-  return x.batch && count >= batches_per_link && !load.fits_into(link_window);
+  return x.batch && count > 0 && !load.fits_into(link_window);
 }
 
 // A submit that is sent late would time out with an unknown outcome, whereas a refusal is safe to repeat.

@@ -139,6 +139,17 @@ TEST_F(OverloadTest, ALinkCarriesTwoLargeBatchesAndSmallRequestsPassTheRest) {
   EXPECT_THAT(arrived, ElementsAre("a", "b", "single", "c", "d"));
 }
 
+TEST_F(OverloadTest, TheLargestBatchesTakeTurnsOnALink) {
+  start();
+  const auto front = router_with_leader("far");
+  for (const auto* name : {"a", "b"})
+    send(front, {tasks(name, max_submit_tasks)});
+  settle();
+  EXPECT_THAT(arrived, ElementsAre("a"));
+  answer("a");
+  EXPECT_THAT(arrived, ElementsAre("a", "b"));
+}
+
 TEST_F(OverloadTest, TheSubmitsOfOneClientKeepTheirOrderOnALink) {
   start();
   send(router_with_leader("far"), {tasks("batch", 100), tasks("single", 1), tasks("next batch", 100)});
