@@ -21,7 +21,6 @@ namespace overwatch::monitors {
 
 namespace {
 
-constexpr size_t charset_search_bytes = 1024; // of an HTML page, as in browsers
 constexpr size_t max_quoted_json_bytes = 100;
 constexpr size_t max_response_json_depth = 128;
 
@@ -44,18 +43,23 @@ std::string charset_label(std::string text, std::string_view start, std::string_
   return text.substr(0, text.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-_"));
 }
 
-// The one that Content-Type declares, or else the document; otherwise UTF-8.
+// The one that a byte order mark, Content-Type or the document declares, in a browser's order; otherwise UTF-8.
 std::string charset_of(const http_look& response) {
-  const auto front = response.body.substr(0, charset_search_bytes);
+  const auto& body = response.body;
+  if (body.starts_with("\xff\xfe") || body.starts_with("\xfe\xff"))
+    return "utf-16";
   // Browsers read these labels as a larger character set.
   static const std::map<std::string, std::string> supersets{
     {"iso-8859-1", "cp1252"}, {"latin1", "cp1252"}, {"us-ascii", "cp1252"},     {"gb2312", "gb18030"},
     {"shift_jis", "cp932"},   {"euc-kr", "cp949"},  {"ks_c_5601-1987", "cp949"}};
-  for (const auto& label : {charset_label(response_header(response, "Content-Type").value_or(""), ";", "charset="),
-                            charset_label(front, "<meta", "charset="), charset_label(front, "<?xml", "encoding=")})
-    if (!label.empty())
-      return supersets.contains(label) ? supersets.at(label) : label;
-  return "utf-8";
+  auto label = charset_label(response_header(response, "Content-Type").value_or(""), ";", "charset=");
+  if (label.empty())
+    label = charset_label(body, "<meta", "charset="); // browsers heed it after a long head too
+  if (label.empty())
+    label = charset_label(body.substr(0, body.find('>')), "<?xml", "encoding=");
+  if (label.empty())
+    return "utf-8";
+  return supersets.contains(label) ? supersets.at(label) : label;
 }
 
 // The body in UTF-8, with U+FFFD for invalid bytes. Unchanged if the system does not know its character set.

@@ -208,7 +208,11 @@ TEST(HttpCheckTest, TextIsFoundInTheDeclaredCharacterSetAndInRawBytes) {
   EXPECT_EQ(check_page("<META charset='koi8-r'>" + std::string(9000, ' ') + "\xc4\xc1", {{"text", "да"}}).problem, "");
   const std::string wide{"\xff\xfeo\0k\0", 6};
   EXPECT_EQ(check_page(wide, {{"text", "ok"}}, "Content-Type: text/plain; charset=utf-16\r\n").problem, "");
-  EXPECT_NE(check_page(wide, {{"text", "ok"}}).problem, "");
+  EXPECT_EQ(check_page(wide, {{"text", "ok"}}).problem, "") << "a byte order mark is a declaration";
+  const auto late = "<!--" + std::string(5000, ' ') + "--><meta charset=latin1>" + windows;
+  EXPECT_EQ(check_page(late, greeting).problem, "");
+  EXPECT_NE(check_page(late, {{"absent-text", "Grüße"}}).problem, "");
+  EXPECT_EQ(check_page("<?xml version='1.0' encoding='latin1'?><a>" + windows, greeting).problem, "");
   EXPECT_NE(check_page(windows, {{"absent-text", "Grüße"}}, "Content-Type: text/html; charset=latin1\r\n").problem, "");
 }
 
