@@ -60,3 +60,4 @@ class OverloadTest(TestCase):
         query = client.list_failures(**filters, context={"city": "a,b"})["query"]
         tags = ["tags=Berlin\\,Mitte", "tags=a\\", "tags=b\\\\,c"]
         self.assertEqual(query, [*tags, "subsystem=x,y", "assigned_to=a\\,b", "context.city=a,b"])
+        self.assertEqual(client.list_failures(fairness_key=["Acme, Inc."])["query"], ["fairness_key=Acme, Inc."])

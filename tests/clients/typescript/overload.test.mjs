@@ -62,5 +62,7 @@ describe('an overloaded node', { concurrency: true }, () => {
     await collect(client.listTasks({ tags: ['Berlin,Mitte', 'a\\', 'b\\,c'], subsystem: 'x,y', waitsFor: ['signal:a,b'], context: { city: 'a,b' } }));
     const tags = ['tags=Berlin\\,Mitte', 'tags=a\\', 'tags=b\\\\,c'];
     assert.deepEqual(query, [...tags, 'subsystem=x,y', 'waits_for=signal:a\\,b', 'limit=1000', 'context.city=a,b']);
+    await collect(client.listTasks({ fairnessKey: ['Acme, Inc.'] }));
+    assert.deepEqual(query, ['fairness_key=Acme, Inc.', 'limit=1000']);
   });
 });

@@ -682,7 +682,7 @@ class AsyncClient:
         if isinstance(parameters.get("context"), dict):
             parameters.update({f"context.{name}": value for name, value in parameters.pop("context").items()})
         if parameters:
-            path += "?" + urlencode({name: _query_value(x) for name, x in parameters.items()}, True, quote_via=quote)
+            path += "?" + urlencode({key: _query_value(key, x) for key, x in parameters.items()}, True, quote_via=quote)
         return await self._call(self._cluster.request(method, path, b"" if body is None else encode(body), idempotent))
 
     async def _wait(self, task_id: str, timeout: float | None) -> TaskInfo | None:
@@ -859,9 +859,9 @@ def _path(collection: str, name: str) -> str:
     return f"/{collection}/{quote(name, safe='')}"
 
 
-def _query_value(value: object) -> object:
-    """The commas in the elements of a list are escaped, or the node would split those."""
-    if isinstance(value, list | set | frozenset):
+def _query_value(name: str, value: object) -> object:
+    """The commas in the elements of a list are escaped, in the filters whose names the node would split."""
+    if isinstance(value, list | set | frozenset) and name in ("tags", "assigned_to", "subsystem", "waits_for"):
         return [x.replace(",", "\\,") if isinstance(x, str) else x for x in value]
     return str(value).lower() if isinstance(value, bool) else value
 

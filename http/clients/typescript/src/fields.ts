@@ -14,6 +14,7 @@ const DURATIONS = new Set(
   'timeout base max unique_for max_delay ttl per keep_snapshot interval for step scan_time spread'.split(' '),
 );
 const TIMES = new Set('scheduled_at deadline starts_at ends_at created_from created_to from to time'.split(' '));
+const NAME_LISTS = new Set('tags assigned_to subsystem waits_for'.split(' ')); // the node splits these filters at commas
 const UNIT_MS: Record<string, number> = { ms: 1, s: 1000, m: 60_000, min: 60_000, h: 3_600_000, d: 86_400_000, w: 604_800_000 };
 // `tests/clients/duration_cases.json` keeps this grammar in agreement with the node's.
 const NUMBER = String.raw`(?:\d+(?:\.\d*)?|\.\d+)`;
@@ -131,13 +132,14 @@ export function taskFields({ taskType, payload, name, maxAttempts, prefixKeys = 
   return fields;
 }
 
-/** Appends API fields to a path as its query. The commas in the elements of a list are escaped, or the node would split those. */
+/** Appends API fields to a path as its query. The commas in the elements of `NAME_LISTS` are escaped. */
 export function withQuery(path: string, { context, ...fields }: Fields): string {
   const labels = Object.entries(context ?? {}).map(([key, value]): [string, unknown] => [`context.${key}`, value]);
   const pairs = [...Object.entries(fields), ...labels].flatMap(([name, values]) =>
     [values ?? []].flat().map((value) => {
       const text = types.isDate(value) ? value.toISOString() : String(value);
-      return `${encodeURIComponent(name)}=${encodeURIComponent(Array.isArray(values) ? text.replaceAll(',', '\\,') : text)}`;
+      const isElement = Array.isArray(values) && NAME_LISTS.has(name);
+      return `${encodeURIComponent(name)}=${encodeURIComponent(isElement ? text.replaceAll(',', '\\,') : text)}`;
     }),
   );
   return pairs.length ? `${path}?${pairs.join('&')}` : path;
