@@ -24,7 +24,19 @@ const DURATION = new RegExp(String.raw`^\s*\+?(?:(?:${DURATION_PART.source}\s*)+
 const MAX_TIMER_MS = 24 * 86_400_000; // longer timers overflow
 
 export const snakeCase = (name: string) => name.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
-const camelCase = (name: string) => name.replace(/_([a-z])/g, (_, letter: string) => letter.toUpperCase());
+
+// Converting each name anew would take most of the time of a long list.
+const camelNames = new Map<string, string>();
+const MAX_CAMEL_NAMES = 1000; // far more than the API has
+
+function camelCase(name: string): string {
+  let converted = camelNames.get(name);
+  if (converted === undefined) {
+    converted = name.replace(/_([a-z])/g, (_, letter: string) => letter.toUpperCase());
+    if (camelNames.size < MAX_CAMEL_NAMES) camelNames.set(name, converted);
+  }
+  return converted;
+}
 
 function invalidDuration(name: string, value: unknown): TypeError {
   return new TypeError(`${name} is ${inspect(value)}; give a duration with a unit, such as '500ms', '30s' or '5m'`);
@@ -64,7 +76,8 @@ function convert(value: unknown, member: (key: string, value: unknown) => [strin
   if (Array.isArray(value)) return value.map((item) => convert(item, member));
   if (value === null || typeof value !== 'object' || types.isDate(value)) return value;
   const result: Fields = {};
-  for (const [key, item] of Object.entries(value)) {
+  for (const key of Object.keys(value)) {
+    const item = (value as Fields)[key];
     if (item === undefined) continue;
     const [name, converted] = member(key, item);
     result[name] = converted;
@@ -93,7 +106,7 @@ export function toApi(fields: unknown): Fields {
 export function fromApi<T>(fields: unknown): T {
   return convert(fields, (name, value) => {
     if (name === 'thresholds') return [name, mapValues(value, fromApi)];
-    return [camelCase(name), VERBATIM.has(name) ? value : fromApi(value)];
+    return [camelCase(name), typeof value !== 'object' || VERBATIM.has(name) ? value : fromApi(value)];
   }) as T;
 }
 
