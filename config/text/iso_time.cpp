@@ -34,14 +34,14 @@ public:
   }
 
   bool take(std::string_view any_of) {
-    if (rest_.empty() || any_of.find(rest_.front()) == std::string_view::npos)
+    if (rest_.empty() || !any_of.contains(rest_.front()))
       return false;
     rest_.remove_prefix(1);
     return true;
   }
 
   bool take_word(std::string_view word) {
-    if (rest_.substr(0, word.size()) != word)
+    if (!rest_.starts_with(word))
       return false;
     rest_.remove_prefix(word.size());
     return true;

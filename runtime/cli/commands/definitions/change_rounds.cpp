@@ -20,7 +20,7 @@ struct change_footprint {
 
 // Equal for monitors that may compete for a target or a resource id. The targets of most kinds can overlap as patterns.
 std::string contested_target(const std::string& name, const boost::json::value& monitor) {
-  const auto kind = text_of(monitor, "kind");
+  auto kind = text_of(monitor, "kind");
   const auto target = text_of(monitor, "target");
   if (kind == "heartbeat" || kind == "custom" || kind == "service")
     return kind + ' ' + (target.empty() ? name : target);
