@@ -107,7 +107,8 @@ export async function loadOutages(monitor, period, signal) {
   /** @type {(from: number, to: number, width: number) => Promise<Slice[]>} */
   const read = async (from, to, width) => (await series({from: new Date(from).toISOString(), to: new Date(to).toISOString(), step: `${width}ms`})).slices;
 
-  const now = (await series({from: '-1s'})).to; // by the node's clock
+  // By the node's clock. While a node is down, a range without points is an error, so this covers the whole period.
+  const now = (await series({from: `-${period.length}ms`, step: '1d'})).to;
   const periodStart = Math.floor((now - period.length) / period.alignment) * period.alignment;
   const from = Math.max(periodStart, Date.parse(monitor.created_at ?? '') || 0); // older samples are those of a removed monitor
   const reads = [];
