@@ -143,9 +143,10 @@ struct allowed_phrase {
   std::string_view reason;
 };
 
-constexpr std::array<allowed_phrase, 3> allowed_phrases{{
+constexpr std::array<allowed_phrase, 4> allowed_phrases{{
   {"job control", "what a terminal does with process groups"},
   {"coordinator_.jobs", "a member of CAF's test coordinator"},
+  {"resume_job_later", "a function of CAF's scheduler policies"},
   {"max_background_jobs", "an option of RocksDB"},
 }};
 
