@@ -4,6 +4,7 @@ import json
 import os
 import subprocess
 import sys
+import time
 from collections.abc import Callable
 from dataclasses import dataclass
 from functools import partial
@@ -15,6 +16,7 @@ from waiting import eventually
 Load = Callable[[Cell, int], None]
 CALLS = 300  # of a load whose input is the size of one request; the command line makes a tenth
 LOOKUPS = 10
+GUARDS_END_S = 1.5  # until idle guards have ended: each reports its commands' CPU time only in whole ticks
 
 
 @dataclass
@@ -191,7 +193,7 @@ def one_command(name: str, cell: Cell, size: int) -> None:
     node = cell.start_node(size)
     with cell.measuring(size):
         node.await_completion(node.submit([command_task(name)])[0])
-        node.settle(0, 1)  # a process reports its children's time once it has collected them
+        time.sleep(GUARDS_END_S)
 
 
 def commands(cell: Cell, size: int) -> None:
@@ -199,6 +201,7 @@ def commands(cell: Cell, size: int) -> None:
     with cell.measuring(size):
         node.submit([command_task("nothing")] * size)
         await_completions(node, size)
+        time.sleep(GUARDS_END_S)
 
 
 def shell(script: str, cell: Cell, size: int) -> None:
