@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 4.4)
-project(overwatch VERSION 0.8.0 LANGUAGES C CXX)
+project(overwatch VERSION 0.9.0 LANGUAGES C CXX)
 
 # Who gets this project by FetchContent wants to attach to a node, not to build one.
 option(OVERWATCH_NODE "Build the node; without it only overwatch::client, which needs nothing but CAF" ${PROJECT_IS_TOP_LEVEL})

@@ -33,7 +33,7 @@ from ._steps import Child, First
 from ._values import register_codec
 from ._worker import Worker
 
-__version__ = "0.8.0"
+__version__ = "0.9.0"
 
 __all__ = [
     "AccessDeniedError",
