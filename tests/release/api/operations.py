@@ -142,6 +142,7 @@ def compare_api(nodes, only=""):
         if not re.search(only, name) or "openapi" in name:
             continue
         COUNTS["operations"] += 1
+        print(f"  {name}", flush=True)
         bodies, media = valid_bodies(method, path, described)
         names, kind, only_shape = (
             field_names(media.get("schema", {}), document),
