@@ -142,6 +142,7 @@ def main() -> int:
         tree = Path(directory)
         assemble_tree(commit, tree)
         environment = os.environ | {"OVERWATCH_BINARY": str(node), "PYTHONPATH": str(tree / "tests/clients/python")}
+        environment["NODE_OPTIONS"] = "--test-reporter=tap"  # the format that `failed_cases` reads
         suites = [x for x in find_suites(tree, node, arguments.build.resolve()) if re.search(arguments.only, x.name)]
         if not suites:
             parser.error(f"--only {arguments.only} matches no suite")
