@@ -4,6 +4,7 @@ import json
 import re
 
 NUMBER = r"\d[\d.e+-]*"
+OPTIONAL_TIME = r'null|"[\d-]+T[\d:.]+Z"'
 BRIEF_HOLD = r'#\d \.(for|hold): ("1ms"|0\.0004|0\.5|1) .*'
 BRIEF_DELAY = r'#\d \.max_delay: ("1ms"|0\.0004) .*'
 # Patterns of the operation, the request's variant, the path in the response, and the JSON values that count as equal.
@@ -20,10 +21,10 @@ MASKS = [
     # A short command can end before its memory is measured.
     ("`.*", "", r".*\.peak_memory_bytes", f"null|{NUMBER}"),
     # A brief hold can end before the response is written.
-    ("POST /tasks/{id}/hold-limit|PATCH /limits/{name}", BRIEF_HOLD, r"\.held_until", r'null|"[\d-]+T[\d:.]+Z"'),
+    ("POST /tasks/{id}/hold-limit|PATCH /limits/{name}", BRIEF_HOLD, r"\.held_until", OPTIONAL_TIME),
     # So can a brief delay.
     ("POST /tasks", BRIEF_DELAY, r"\.status", '"(pending|queued)"'),
-    ("POST /tasks", BRIEF_DELAY, r"\.queued_at", r'null|"[\d-]+T[\d:.]+Z"'),
+    ("POST /tasks", BRIEF_DELAY, r"\.queued_at", OPTIONAL_TIME),
     ("POST /tasks", BRIEF_DELAY, r"\.changes", r"\[.+]"),
 ]
 
