@@ -40,7 +40,7 @@ readonly sanitized_apart=(actors simulation)
 # are here because the sanitized build has none.
 readonly unsanitized='backup\.(LargeTest|CrashTest|ManyFilesTest|CreateTest\.KeepsManyRandomTrees)|storage\.ReplacementCrashTest|user_task\.UserTaskTest\.(Flood|HugeLine)|simulation\.NodeSimulationTest\.(Finds|Nothing|Runs)|mcp\.AgentTest|mcp\.FaultyServerNodeTest'
 # A commit of main that has passed CI. --ci gives clang-tidy and the long suites what has changed since. Raise it when CI grows.
-readonly passed_commit=43eb9ff3
+readonly passed_commit=5fee6d91
 readonly threaded=(messages actors http handlers system health user_task)
 # Of these, what needs threads of CAF's: their synchronisation is invisible to it, so its reports would be false.
 readonly real_scheduler='PoolTest|JournalTest\.Checkpoint'
