@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
-"""Runs the library tests and examples of the previous release, unchanged, against the current libraries and node.
+"""Runs the library tests and examples of the previous release against the current libraries and node.
 
-They are taken from the commit that the previous binary reports, so the clone must contain that commit.
+They are taken from the commit that the previous binary reports, so the clone must contain that commit. Their only
+changes are those of `toolchain-VERSION.patch`, if there is one.
 """
 
 import argparse
@@ -13,12 +14,14 @@ import subprocess
 import sys
 import tempfile
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
 CHANGES = Path(__file__).with_name("intended_changes.txt")
 DEBIAN_PYTHON = "/usr/bin/python3"  # it has the frameworks
+SUITES_AT_ONCE = 3  # as in tests/run.sh
 SKIPPED_CASE = re.compile(r"^(OK|FAILED) \(.*skipped=|^# skipped [1-9]", re.MULTILINE)
 
 
@@ -27,6 +30,7 @@ class Suite:
     name: str
     commands: list[list[str | Path]]  # the first that fails ends the suite
     directory: Path
+    is_prerequisite: bool = False  # it ends before any other suite begins
 
 
 def identify(binary: Path) -> tuple[str, str]:
@@ -43,9 +47,11 @@ def unpack(commit: str, tree: Path, *paths: str) -> None:
     subprocess.run(["tar", "--extract", "--directory", tree], input=archive.stdout, check=True)
 
 
-def assemble_tree(commit: str, tree: Path) -> None:
-    """Unpacks the commit and replaces its libraries with those of the working tree."""
+def assemble_tree(version: str, commit: str, tree: Path) -> None:
+    """Unpacks the commit, ports it to today's toolchain, and replaces its libraries with those of the working tree."""
     unpack(commit, tree)
+    if (patch := Path(__file__).resolve().with_name(f"toolchain-{version}.patch")).exists():
+        subprocess.run(["git", "apply", patch], cwd=tree, check=True)
     shutil.rmtree(tree / "http/clients")
     built = shutil.ignore_patterns("node_modules", "dist", "build", "__pycache__")
     shutil.copytree(ROOT / "http/clients", tree / "http/clients", ignore=built)
@@ -58,7 +64,7 @@ def find_suites(tree: Path, node: Path, build: Path) -> Iterator[Suite]:
             yield Suite(f"{folder}/{module.stem}", [[python, "-m", "unittest", "--buffer", module.stem]], module.parent)
 
     script, packed = clients / "typescript/run.sh", tree / "packed"
-    yield Suite("typescript/pack", [[script, "pack", packed]], tree)
+    yield Suite("typescript/pack", [[script, "pack", packed]], tree, is_prerequisite=True)
     for name in [*sorted(file.name.partition(".")[0] for file in clients.glob("*/*.test.m[jt]s")), "guide"]:
         yield Suite(f"typescript/{name}", [[script, "test", packed, name]], tree)
 
@@ -67,9 +73,10 @@ def find_suites(tree: Path, node: Path, build: Path) -> Iterator[Suite]:
     yield Suite("examples/django_shop", [[run_page, node, "docs/guide-django.md"]], tree)
     yield Suite("examples/quickstart", [[sys.executable, "tests/scenarios/quickstart.py", node]], tree)
     for name in ("attach_client", "attach_worker", "plain_actor"):
+        prefix = tree / "installed" / name
         commands: list[list[str | Path]] = [
-            ["cmake", "--install", build, "--component", "development", "--prefix", tree / "installed"],
-            ["cmake", "-S", f"examples/{name}", "-B", f"built/{name}", f"-DCMAKE_PREFIX_PATH={tree / 'installed'}"],
+            ["cmake", "--install", build, "--component", "development", "--prefix", prefix],
+            ["cmake", "-S", f"examples/{name}", "-B", f"built/{name}", f"-DCMAKE_PREFIX_PATH={prefix}"],
             ["cmake", "--build", f"built/{name}"],
         ]
         yield Suite(f"examples/{name}", commands, tree)
@@ -127,6 +134,14 @@ def run_suite(suite: Suite, environment: dict[str, str]) -> tuple[int, str]:
         return code, log.read()
 
 
+def run_suites(suites: list[Suite], environment: dict[str, str]) -> Iterator[tuple[Suite, tuple[int, str]]]:
+    """Yields each suite with its exit code and output."""
+    with ThreadPoolExecutor(SUITES_AT_ONCE) as pool:
+        for is_prerequisite in (True, False):
+            group = [suite for suite in suites if suite.is_prerequisite == is_prerequisite]
+            yield from zip(group, pool.map(lambda suite: run_suite(suite, environment), group), strict=True)
+
+
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("previous", type=Path, help="the overwatch binary of the previous release")
@@ -140,16 +155,15 @@ def main() -> int:
     failures = []
     with tempfile.TemporaryDirectory(prefix="overwatch-previous-") as directory:
         tree = Path(directory)
-        assemble_tree(commit, tree)
+        assemble_tree(version, commit, tree)
         environment = os.environ | {"OVERWATCH_BINARY": str(node), "PYTHONPATH": str(tree / "tests/clients/python")}
         environment["NODE_OPTIONS"] = "--test-reporter=tap"  # the format that `failed_cases` reads
         suites = [x for x in find_suites(tree, node, arguments.build.resolve()) if re.search(arguments.only, x.name)]
         if not suites:
             parser.error(f"--only {arguments.only} matches no suite")
-        for suite in suites:
+        for suite, (code, output) in run_suites(suites, environment):
             print(f"{version} {suite.name}", flush=True)
             intended = changes.get(suite.name, {})
-            code, output = run_suite(suite, environment)
             for case, reason in intended.items():
                 print(f"  intended change: {case}: {reason}")
             if problems := find_problems(code, output, set(intended)):
