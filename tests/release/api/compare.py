@@ -1,8 +1,9 @@
 """compare.py OLD NEW [PART...]: gives two releases of `overwatch` the same input, and lists how their answers differ.
 
-The parts are `api`, `definitions`, `commands`, `options` and `metrics`; the default is all. `api=REGEX` runs only the
-matching operations, such as `api='PUT /gates'`. The operations, fields and flags are those of OLD, because programs
-were written against it. Each valid request is also sent with nulls, missing and unknown fields, and other types.
+The parts are `api`, `counts` (silences and bulk actions), `definitions`, `commands`, `options` and `metrics`; the
+default is all. `api=REGEX` runs only the matching operations, such as `api='PUT /gates'`. The operations, fields and
+flags are those of OLD, because programs were written against it. Each valid request is also sent with nulls, missing
+and unknown fields, and other types.
 
   BREAK?   OLD accepted it, and NEW refuses it or answers otherwise.
   ERROR    Both refuse it, with another status, code or field.
@@ -25,7 +26,7 @@ from pathlib import Path
 
 from findings import read_intended, report
 from node import FIRST_PORT, Mock, Node
-from operations import compare_api
+from operations import compare_api, compare_counts
 from programs import compare_commands, compare_definitions, compare_metrics, compare_options
 
 sys.path.append(str(Path(__file__).parents[2] / "scenarios"))
@@ -33,6 +34,7 @@ from fleet import isolate  # noqa: E402
 
 PARTS = {
     "api": compare_api,
+    "counts": compare_counts,
     "definitions": compare_definitions,
     "commands": compare_commands,
     "options": compare_options,

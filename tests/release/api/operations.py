@@ -14,6 +14,8 @@ from sloppy import OMITTED, changed, field_names, variants
 
 SETTLE_SECONDS = 5
 MEASUREMENT_SECONDS = 30  # uptime is sampled every 10 s, and the status page caches it for 5 s more
+# These replies count what all earlier requests have left, which differs once NEW has accepted one that OLD refuses.
+COUNTS_LEFTOVERS = re.compile(r"(POST|PUT) /silences|POST /tasks/bulk")
 
 
 def operations(document):
@@ -131,6 +133,18 @@ def generated_names(document):
 
 
 def compare_api(nodes, only=""):
+    compare_operations(nodes, lambda name: re.search(only, name) and not COUNTS_LEFTOVERS.match(name))
+
+
+def compare_counts(nodes):
+    """The operations that `compare_api` leaves out, with the same alerts and tasks to count on both nodes."""
+    for number in [next(NUMBERS) for _ in range(3)]:
+        for node in nodes:
+            Fixtures(node, number).fill(["$alert", "$failed", "$queued"])
+    compare_operations(nodes, COUNTS_LEFTOVERS.match)
+
+
+def compare_operations(nodes, is_selected):
     document = nodes[0].ask("GET", "/openapi.json")[1]
     compare("GET /openapi.json", "", *((200, generated_names(node.ask("GET", "/openapi.json")[1])) for node in nodes))
     for node in nodes:
@@ -139,7 +153,7 @@ def compare_api(nodes, only=""):
     for name, method, path, described in sorted(
         operations(document), key=lambda x: (bool(CHANGES_THE_NODE.search(f"{x[1]} {x[2]}")), x[1] != "GET")
     ):
-        if not re.search(only, name) or "openapi" in name:
+        if not is_selected(name) or "openapi" in name:
             continue
         COUNTS["operations"] += 1
         print(f"  {name}", flush=True)
