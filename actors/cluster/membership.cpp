@@ -254,6 +254,7 @@ void membership_state::session_ended(const std::string& node, const std::string&
   x.session = 0;
   x.problem = reason;
   if (std::exchange(x.up, false)) {
+    x.is_expected_away = x.theirs.is_stopping;
     x.since = options_.clock();
     log_line(severity::warning, "membership", "peer is down", {{"peer", node}, {"reason", reason}});
     report(x);
@@ -275,6 +276,7 @@ void membership_state::link_changed(const link_report& change) {
   }
   auto& x = i->second;
   x.up = true;
+  x.is_expected_away = false;
   x.since = options_.clock();
   x.failures = 0;
   x.problem.clear();
@@ -354,7 +356,7 @@ peers_reply membership_state::status() const {
     y.instance = x.theirs.instance;
     y.up = x.up;
     y.since = x.since;
-    y.is_expected_away = !x.up && (x.theirs.is_stopping || x.theirs.node.empty());
+    y.is_expected_away = x.is_expected_away;
     y.version = x.theirs.version;
     y.protocol = x.theirs.node.empty() ? 0 : x.theirs.protocol;
     y.format = x.theirs.node.empty() ? 0 : x.theirs.format;

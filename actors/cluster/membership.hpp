@@ -55,7 +55,8 @@ private:
     uint64_t session = 0; ///< 0: none
     uint64_t told = 0;    ///< the revision of ours that it knows
     bool up = false;
-    uint32_t failures = 0; ///< dials in a row that led to nothing
+    bool is_expected_away = true; ///< see `node_summary`; changes with `up`, and not with a handshake
+    uint32_t failures = 0;        ///< dials in a row that led to nothing
     uint64_t dial_number = 0;
     bool greeting = false; ///< a hello to it is not answered yet
     timestamp since;

@@ -81,6 +81,7 @@ void membership_state::change_roster(const node_roster& x) {
 void membership_state::forget(const std::string& node) {
   auto& x = peers_.at(node);
   x.theirs = {};
+  x.is_expected_away = true;
   x.failures = 0;
   x.since = options_.clock();
   x.problem.clear();

@@ -404,6 +404,32 @@ TEST_F(MembershipTest, RemovedNodeIsNotListedAndReturnsWithoutItsPast) {
   EXPECT_TRUE(added.is_expected_away);
 }
 
+// On a slow link, the first batch follows the handshake by a round trip.
+TEST_F(MembershipTest, AHandshakeDoesNotChangeWhetherAnAbsenceIsExpected) {
+  start_all();
+  add("d", abc);
+  caf::anon_send(at("a").handle, node_roster{{{"d", "d:7000"}}, {}});
+  caf::anon_send(at("b").handle, local_components{{}, {}, true});
+  settle();
+  kill("b");
+  kill("c");
+  advance(10s);
+  for (const auto& [name, is_expected] : std::map<std::string, bool>{{"b", true}, {"c", false}, {"d", true}}) {
+    EXPECT_EQ(peer("a", name).is_expected_away, is_expected) << name;
+    ASSERT_FALSE(greet("a", name, name + "#9"));
+    ASSERT_FALSE(peer("a", name).up);
+    EXPECT_EQ(peer("a", name).is_expected_away, is_expected) << name << " after its handshake";
+  }
+  advance(10s);
+  start("b");
+  advance(10s);
+  ASSERT_TRUE(sees("a", "b"));
+  EXPECT_FALSE(peer("a", "b").is_expected_away);
+  kill("b");
+  advance(10s);
+  EXPECT_FALSE(peer("a", "b").is_expected_away) << "only the latest stop counts";
+}
+
 TEST_F(MembershipTest, ANodeThatWasRemovedWhileDownReportsItUntilItIsAddedAgain) {
   start_all();
   kill("c");
