@@ -135,6 +135,8 @@ void health_book::take(resource_state x, timestamp now) {
   const auto* monitor = monitors_.find(x.monitor);
   if (!x.monitor.empty() && (!monitor || monitor->paused || is_pushed(*monitor)))
     return; // the node has older orders
+  if (x.resource_type == "node" && homes_.is_removed(x.resource_id))
+    return; // the leader repeats what it found before the removal until its next check
   if (!monitor && pushed_.find({x.resource_type, x.resource_id}))
     return; // a former leader of the previous release still reports its pushes
   add_pushed_readings(x);

@@ -249,6 +249,38 @@ TEST_F(HealthManagerTest, ARemovedHomeHasAnAlertUntilItsMonitorsAreSavedAgain) {
   EXPECT_EQ(open_alerts(), "");
 }
 
+// A node repeats its findings in every full report until its next check.
+TEST_F(HealthManagerTest, AnEarlierFindingAboutARemovedServerRaisesNoAlert) {
+  run();
+  const auto finding = [this](const std::string& by, health_status status) {
+    resource_state x;
+    x.monitor = x.resource_type = "node";
+    x.resource_id = "b";
+    x.node = by;
+    x.status = status;
+    x.problem = status == health_status::healthy ? "" : "b is unreachable";
+    x.checked_at = time();
+    return x;
+  };
+  const auto has_open_alert_after = [this](const resource_state& x) {
+    ask<watch_orders>(manager, watch_report{x.node, 0, true, {x}, {}});
+    pass(1s);
+    return std::ranges::any_of(alerts(), [](const auto& one) { return one.resource_id == "b" && !one.resolved_at; });
+  };
+  const auto set_removed = [this](bool is_removed) {
+    const auto document = encode(node_document{{}, is_removed});
+    ask<propose_reply>(links.scheduler, propose_request{{put_command{document_kind::node, "b", document, {}}}});
+    pass(1s);
+  };
+  const auto lost = finding("here", health_status::unhealthy);
+  ASSERT_TRUE(has_open_alert_after(lost));
+  ASSERT_FALSE(has_open_alert_after(finding("b", health_status::healthy)));
+  set_removed(true);
+  EXPECT_FALSE(has_open_alert_after(lost));
+  set_removed(false);
+  EXPECT_TRUE(has_open_alert_after(finding("here", health_status::unhealthy))) << "it was added again";
+}
+
 TEST_F(HealthManagerTest, AHomeThatIsNoMemberCountsAsRemoved) {
   start();
   pass(1s);
