@@ -12,6 +12,7 @@ FOUND = collections.defaultdict(list)  # examples by (class, what)
 COUNTS = collections.Counter()
 # The places at which NEW has had a value. If only shapes are compared, a null there is noise, and elsewhere a loss.
 FILLED = set()
+SHOWN_CHARACTERS = 600  # of each side of a difference
 TIME = re.compile(r"\d{4}-\d\d-\d\dT[\d:.]+(Z|[+-]\d\d:\d\d)?")
 VARYING = re.compile(
     r"\d{8}T[\d.]+Z-\w+|[0-9a-f]{8}-[0-9a-f-]{27}|[0-9a-f]{12,}|"
@@ -24,9 +25,8 @@ def add_finding(grade, what, example):
     FOUND[grade, what].append(example)
 
 
-def shortened(x, length=110):
-    text = x if isinstance(x, str) else json.dumps(x, ensure_ascii=False)
-    return text[:length].replace("\n", "\\n")
+def as_line(x):
+    return (x if isinstance(x, str) else json.dumps(x, ensure_ascii=False)).replace("\n", "\\n")
 
 
 def kind_of(x):
@@ -54,25 +54,25 @@ def differences(request, old, new, only_shape, at=""):
         return
     if only_shape and None in (old, new):
         if old is not None:
-            yield "NULL", at, f"{shortened(old)} became null, and is null in every response"
+            yield "NULL", at, f"{as_line(old)} became null, and is null in every response"
     elif kind_of(old) != kind_of(new):
-        yield "BREAK?", at, f"{shortened(old)} became {shortened(new)}"
+        yield "BREAK?", at, f"{as_line(old)} became {as_line(new)}"
     elif at.endswith(".error") and isinstance(old, dict) and "code" in old:  # of one entry of a batch
         if (x := refusal(0, {"error": old})) != (y := refusal(0, {"error": new})):
             yield "ERROR", at, f"{x} became {y}"
     elif isinstance(old, dict):
-        yield from (("ADDED", f"{at}.{name}", shortened(new[name])) for name in new.keys() - old.keys())
-        yield from (("BREAK?", f"{at}.{name}", f"{shortened(old[name])} is gone") for name in old.keys() - new.keys())
+        yield from (("ADDED", f"{at}.{name}", as_line(new[name])) for name in new.keys() - old.keys())
+        yield from (("BREAK?", f"{at}.{name}", f"{as_line(old[name])} is gone") for name in old.keys() - new.keys())
         for name in old.keys() & new.keys():
             yield from differences(request, old[name], new[name], only_shape, f"{at}.{name}")
     elif isinstance(old, list):
         if len(old) != len(new) and not only_shape:
-            yield "BREAK?", at, f"{shortened(old)} became {shortened(new)}"
+            yield "BREAK?", at, f"{as_line(old)} became {as_line(new)}"
         else:
             for x, y in itertools.islice(zip(old, new, strict=False), 3 if only_shape else None):
                 yield from differences(request, x, y, only_shape, at + "[]")
     elif not only_shape and not same_value(old, new) and not (kind_of(old) == "number" and MEASURED.search(at)):
-        yield "BREAK?", at, f"{shortened(old)} became {shortened(new)}"
+        yield "BREAK?", at, f"{as_line(old)} became {as_line(new)}"
 
 
 def has_new_difference(operation: str, variant: str, old: object, new: object) -> bool:
@@ -101,7 +101,7 @@ def refusal(status, reply):
 
 def message(reply):
     error = reply.get("error", reply) if isinstance(reply, dict) else reply
-    return shortened(error.get("message", error) if isinstance(error, dict) else error, 160)
+    return as_line(error.get("message", error) if isinstance(error, dict) else error)
 
 
 def compare(operation, variant, old, new, only_shape=False):
@@ -125,6 +125,11 @@ def read_intended(text, release):
     return [re.compile(pattern) for version, pattern, _reason in rows if version == release]
 
 
+def shortened(example: str) -> str:
+    """For printing only: the patterns are matched against the whole example."""
+    return " became ".join(side[:SHOWN_CHARACTERS] for side in example.split(" became ", 1))
+
+
 def report(intended):
     """Prints the findings. Returns how many of them can break a program and are not intended."""
     problems = 0
@@ -138,6 +143,6 @@ def report(intended):
             problems += bool(unexplained)
             grade = grade if unexplained else "KNOWN"
         shown = list(dict.fromkeys(unexplained or examples))[: None if grade == "UNTRIED" else 3]
-        print(f"{grade:8}{what} ({len(examples)})", *shown, sep="\n            ")
+        print(f"{grade:8}{what} ({len(examples)})", *map(shortened, shown), sep="\n            ")
     print(", ".join(f"{count} {name}" for name, count in COUNTS.items()))
     return problems

@@ -66,6 +66,13 @@ class NoiseTest(unittest.TestCase):
         self.assertNotEqual(lines_of('"read_bytes": null,'), lines_of('"read_bytes": 4096,'))
 
 
+class IntendedTest(unittest.TestCase):
+    def test_a_pattern_sees_the_end_of_a_long_value(self) -> None:
+        worker = f"a:0123456789abcdef~{'n' * 700}~host~k-15000"
+        self.assertFalse(fails("POST /workers", {"id": "a:1k-15000r"}, {"id": worker + "r"}))
+        self.assertTrue(fails("POST /workers", {"id": "a:1k-15000r"}, {"id": worker + "?"}))
+
+
 class ShapeTest(unittest.TestCase):
     def problems(self, *pairs: tuple[object, object]) -> int:
         """Compares one response by shape for each pair of an old and a new value."""

@@ -8,7 +8,7 @@ import time
 from pathlib import Path
 
 from bodies import DEFINITIONS
-from findings import COUNTS, VARYING, add_finding, compare, shortened
+from findings import COUNTS, VARYING, add_finding, as_line, compare
 from fixtures import NUMBERS, Fixtures, store_definitions
 from node import MOCK
 
@@ -36,7 +36,7 @@ def compare_definitions(nodes):
             add_finding(
                 "BREAK?",
                 "apply on NEW",
-                f"the command line of {who} with the export of {whose}: {shortened(seen, 400)}",
+                f"the command line of {who} with the export of {whose}: {as_line(seen)}",
             )
 
 
@@ -73,7 +73,7 @@ def compare_commands(start_nodes):
                     add_finding(
                         "BREAK?",
                         f"`{line}` ({mode})",
-                        f"exit code {old_code} became {new_code}: {shortened(error or new, 2000)}",
+                        f"exit code {old_code} became {new_code}: {as_line(error or new)}",
                     )
                 elif mode == "--json" and old[:1] in ("{", "[") and new[:1] == old[:1]:
                     compare(
@@ -89,7 +89,7 @@ def compare_commands(start_nodes):
                     add_finding(
                         "BREAK?" if gone else "ADDED",
                         f"`{line}` ({mode})",
-                        f"{shortened(gone, None)} became {shortened(added, 300)}",
+                        f"{as_line(gone)} became {as_line(added)}",
                     )
 
 

@@ -5,7 +5,7 @@ import itertools
 import json
 import re
 
-from findings import TIME, shortened
+from findings import TIME
 from node import MOCK
 
 OMITTED = object()
@@ -102,7 +102,7 @@ def variants(body, names):
         for value in sloppy_values(x):
             label = "".join(f"[{key}]" if isinstance(key, int) else f".{key}" for key in at) or "body"
             yield (
-                f"{label}: {'missing' if value is OMITTED else shortened(json.dumps(value), 40)} ({len(str(value))})",
+                f"{label}: {'missing' if value is OMITTED else json.dumps(value)[:40]} ({len(str(value))})",
                 changed(body, at, value),
             )
     if isinstance(body, dict):
