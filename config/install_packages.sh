@@ -31,10 +31,6 @@ readonly libraries=(libcaf-dev 'libboost-json-dev|libboost-json1.81-dev' libspdl
   liblua5.4-dev liblz4-dev libzstd-dev zlib1g-dev libc-ares-dev libcsv-dev libutfcpp-dev)
 # tzdata-legacy has time zone names such as US/Eastern and Asia/Calcutta, which used to be in tzdata.
 readonly build_packages=("${build_tools[@]}" "${libraries[@]}" librocksdb-dev tzdata 'tzdata-legacy|tzdata')
-# The Raft library that Debian 12 has is older, and loses acknowledged entries. Debian 13 has a newer one; for 12 it is
-# in backports.
-readonly raft_package=libraft-dev
-readonly raft_version=0.22
 readonly trial_packages=(clang-22 lld-22 lld python3) # `lld` puts ld.lld on the PATH; the quickstart runs a Python worker
 readonly package_packages=(debhelper patchelf python3)
 # The Python library's integrations are tested with these, under Debian's own interpreter.
@@ -189,79 +185,8 @@ install_without_services() {
   return "$status"
 }
 
-# Earlier series lose acknowledged entries, and later code changes who owns memory.
-is_raft_series() {
-  [[ $1 == "$raft_version"[.-]* ]]
-}
-
-raft_is_installed() {
-  local version
-  version=$(dpkg-query --show --showformat '${Version}' "$raft_package" 2>/dev/null) || return 1
-  is_raft_series "$version"
-}
-
-# Prints the newest version of the Raft library that apt's lists know in the required series.
-known_raft() {
-  local version newest=
-  while read -r version; do
-    is_raft_series "$version" || continue
-    [[ -n $newest ]] && dpkg --compare-versions "$version" le "$newest" || newest=$version
-  done < <(apt-cache madison "$raft_package" 2>/dev/null | cut -d'|' -f2 | tr -d ' ')
-  printf '%s' "$newest"
-}
-
-# Prints the backports suite as a source for apt, made from the machine's own entry of Debian's main archive.
-backports() {
-  local here codename uri
-  here=$(cd -- "$(dirname -- "${BASH_SOURCE[0]}")" && pwd)
-  codename=$(sed -n 's/^VERSION_CODENAME=//p' /etc/os-release)
-  # shellcheck disable=SC2016 # the variable is apt's
-  uri=$(apt-get indextargets --format '$(REPO_URI)' 'Created-By: Packages' 'Origin: Debian' 'Label: Debian' \
-    "Codename: $codename" 'Component: main' | head -n 1)
-  [[ -n $uri ]] || return 1
-  "$here/packaging/backports_source.sh" "$codename" "$uri" /etc/apt/sources.list /etc/apt/sources.list.d/*.list \
-    /etc/apt/sources.list.d/*.sources
-}
-
-add_backports() {
-  local source extension=sources
-  source=$(backports) || return 1
-  [[ $source != deb\ * ]] || extension=list
-  printf 'install_packages: adding the backports repository for %s %s\n' "$raft_package" "$raft_version" >&2
-  printf '%s\n' "$source" |
-    "${as_root[@]}" tee "/etc/apt/sources.list.d/overwatch-backports.$extension" >/dev/null
-}
-
-# Makes apt offer a Raft library of that series, and sets `version` to its version.
-offer_raft() {
-  version=$(known_raft)
-  if [[ -z $version ]]; then
-    update_lists || true
-    version=$(known_raft)
-  fi
-  if [[ -z $version ]]; then
-    add_backports && apt update || return 1
-    version=$(known_raft)
-  fi
-  [[ -n $version ]]
-}
-
-install_raft() {
-  local version library
-  offer_raft || return 1
-  # apt does not take a dependency from backports unless it is named.
-  library=$(apt-cache show "$raft_package=$version" | sed -n 's/^Depends:.*\(libraft[0-9][a-z0-9]*\).*/\1/p' | head -n 1)
-  printf 'install_packages: installing %s %s\n' "$raft_package" "$version" >&2
-  apt install --yes --no-install-recommends "$raft_package=$version" ${library:+"$library=$version"} >/dev/null
-}
-
-fail_without_raft() {
-  fail "could not install $raft_package $raft_version. It is in Debian 13, and in backports of Debian 12:" \
-    "add that suite to apt's sources and run: apt-get install -t bookworm-backports $raft_package"
-}
-
 main() {
-  local wanted=("${build_packages[@]}") optional=() missing version
+  local wanted=("${build_packages[@]}") optional=() missing
   lists_are_fresh=no
   case "${1:-}" in
     "" | release) ;;
@@ -299,7 +224,7 @@ main() {
   fi
 
   if [[ ${1:-} == libraries ]]; then
-    choose "${libraries[@]}" "$raft_package"
+    choose "${libraries[@]}"
     return
   fi
 
@@ -309,18 +234,6 @@ main() {
     find_root "${missing[@]}"
     install "${wanted[@]}" ||
       fail "could not install: $(missing_of "${wanted[@]}" | xargs). Debian 12 and 13 have them; check apt's sources."
-  fi
-
-  [[ ${1:-} != clients ]] || return 0
-
-  if [[ ${1:-} == cross ]]; then # the libraries come from the same sources, but are not installed
-    [[ -z $(known_raft) ]] || return 0
-    find_root "$raft_package"
-    offer_raft || fail_without_raft
-  elif ! raft_is_installed; then
-    find_root "$raft_package"
-    install_raft || true # what counts is what is there afterwards
-    raft_is_installed || fail_without_raft
   fi
 
   ((${#optional[@]} > 0)) || return 0

@@ -70,6 +70,7 @@ compile() {
   printf 'package: compiling with %d jobs in %s\n' "$jobs" "$build" >&2
   cmake -S "$root" --preset release -B "$build" "${cross[@]}" -DCMAKE_INSTALL_PREFIX=/usr \
     -DCMAKE_EXE_LINKER_FLAGS_RELEASE=-Wl,--build-id >/dev/null
+  grep -q '^raft ' "$build/bundled_sources.txt" || fail "could not fetch libraft-dev, whose license the packages must contain"
   grep -q '^rocksdb ' "$build/bundled_sources.txt" ||
     printf 'package: without the RocksDB source, the node uses the installed library and is slower\n' >&2
   cmake --build "$build" --target overwatch --target overwatch_client -j "$jobs" >&2
@@ -83,7 +84,7 @@ built_using() {
       [[ ! -e $directory/debian/changelog ]] || sed -n '1s/ (\(.*\)).*/ (= \1)/p' "$directory/debian/changelog"
     done <"$build/bundled_sources.txt"
     dpkg-query --admindir "$sysroot/var/lib/dpkg" --show --showformat '${source:Package} (= ${source:Version})\n' \
-      libraft-dev libcli11-dev libutfcpp-dev
+      libcli11-dev libutfcpp-dev
   } | sort -u | paste -sd , | sed 's/,/, /g'
 }
 

@@ -32,7 +32,8 @@ macro(overwatch_find_package name package)
   endif()
 endmacro()
 
-set(OVERWATCH_SOURCES_DIR ${PROJECT_BINARY_DIR}/sources CACHE PATH "Where fetched source packages are unpacked")
+set(OVERWATCH_SOURCES_DIR ${PROJECT_BINARY_DIR}/sources CACHE PATH "Where fetched packages are unpacked")
+find_program(APT_GET apt-get)
 
 # overwatch_source(name binary_package file): sets <NAME>_SOURCE to a source tree that contains `file`, or to nothing. It is
 # OVERWATCH_<NAME>_SOURCE, or else the source of the Debian package, fetched into OVERWATCH_SOURCES_DIR.
@@ -44,7 +45,6 @@ function(overwatch_source name binary_package file)
     overwatch_missing("${source}/${file}" "check OVERWATCH_${id}_SOURCE")
   elseif(NOT source)
     set(source ${OVERWATCH_SOURCES_DIR}/${name})
-    find_program(APT_GET apt-get)
     if(APT_GET)
       execute_process(COMMAND ${PROJECT_SOURCE_DIR}/config/packaging/fetch_source.sh ${binary_package} ${source})
     endif()
@@ -90,7 +90,17 @@ endif()
 # The one that was compiled as C++: its errors are exceptions, so destructors run.
 overwatch_find(lua lua5.4/lua.h lua5.4-c++ liblua5.4-dev)
 
-# The Raft library is used by one C file (runtime/replication).
+# The Raft library is used by one C file (runtime/replication). Where Debian's cannot be fetched, an installed one serves.
+set(RAFT_PACKAGE "")
+if(APT_GET)
+  set(raft_directory ${OVERWATCH_SOURCES_DIR}/raft-${CMAKE_SYSTEM_PROCESSOR})
+  execute_process(COMMAND ${PROJECT_SOURCE_DIR}/config/packaging/fetch_raft.sh ${raft_directory} ${OVERWATCH_DEBIAN_ARCH})
+  if(EXISTS ${raft_directory}/libraft.a)
+    set(RAFT_PACKAGE ${raft_directory})
+    set(RAFT_INCLUDE ${RAFT_PACKAGE}/include)
+    set(RAFT_libraft.a ${RAFT_PACKAGE}/libraft.a)
+  endif()
+endif()
 set(raft_package "libraft-dev 0.22, which Debian 12 has in bookworm-backports")
 overwatch_find(raft raft.h libraft.a ${raft_package}) # into the program: the shared one of Debian 12 is older
 if(RAFT_INCLUDE)

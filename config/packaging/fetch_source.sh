@@ -18,6 +18,9 @@ fi
 here=$(cd -- "$(dirname -- "${BASH_SOURCE[0]}")" && pwd)
 readonly here package=$1 directory=$2
 
+# shellcheck source=config/packaging/private_apt.sh
+source "$here/private_apt.sh"
+
 # find_candidate [APT_OPTION...]: sets `name` and `version` to the source package of what apt would install, and
 # `binary_version` to the version of the binary package.
 find_candidate() {
@@ -35,31 +38,24 @@ source_entry() {
   local uri place
   read -r uri place _ < <(apt-cache "$@" madison "$package" |
     awk -F ' *[|] *' -v version="$binary_version" '$2 == version && / Packages$/ { print $3 }') || return 1
-  "$here/backports_source.sh" "${place%/*}" "$uri" /etc/apt/sources.list /etc/apt/sources.list.d/*.{list,sources} |
-    sed -E "s/^Types: deb\$/Types: deb-src/; s/^deb /deb-src /; s/-backports( main)?\$/\\1/; s/ main\$/ ${place##*/}/"
+  suite_entry "${place%/*}" "$uri" | sed -E "s/^Types: deb\$/Types: deb-src/; s/^deb /deb-src /; s/ main\$/ ${place##*/}/"
 }
 
 fetch() {
-  local entry part list=$work/source.sources lists=()
-  local private=(-qq -o "Dir::State::Lists=$work/lists" -o "Dir::Cache=$work/cache" -o "APT::Sandbox::User=$(id -un)"
-    -o Acquire::Retries=3 -o Acquire::Languages=none -c "$work/apt.conf")
-  mkdir -p "$work/lists/partial" "$work/cache/archives/partial" "$work/download" "$work/unpacked"
-  # The machine's hooks maintain its own lists, and most need root.
-  printf '#clear APT::Update::%s;\n' Pre-Invoke Post-Invoke Post-Invoke-Success >"$work/apt.conf"
+  local entry part lists=()
+  use_private_apt "$work"
+  mkdir "$work/download" "$work/unpacked"
   if [[ -z $version ]]; then # container images have no lists
-    lists=("${private[@]:1}")
-    apt-get "${private[@]}" update || true # one unreachable repository does not matter
+    lists=("${private_apt[@]}")
+    apt-get -qq "${lists[@]}" update || true # one unreachable repository does not matter
     find_candidate "${lists[@]}" || return 1
   fi
   entry=$(source_entry "${lists[@]}") || return 1
-  [[ $entry != deb-src\ * ]] || list=$work/source.list
-  printf '%s\n' "$entry" >"$list"
-  private+=(-o "Dir::Etc::SourceList=$list" -o Dir::Etc::SourceParts=/dev/null)
   printf 'Fetching the source of %s %s\n' "$name" "$version" >&2
-  apt-get "${private[@]}" update --error-on=any || return 1
+  use_only_source "$work" "$entry" || return 1
   # apt verifies both archives against the signed index. The .dsc file adds nothing, and some caching mirrors lack it.
   for part in diff tar; do
-    (cd "$work/download" && apt-get "${private[@]}" source --only-source "--$part-only" "$name") >/dev/null || return 1
+    (cd "$work/download" && apt-get -qq "${private_apt[@]}" source --only-source "--$part-only" "$name") >/dev/null || return 1
   done
   tar --extract --no-same-owner --strip-components 1 --directory "$work/unpacked" --file "$work/download/"*.orig.tar.?z &&
     tar --extract --no-same-owner --directory "$work/unpacked" --file "$work/download/"*.debian.tar.?z &&

@@ -15,33 +15,27 @@ fi
 readonly arch=$1 directory=$2
 shift 2
 
+# shellcheck source=config/packaging/private_apt.sh
+source "$(dirname -- "${BASH_SOURCE[0]}")/private_apt.sh"
+
 mkdir -p -- "$(dirname -- "$directory")"
 work=$(realpath -- "$(mktemp -d "$directory.XXXXXX")")
 trap 'rm -rf -- "$work"' EXIT
 readonly new=$work/sysroot
 readonly database=$new/var/lib/dpkg
-mkdir -p "$work/lists/partial" "$work/cache/archives/partial" "$database/info" "$new/usr/lib"
+mkdir -p "$database/info" "$new/usr/lib"
 ln -s usr/lib "$new/lib"
 touch "$work/status"
 
-printf 'Package: libraft*\nPin: release n=*-backports\nPin-Priority: 500\n' >"$work/preferences"
-cat >"$work/apt.conf" <<CONF
-#clear APT::Architectures;
-#clear APT::Update::Pre-Invoke;
-#clear APT::Update::Post-Invoke;
-#clear APT::Update::Post-Invoke-Success;
-APT { Architecture "$arch"; Architectures { "$arch"; }; Install-Recommends "false"; Sandbox::User "$(id -un)"; };
-Acquire { Retries "3"; Languages "none"; };
-Dir { State::Lists "$work/lists"; State::status "$work/status"; Cache "$work/cache"; Etc::Preferences "$work/preferences"; };
-Debug::NoLocking "true";
-CONF
+use_private_apt "$work" "$arch"
+private_apt+=(-o "Dir::State::status=$work/status" -o APT::Install-Recommends=false -o Debug::NoLocking=true)
 
-apt-get -qq -c "$work/apt.conf" update >&2 || true # one unreachable repository does not matter
-apt-get -qq -c "$work/apt.conf" install --print-uris "$@" | cut -d ' ' -f 2 | sort >"$new/packages"
+apt-get -qq "${private_apt[@]}" update >&2 || true # one unreachable repository does not matter
+apt-get -qq "${private_apt[@]}" install --print-uris "$@" | cut -d ' ' -f 2 | sort >"$new/packages"
 ! cmp --silent "$new/packages" "$directory/packages" || exit 0
 
 printf 'Fetching %d packages for %s\n' "$(wc -l <"$new/packages")" "$arch" >&2
-apt-get -qq -c "$work/apt.conf" install --download-only "$@" >&2
+apt-get -qq "${private_apt[@]}" install --download-only "$@" >&2
 for package in "$work"/cache/archives/*.deb; do
   name=$(dpkg-deb --field "$package" Package)
   # --touch: headers with the times of their release would not cause a rebuild.

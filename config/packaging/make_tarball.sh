@@ -79,7 +79,6 @@ mkdir -p "$libraries" "$licenses/common-licenses" "$top/share/overwatch"
 "$here/bundle_gcc_runtime.sh" "$arch" "$top" '$ORIGIN/../lib/overwatch'
 bundle "$top/bin/overwatch"
 
-credit libraft-dev
 credit libcli11-dev
 credit libutfcpp-dev
 credit_compiled_sources
