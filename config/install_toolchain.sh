@@ -6,7 +6,7 @@
 #   node    also Node.js 26
 #   arm64   also the cross compiler for arm64
 #
-# Changes nothing outside DIR. Put DIR/bin first on the PATH, and DIR/lib first on the dynamic linker's search path.
+# Changes nothing outside DIR. Put DIR/bin first on the PATH. Programs that this GCC links load its libstdc++ from DIR.
 set -euo pipefail
 
 usage() {
@@ -52,9 +52,8 @@ elif ! command -v micromamba >/dev/null; then
 fi
 
 directory=$(realpath -m -- "$1")
-mkdir -p -- "$directory"/{bin,lib}
+mkdir -p -- "$directory/bin"
 add_compiler gcc "$(uname -m)" ''
-ln -sf "$directory"/gcc/lib/lib{stdc++,gcc_s,atomic,asan,tsan,ubsan}.so.? "$directory/lib/"
 ln -sf gcc "$directory/bin/cc"
 ln -sf g++ "$directory/bin/c++"
 add_tools cmake=4.4 cmake ctest

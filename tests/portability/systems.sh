@@ -55,8 +55,6 @@ add_toolchain() {
   local toolchain=$work/shared/toolchain
   "$tree/config/install_toolchain.sh" "$toolchain" node "$@"
   ln -sf -- "$toolchain"/bin/* "$system/usr/local/bin/"
-  printf '%s\n' "$toolchain/lib" >"$system/etc/ld.so.conf.d/00-toolchain.conf"
-  inside root ldconfig
 }
 
 # check_out ACCOUNT: puts the tree's HEAD into `system`. It keeps its path, because cached compilations depend on it.
