@@ -1,53 +1,108 @@
 #pragma once
 
-#include <caf/detail/message_data.hpp>
+#include "messages/boxed_value.hpp"
+
+#include <caf/allowed_unsafe_message_type.hpp>
+#include <caf/deserializer.hpp>
 #include <caf/detail/tuple_vals.hpp>
 #include <caf/detail/type_erased_value_impl.hpp>
-#include <caf/mailbox_element.hpp>
-#include <caf/message.hpp>
-#include <caf/type_erased_tuple.hpp>
+#include <caf/serializer.hpp>
 #include <caf/type_id.hpp>
 
-// What CAF needs to carry and to serialise messages is templates: thousands of functions in a file that sends a few
-// dozen types, and half the time to compile it. So these functions are specialised for each type: files only declare
-// them, and one file for each block makes them (`message_functions.hpp`). `extern template` would not do: compilers
-// instantiate what is inline all the same.
+#include <utility>
 
-/// What an element of a message can do, in a message (`base` is `message_data`) and in a mailbox (`type_erased_tuple`).
-#define OVERWATCH_DECLARE_ELEMENT(base, type)                                                                          \
-  template <>                                                                                                          \
-  const void* tuple_vals_impl<base, type>::get(size_t) const noexcept;                                                 \
-  template <>                                                                                                          \
-  void* tuple_vals_impl<base, type>::get_mutable(size_t);                                                              \
-  template <>                                                                                                          \
-  std::string tuple_vals_impl<base, type>::stringify(size_t) const;                                                    \
-  template <>                                                                                                          \
-  type_erased_value_ptr tuple_vals_impl<base, type>::copy(size_t) const;                                               \
-  template <>                                                                                                          \
-  error tuple_vals_impl<base, type>::load(size_t, deserializer&);                                                      \
-  template <>                                                                                                          \
-  error tuple_vals_impl<base, type>::save(size_t, serializer&) const;
+/// Declares our message types, and makes CAF carry them in the classes of `boxed_value.hpp`. Other types, such as those
+/// of a user's program, keep CAF's own classes.
+namespace overwatch {
 
-/// A line of a block of type ids. The name of the type is qualified and has no comma.
+template <class T>
+inline constexpr bool is_boxed = false;
+
+template <class T>
+concept boxed = is_boxed<T>;
+
+/// The operations of one message type.
+template <class T>
+struct operations_of {
+  static caf::detail::message_data* to_message(void* x, bool may_move) {
+    auto& value = *static_cast<T*>(x);
+    return may_move ? new caf::detail::tuple_vals<T>(std::move(value)) : new caf::detail::tuple_vals<T>(value);
+  }
+
+  static caf::type_erased_value* to_value(const void* x) {
+    return new caf::detail::type_erased_value_impl<T>(*static_cast<const T*>(x));
+  }
+
+  static caf::error load(void* x, caf::deserializer& source) { return source(*static_cast<T*>(x)); }
+
+  static caf::error save(void* x, caf::serializer& sink) { return sink(*static_cast<T*>(x)); }
+
+  static constexpr value_operations make() { return {&typeid(T), to_message, to_value, load, save}; }
+
+  static const value_operations table;
+};
+
+template <class T>
+constinit const value_operations operations_of<T>::table = make();
+
+} // namespace overwatch
+
+namespace caf {
+
+template <overwatch::boxed T>
+class detail::tuple_vals<T> final : public overwatch::boxed_message {
+public:
+  template <class... Arguments>
+  explicit tuple_vals(Arguments&&... xs)
+    : boxed_message{&x_, overwatch::operations_of<T>::table}, x_(std::forward<Arguments>(xs)...) {}
+
+private:
+  T x_;
+};
+
+/// `make_message` holds one of these for a moment.
+template <overwatch::boxed T>
+class intrusive_ptr<detail::tuple_vals<T>> : public intrusive_ptr<detail::message_data> {
+public:
+  using intrusive_ptr<detail::message_data>::intrusive_ptr;
+};
+
+template <overwatch::boxed T>
+class mailbox_element_vals<T> final : public overwatch::boxed_element {
+public:
+  template <class Argument>
+  mailbox_element_vals(strong_actor_ptr&& from, message_id id, forwarding_stack&& next, Argument&& x)
+    : boxed_element{std::move(from), id, std::move(next), &x_, overwatch::operations_of<T>::table},
+      x_(std::forward<Argument>(x)) {}
+
+private:
+  T x_;
+};
+
+template <overwatch::boxed T>
+class detail::type_erased_value_impl<T> final : public overwatch::boxed_value {
+public:
+  template <class... Arguments>
+  explicit type_erased_value_impl(Arguments&&... xs)
+    : boxed_value{&x_, overwatch::operations_of<T>::table}, x_(std::forward<Arguments>(xs)...) {}
+
+private:
+  T x_;
+};
+
+} // namespace caf
+
+/// A line of a block of type ids. The name of the type is qualified and has no comma. Serializing is slow to compile,
+/// so one file for each block defines the tables (`message_functions.hpp`).
 #define OVERWATCH_MESSAGE(block, type)                                                                                 \
   CAF_ADD_TYPE_ID(block, (type))                                                                                       \
-  namespace caf::detail {                                                                                              \
   template <>                                                                                                          \
-  error type_erased_value_impl<type>::load(deserializer&);                                                             \
+  inline constexpr bool overwatch::is_boxed<type> = true;                                                              \
   template <>                                                                                                          \
-  error type_erased_value_impl<type>::save(serializer&) const;                                                         \
+  const overwatch::value_operations overwatch::operations_of<type>::table;
+
+/// A message that never leaves its process, and so needs neither a type id nor an `inspect` function.
+#define OVERWATCH_LOCAL_MESSAGE(type)                                                                                  \
+  CAF_ALLOW_UNSAFE_MESSAGE_TYPE(type)                                                                                  \
   template <>                                                                                                          \
-  std::string type_erased_value_impl<type>::stringify() const;                                                         \
-  template <>                                                                                                          \
-  type_erased_value_ptr type_erased_value_impl<type>::copy() const;                                                    \
-  OVERWATCH_DECLARE_ELEMENT(message_data, type)                                                                        \
-  OVERWATCH_DECLARE_ELEMENT(type_erased_tuple, type)                                                                   \
-  template <>                                                                                                          \
-  tuple_vals<type>* tuple_vals<type>::copy() const;                                                                    \
-  }                                                                                                                    \
-  namespace caf {                                                                                                      \
-  template <>                                                                                                          \
-  message mailbox_element_vals<type>::move_content_to_message();                                                       \
-  template <>                                                                                                          \
-  message mailbox_element_vals<type>::copy_content_to_message() const;                                                 \
-  }
+  inline constexpr bool overwatch::is_boxed<type> = true;

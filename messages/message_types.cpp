@@ -1,6 +1,6 @@
 #include "messages/message_functions.hpp"
 
-// Behind the one above: makes the functions of these messages.
+// Behind the one above: defines the tables of these messages.
 #include "messages/type_ids.hpp"
 
 #include <caf/actor_system_config.hpp>

@@ -2,8 +2,8 @@
 
 #include "actors/automation/rule_book.hpp"
 #include "actors/seams/rule_judge.hpp"
+#include "messages/message_type.hpp"
 
-#include <caf/allowed_unsafe_message_type.hpp>
 #include <caf/replies_to.hpp>
 #include <caf/stateful_actor.hpp>
 #include <caf/typed_actor.hpp>
@@ -101,8 +101,8 @@ rule_worker_actor::behavior_type rule_worker(rule_worker_actor::stateful_pointer
 
 } // namespace overwatch
 
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::judge_request)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::judge_reply)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::check_rule_request)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::check_rule_reply)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::known_types)
+OVERWATCH_LOCAL_MESSAGE(overwatch::judge_request)
+OVERWATCH_LOCAL_MESSAGE(overwatch::judge_reply)
+OVERWATCH_LOCAL_MESSAGE(overwatch::check_rule_request)
+OVERWATCH_LOCAL_MESSAGE(overwatch::check_rule_reply)
+OVERWATCH_LOCAL_MESSAGE(overwatch::known_types)

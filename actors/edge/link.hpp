@@ -1,9 +1,9 @@
 #pragma once
 
 #include "actors/state/documents/edge_documents.hpp"
+#include "messages/message_type.hpp"
 
 #include <caf/actor.hpp>
-#include <caf/allowed_unsafe_message_type.hpp>
 
 #include <cstdint>
 #include <string>
@@ -46,8 +46,8 @@ struct edge_hangup {
 
 } // namespace overwatch
 
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::edge_listen)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::edge_dial)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::edge_frame)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::edge_ready)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::edge_hangup)
+OVERWATCH_LOCAL_MESSAGE(overwatch::edge_listen)
+OVERWATCH_LOCAL_MESSAGE(overwatch::edge_dial)
+OVERWATCH_LOCAL_MESSAGE(overwatch::edge_frame)
+OVERWATCH_LOCAL_MESSAGE(overwatch::edge_ready)
+OVERWATCH_LOCAL_MESSAGE(overwatch::edge_hangup)

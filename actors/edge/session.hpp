@@ -151,5 +151,5 @@ caf::behavior edge_session(caf::stateful_actor<edge_session_state>* self, edge_s
 
 } // namespace overwatch
 
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::edge_briefing)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::edge_disk_state)
+OVERWATCH_LOCAL_MESSAGE(overwatch::edge_briefing)
+OVERWATCH_LOCAL_MESSAGE(overwatch::edge_disk_state)

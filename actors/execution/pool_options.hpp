@@ -55,4 +55,4 @@ pool_interface spawn_pool(caf::actor_system& system, pool_options options, journ
 
 } // namespace overwatch
 
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::outliving_attempts)
+OVERWATCH_LOCAL_MESSAGE(overwatch::outliving_attempts)

@@ -6,8 +6,8 @@
 #include "actors/seams/file_snapshots.hpp"
 #include "actors/state/values/wrong_clock.hpp"
 #include "messages/requests.hpp"
+#include "messages/message_type.hpp"
 
-#include <caf/allowed_unsafe_message_type.hpp>
 #include <caf/stateful_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
 
@@ -101,4 +101,4 @@ snapshotter_actor::behavior_type snapshotter(snapshotter_state::pointer self, st
 
 } // namespace overwatch
 
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(std::shared_ptr<overwatch::snapshot_operation>)
+OVERWATCH_LOCAL_MESSAGE(std::shared_ptr<overwatch::snapshot_operation>)

@@ -152,4 +152,4 @@ gateway_interface spawn_gateway(caf::actor_system& system, gateway_options optio
 
 } // namespace overwatch
 
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::gateway_links)
+OVERWATCH_LOCAL_MESSAGE(overwatch::gateway_links)

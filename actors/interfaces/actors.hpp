@@ -4,8 +4,8 @@
 #include "actors/seams/cancellation.hpp"
 #include "actors/seams/handler.hpp"
 #include "actors/state/documents/rule_document.hpp"
+#include "messages/message_type.hpp"
 
-#include <caf/allowed_unsafe_message_type.hpp>
 #include <caf/stateful_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
 
@@ -360,25 +360,25 @@ using watcher_actor =
 
 } // namespace overwatch
 
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::rule_events_request)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::rule_events_reply)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::propose_request)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::propose_reply)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::scheduler_status_request)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::settle_request)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::stalls_request)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::retention_request)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::retention_terms)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::scheduler_status)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::attempts_done)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::leader_in_sight)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::work)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::pool_slots)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::capture_request)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::attempt_end)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::capture_reply)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::stop_capture)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::pool_status)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::scheduler_actor)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::live_events)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::urgent_alert)
+OVERWATCH_LOCAL_MESSAGE(overwatch::rule_events_request)
+OVERWATCH_LOCAL_MESSAGE(overwatch::rule_events_reply)
+OVERWATCH_LOCAL_MESSAGE(overwatch::propose_request)
+OVERWATCH_LOCAL_MESSAGE(overwatch::propose_reply)
+OVERWATCH_LOCAL_MESSAGE(overwatch::scheduler_status_request)
+OVERWATCH_LOCAL_MESSAGE(overwatch::settle_request)
+OVERWATCH_LOCAL_MESSAGE(overwatch::stalls_request)
+OVERWATCH_LOCAL_MESSAGE(overwatch::retention_request)
+OVERWATCH_LOCAL_MESSAGE(overwatch::retention_terms)
+OVERWATCH_LOCAL_MESSAGE(overwatch::scheduler_status)
+OVERWATCH_LOCAL_MESSAGE(overwatch::attempts_done)
+OVERWATCH_LOCAL_MESSAGE(overwatch::leader_in_sight)
+OVERWATCH_LOCAL_MESSAGE(overwatch::work)
+OVERWATCH_LOCAL_MESSAGE(overwatch::pool_slots)
+OVERWATCH_LOCAL_MESSAGE(overwatch::capture_request)
+OVERWATCH_LOCAL_MESSAGE(overwatch::attempt_end)
+OVERWATCH_LOCAL_MESSAGE(overwatch::capture_reply)
+OVERWATCH_LOCAL_MESSAGE(overwatch::stop_capture)
+OVERWATCH_LOCAL_MESSAGE(overwatch::pool_status)
+OVERWATCH_LOCAL_MESSAGE(overwatch::scheduler_actor)
+OVERWATCH_LOCAL_MESSAGE(overwatch::live_events)
+OVERWATCH_LOCAL_MESSAGE(overwatch::urgent_alert)

@@ -1,8 +1,8 @@
 #pragma once
 
 #include "actors/interfaces/wire.hpp"
+#include "messages/message_type.hpp"
 
-#include <caf/allowed_unsafe_message_type.hpp>
 #include <cstdint> // before the next one, which lacks it
 #include <caf/atom.hpp>
 #include <caf/replies_to.hpp>
@@ -154,14 +154,14 @@ using membership_actor = caf::typed_actor<
 
 } // namespace overwatch
 
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::link_session)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::link_report)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::link_stats)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::dial_request)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::dial_reply)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::peer_report)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::node_identity)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::identity_report)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::local_components)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::node_roster)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::local_replicas)
+OVERWATCH_LOCAL_MESSAGE(overwatch::link_session)
+OVERWATCH_LOCAL_MESSAGE(overwatch::link_report)
+OVERWATCH_LOCAL_MESSAGE(overwatch::link_stats)
+OVERWATCH_LOCAL_MESSAGE(overwatch::dial_request)
+OVERWATCH_LOCAL_MESSAGE(overwatch::dial_reply)
+OVERWATCH_LOCAL_MESSAGE(overwatch::peer_report)
+OVERWATCH_LOCAL_MESSAGE(overwatch::node_identity)
+OVERWATCH_LOCAL_MESSAGE(overwatch::identity_report)
+OVERWATCH_LOCAL_MESSAGE(overwatch::local_components)
+OVERWATCH_LOCAL_MESSAGE(overwatch::node_roster)
+OVERWATCH_LOCAL_MESSAGE(overwatch::local_replicas)

@@ -3,9 +3,9 @@
 #include "actors/seams/replicated_log.hpp"
 #include "actors/seams/store.hpp"
 #include "messages/task_id.hpp"
+#include "messages/message_type.hpp"
 
 #include <caf/actor_control_block.hpp>
-#include <caf/allowed_unsafe_message_type.hpp>
 #include <caf/replies_to.hpp>
 #include <caf/typed_actor.hpp>
 
@@ -170,8 +170,8 @@ using state_receiver_actor = caf::typed_actor<
 
 } // namespace overwatch
 
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::open_transfer)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::transfer_opened)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::transfer_ended)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::receive_report)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::install_state)
+OVERWATCH_LOCAL_MESSAGE(overwatch::open_transfer)
+OVERWATCH_LOCAL_MESSAGE(overwatch::transfer_opened)
+OVERWATCH_LOCAL_MESSAGE(overwatch::transfer_ended)
+OVERWATCH_LOCAL_MESSAGE(overwatch::receive_report)
+OVERWATCH_LOCAL_MESSAGE(overwatch::install_state)

@@ -2,7 +2,7 @@
 
 #include "messages/message_functions.hpp"
 
-// Behind the one above: makes the functions of these messages, and not those of `type_ids.hpp`.
+// Behind the one above: defines the tables of these messages, and not those of `type_ids.hpp`.
 #include "actors/interfaces/wire.hpp"
 
 #include <caf/actor_system_config.hpp>

@@ -49,7 +49,7 @@ directory_actor start_directory(caf::actor_system& system);
 
 } // namespace overwatch
 
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::front_entry)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::host_entry)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::executor_entry)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::role_entries)
+OVERWATCH_LOCAL_MESSAGE(overwatch::front_entry)
+OVERWATCH_LOCAL_MESSAGE(overwatch::host_entry)
+OVERWATCH_LOCAL_MESSAGE(overwatch::executor_entry)
+OVERWATCH_LOCAL_MESSAGE(overwatch::role_entries)

@@ -110,4 +110,4 @@ struct new_setup {
 
 } // namespace overwatch
 
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::new_setup)
+OVERWATCH_LOCAL_MESSAGE(overwatch::new_setup)

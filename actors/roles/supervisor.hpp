@@ -175,4 +175,4 @@ std::shared_ptr<supervisor> make_executor();
 
 } // namespace overwatch
 
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::stop_step)
+OVERWATCH_LOCAL_MESSAGE(overwatch::stop_step)

@@ -44,4 +44,4 @@ scheduler_interface spawn_scheduler(caf::actor_system& system, scheduler_options
 
 } // namespace overwatch
 
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::pause_before_stop)
+OVERWATCH_LOCAL_MESSAGE(overwatch::pause_before_stop)

@@ -3,9 +3,9 @@
 #include "messages/actors.hpp"
 #include "messages/client/client.hpp"
 #include "messages/client/sendable_numbers.hpp"
+#include "messages/message_type.hpp"
 
 #include <caf/actor_clock.hpp>
-#include <caf/allowed_unsafe_message_type.hpp>
 #include <caf/event_based_actor.hpp>
 #include <caf/expected.hpp>
 #include <caf/stateful_actor.hpp>
@@ -113,4 +113,4 @@ caf::behavior connection_within(connection_state::pointer self, const gateway_ac
 
 } // namespace overwatch
 
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::connection_call)
+OVERWATCH_LOCAL_MESSAGE(overwatch::connection_call)

@@ -32,7 +32,7 @@ struct edge_dialled {
 
 } // namespace overwatch
 
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::edge_dialled)
+OVERWATCH_LOCAL_MESSAGE(overwatch::edge_dialled)
 
 namespace overwatch {
 

@@ -56,7 +56,8 @@ void played_clients::request(simulated_node& node, const gateway_actor& front, R
   const auto message = caf::make_message(std::move(what));
   // Formatting every request would take much of a run's time.
   const std::function<std::string()> description = [name = node.name(), asked_at, message] {
-    return name + " at " + std::to_string(asked_at.count()) + " ms: " + caf::to_string(message);
+    return name + " at " + std::to_string(asked_at.count()) +
+           " ms: " + caf::deep_to_string(message.template get_as<Request>(0));
   };
   open_[number] = {life, description};
   // What a node says while it dies is not heard.

@@ -115,4 +115,4 @@ private:
 
 } // namespace overwatch::simulation
 
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::simulation::client_call)
+OVERWATCH_LOCAL_MESSAGE(overwatch::simulation::client_call)

@@ -1,8 +1,7 @@
 #pragma once
 
 #include "actors/health/checks/judged_resource.hpp"
-
-#include <caf/allowed_unsafe_message_type.hpp>
+#include "messages/message_type.hpp"
 
 #include <memory>
 
@@ -36,4 +35,4 @@ public:
 
 } // namespace overwatch
 
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::checked_resource::order)
+OVERWATCH_LOCAL_MESSAGE(overwatch::checked_resource::order)

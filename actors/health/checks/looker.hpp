@@ -1,8 +1,8 @@
 #pragma once
 
 #include "actors/seams/probe.hpp"
+#include "messages/message_type.hpp"
 
-#include <caf/allowed_unsafe_message_type.hpp>
 #include <caf/replies_to.hpp>
 #include <caf/typed_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
@@ -39,6 +39,6 @@ looker_actor::behavior_type looker(looker_actor::pointer self, size_t number, lo
 
 } // namespace overwatch
 
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::look_result)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::look_ended)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::look_order)
+OVERWATCH_LOCAL_MESSAGE(overwatch::look_result)
+OVERWATCH_LOCAL_MESSAGE(overwatch::look_ended)
+OVERWATCH_LOCAL_MESSAGE(overwatch::look_order)

@@ -87,7 +87,7 @@ monitor_actor::behavior_type monitor(monitor_state::pointer self, monitor_option
 
 } // namespace overwatch
 
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::monitor_terms)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::look_permit)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::look_missed)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::monitor_news)
+OVERWATCH_LOCAL_MESSAGE(overwatch::monitor_terms)
+OVERWATCH_LOCAL_MESSAGE(overwatch::look_permit)
+OVERWATCH_LOCAL_MESSAGE(overwatch::look_missed)
+OVERWATCH_LOCAL_MESSAGE(overwatch::monitor_news)

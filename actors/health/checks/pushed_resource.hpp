@@ -3,8 +3,7 @@
 #include "actors/health/checks/heartbeat_runs.hpp"
 #include "actors/health/checks/heartbeat_times.hpp"
 #include "actors/health/checks/judged_resource.hpp"
-
-#include <caf/allowed_unsafe_message_type.hpp>
+#include "messages/message_type.hpp"
 
 #include <map>
 #include <memory>
@@ -139,4 +138,4 @@ private:
 
 } // namespace overwatch
 
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::pushed_resource::order)
+OVERWATCH_LOCAL_MESSAGE(overwatch::pushed_resource::order)

@@ -1,8 +1,8 @@
 #pragma once
 
 #include "messages/monitor.hpp"
+#include "messages/message_type.hpp"
 
-#include <caf/allowed_unsafe_message_type.hpp>
 #include <caf/replies_to.hpp>
 #include <caf/typed_actor.hpp>
 
@@ -18,4 +18,4 @@ using pushed_listener = caf::typed_actor<caf::reacts_to<pushed_update>>;
 
 } // namespace overwatch
 
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::pushed_update)
+OVERWATCH_LOCAL_MESSAGE(overwatch::pushed_update)

@@ -2,8 +2,8 @@
 
 #include "actors/interfaces/actors.hpp"
 #include "actors/seams/series_store.hpp"
+#include "messages/message_type.hpp"
 
-#include <caf/allowed_unsafe_message_type.hpp>
 #include <caf/replies_to.hpp>
 #include <caf/stateful_actor.hpp>
 #include <caf/typed_actor.hpp>
@@ -62,5 +62,5 @@ series_keeper_actor spawn_series_keeper(caf::actor_system& system, bool own_thre
 
 } // namespace overwatch
 
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::series_batch)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::series_written)
+OVERWATCH_LOCAL_MESSAGE(overwatch::series_batch)
+OVERWATCH_LOCAL_MESSAGE(overwatch::series_written)

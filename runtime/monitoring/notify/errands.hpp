@@ -3,8 +3,8 @@
 #include "actors/seams/actor_list.hpp"
 #include "actors/seams/cancellation.hpp"
 #include "runtime/monitoring/notify/courier.hpp"
+#include "messages/message_type.hpp"
 
-#include <caf/allowed_unsafe_message_type.hpp>
 #include <caf/typed_event_based_actor.hpp>
 
 #include <functional>
@@ -52,5 +52,5 @@ private:
 
 } // namespace overwatch
 
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::errand_request)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::errand_reply)
+OVERWATCH_LOCAL_MESSAGE(overwatch::errand_request)
+OVERWATCH_LOCAL_MESSAGE(overwatch::errand_reply)
