@@ -3,7 +3,6 @@
 #include <gtest/gtest.h>
 
 #include <fstream>
-#include <iterator>
 #include <set>
 
 namespace overwatch::test {
@@ -27,8 +26,10 @@ std::set<std::string> type_names_of() {
 // CAF sends these names, so a released program needs each of them unchanged. Add a line for each new message.
 TEST(TypeNamesTest, EveryMessageKeepsItsName) {
   namespace blocks = caf::id_block;
-  std::ifstream file{PROJECT_DIRECTORY "/tests/actors/interfaces/type_names.txt"};
-  const std::set<std::string> pinned{std::istream_iterator<std::string>{file}, {}};
+  std::ifstream file{PROJECT_DIRECTORY "/tests/fuzz/wire_bytes.txt"};
+  std::set<std::string> pinned;
+  for (std::string name, digest; file >> name >> digest;)
+    pinned.insert(name);
   EXPECT_EQ((type_names_of<blocks::overwatch, blocks::overwatch_nodes, blocks::overwatch_second>()), pinned);
 }
 
