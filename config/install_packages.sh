@@ -5,8 +5,9 @@
 #   config/install_packages.sh              build and runtime dependencies
 #   config/install_packages.sh trial        those, plus the quickstart's faster compiler and Python
 #   config/install_packages.sh package      those, plus the packaging tools
-#   config/install_packages.sh tests        those, plus the test dependencies
-#   config/install_packages.sh tidy         like tests, plus the linters
+#   config/install_packages.sh tests        like trial, plus what the default tests need
+#   config/install_packages.sh all-tests    like tests, plus the servers and frameworks of all other tests
+#   config/install_packages.sh tidy         like all-tests, plus the linters
 #   config/install_packages.sh cross arm64  only the tools that build packages for arm64
 #   config/install_packages.sh clients      only the tools that pack the Python and TypeScript libraries
 #   config/install_packages.sh libraries    installs nothing; prints the libraries of a release build
@@ -36,22 +37,23 @@ readonly package_packages=(debhelper patchelf python3)
 # The Python library's integrations are tested with these, under Debian's own interpreter.
 readonly framework_packages=(python3-django python3-sqlalchemy python3-fastapi python3-pydantic python3-pytest
   python3-gunicorn python3-gevent python3-uvicorn python3-psycopg2 python3-asyncpg python3-sentry-sdk)
-readonly test_packages=("${trial_packages[@]}" "${framework_packages[@]}" libclang-rt-22-dev libgtest-dev libgmock-dev
-  librapidcheck-dev python3-pip python3-setuptools python3-wheel git ca-certificates procps)
+readonly test_packages=("${trial_packages[@]}" libgtest-dev libgmock-dev librapidcheck-dev 'chromium-headless-shell|chromium' git
+  ca-certificates procps)
+readonly all_test_packages=("${test_packages[@]}" "${framework_packages[@]}" libclang-rt-22-dev python3-pip python3-setuptools
+  python3-wheel)
 # A missing one makes its test skip, so failing to install it is only a warning. `prometheus` brings promtool,
 # `prometheus-alertmanager` takes alerts, `libfaketime` sets the clock of one process, `iproute2` and `nftables` make
-# and cut the links of test hosts, Chromium shows the page, `mmdebstrap` makes a system to install into, `lintian` judges
+# and cut the links of test hosts, `mmdebstrap` makes a system to install into, `lintian` judges
 # packages, `monitoring-plugins-basic` has Nagios plugins. The scenario tests use `nginx`, `postgresql` and the SMTP server
 # `python3-aiosmtpd`. The test of unit monitors runs its own instance of `systemd`. `apprise` delivers notifications.
-readonly optional_test_packages=(prometheus prometheus-alertmanager libfaketime iproute2 nftables
-  'chromium-headless-shell|chromium' "${package_packages[@]}" mmdebstrap lintian monitoring-plugins-basic nginx postgresql
-  python3-aiosmtpd systemd apprise)
+readonly optional_test_packages=(prometheus prometheus-alertmanager libfaketime iproute2 nftables "${package_packages[@]}"
+  mmdebstrap lintian monitoring-plugins-basic nginx postgresql python3-aiosmtpd systemd apprise)
 readonly tidy_packages=(clang-format shellcheck mypy)
 # Debian 12 has it among the security updates. Without it, the lint reports that clang-tidy did not run.
 readonly optional_tidy_packages=(clang-tidy-22)
 
 usage() {
-  sed -n '2,14s/^# \{0,1\}//p' "$0"
+  sed -n '2,15s/^# \{0,1\}//p' "$0"
 }
 
 fail() {
@@ -78,7 +80,7 @@ require_tools() {
     require GCC "$gcc_version" "${prefix}g++" -dumpfullversion
     require CMake "$cmake_version" cmake --version
   fi
-  [[ ! $1 =~ ^(clients|tests|tidy)$ ]] || require Node.js "$node_version" node --version
+  [[ ! $1 =~ ^(clients|tests|all-tests|tidy)$ ]] || require Node.js "$node_version" node --version
 }
 
 is_installed() {
@@ -201,12 +203,13 @@ main() {
     trial) wanted+=("${trial_packages[@]}") ;;
     package) wanted+=("${package_packages[@]}") ;;
     clients) wanted=(python3-pip python3-setuptools python3-wheel ca-certificates) ;;
-    tests)
-      wanted+=("${test_packages[@]}")
+    tests) wanted+=("${test_packages[@]}") ;;
+    all-tests)
+      wanted+=("${all_test_packages[@]}")
       optional=("${optional_test_packages[@]}")
       ;;
     tidy)
-      wanted+=("${test_packages[@]}" "${tidy_packages[@]}")
+      wanted+=("${all_test_packages[@]}" "${tidy_packages[@]}")
       optional=("${optional_test_packages[@]}" "${optional_tidy_packages[@]}")
       ;;
     -h | --help)

@@ -65,7 +65,7 @@ compile() {
     "$root/config/packaging/make_sysroot.sh" "$arch" "$build/sysroot" $libraries
     cross=(--toolchain "$root/config/cmake/$arch.cmake" "-DCMAKE_SYSROOT=$build/sysroot")
   fi
-  jobs=$("$root/config/build_jobs.sh")
+  jobs=$("$root/config/build_jobs.sh" 2560) # optimizing a unit of 24 files takes more memory
   local -x DEB_HOST_ARCH=$arch
   printf 'package: compiling with %d jobs in %s\n' "$jobs" "$build" >&2
   cmake -S "$root" --preset release -B "$build" "${cross[@]}" -DCMAKE_INSTALL_PREFIX=/usr \

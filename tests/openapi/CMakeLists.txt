@@ -10,6 +10,6 @@ foreach(check lint responses client)
   add_test(NAME openapi.${check} COMMAND ${npm_test} ${check} ${npm_directory} $<TARGET_FILE:overwatch>)
 endforeach()
 set_tests_properties(openapi.install openapi.lint openapi.responses openapi.client
-  PROPERTIES LABELS npm SKIP_RETURN_CODE 77 TIMEOUT 300)
+  PROPERTIES LABELS release SKIP_RETURN_CODE 77 TIMEOUT 300)
 set_tests_properties(openapi.install PROPERTIES FIXTURES_SETUP openapi_packages)
 set_tests_properties(openapi.lint openapi.responses openapi.client PROPERTIES FIXTURES_REQUIRED openapi_packages)

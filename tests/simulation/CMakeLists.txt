@@ -41,10 +41,11 @@ foreach(line IN LISTS fixed_seeds)
   endif()
   set(name simulation.fixed.${CMAKE_MATCH_1}.${CMAKE_MATCH_2})
   add_test(NAME ${name} COMMAND simulation --of ${CMAKE_MATCH_1} --seeds 1 --from ${CMAKE_MATCH_2})
-  set_tests_properties(${name} PROPERTIES TIMEOUT 300)
+  set_tests_properties(${name} PROPERTIES LABELS default TIMEOUT 300)
 endforeach()
 
-overwatch_test(simulation LONG
+overwatch_test(simulation
   SOURCES log_simulation_test.cpp node_simulation_test.cpp
-  LINK overwatch::node_simulation)
+  LINK overwatch::node_simulation
+  PROPERTIES COST 50)
 set_target_properties(test_simulation PROPERTIES UNITY_BUILD OFF) # both files have the same words for their own simulation

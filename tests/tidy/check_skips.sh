@@ -4,8 +4,9 @@
 #
 #   ctest ... | tests/tidy/check_skips.sh LIST [LOG]
 #
-# LOG is CTest's LastTest.log. With it, a case that a Python or Node.js suite skipped counts as a skip of that suite, and
-# the output of the first failed tests is repeated above the summary, because a CI system may keep only the end of its log.
+# LOG is CTest's LastTest.log. With it, a case that GoogleTest skipped counts under the name FOLDER.Suite.Case, and one that
+# a Python or Node.js suite skipped as a skip of that suite.
+# The output of the first failed tests is repeated above the summary, because a CI system may keep only the end of its log.
 # Each line of LIST has a shell pattern of test names, white space, and the reason.
 set -euo pipefail
 
@@ -66,6 +67,10 @@ if [[ -f $log ]]; then
     is_allowed "$name" || problems+=("$name skipped a case and is not in $list; ctest --verbose -R NAME shows which")
   done < <(awk '/^[0-9]+\/[0-9]+ Test: / { name = $3 }
     /^OK \(.*skipped=|^(#|ℹ) skipped [1-9]/ && !seen[name]++ { print name }' "$log")
+  while IFS= read -r name; do
+    is_allowed "$name" || problems+=("$name did not run and is not in $list; ctest --verbose -R SUITE shows why")
+  done < <(awk '/^[0-9]+\/[0-9]+ Test: / { folder = substr($3, 1, index($3, ".")) }
+    /^\[  SKIPPED \] [^ ]+\.[^ ]+ \([0-9]+ ms\)$/ { print folder $4 }' "$log")
 fi
 
 if ((${#problems[@]} > 0)); then

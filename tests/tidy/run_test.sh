@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Tests the guards of tests/run.sh against real CMake and CTest: unexpected skips, lost output, and sources that nothing compiles.
+# Tests the guards of tests/run.sh against real CMake and CTest: unexpected skips, lost output, lost cases, and sources
+# that nothing compiles.
 set -euo pipefail
 
 here=$(cd -- "$(dirname -- "${BASH_SOURCE[0]}")" && pwd)
@@ -59,6 +60,30 @@ expect fail '^FAILED: b.node skipped a case' run_ctest true 'a.* why' 'b.p* why'
 expect fail '^FAILED: c.disabled did not run' run_ctest true 'a.* why' 'b.* why'
 expect fail '^FAILED: c.\* has no reason' run_ctest true 'a.* why' 'b.* why' 'c.*'
 expect pass 'c.disabled \(Disabled\)' tail -n 1 <<<"$output"
+
+# In the place of a GoogleTest program: it lists three suites, and skips a case of the first.
+cat >"$work/program" <<'END'
+#!/bin/sh
+case $1 in
+  --gtest_list_tests) printf '%s\n' 'Running main()' Quick. '  One' '  Two' Mixed. '  Short' '  LongA' '  LongB' \
+    'Sizes/Slow.  # TypeParam = int' '  Case/0  # GetParam() = 1' ;;
+  *=Quick.*) echo '[  SKIPPED ] Quick.Two (0 ms)' ;;
+esac
+END
+chmod 755 "$work/program"
+suites() {
+  "$here/../support/gtest_suites.sh" "$@" | paste -sd ,
+}
+listed='Quick default Quick.*,Mixed.LongA release Mixed.LongA,Mixed.LongB release Mixed.LongB'
+listed+=',Mixed default Mixed.*-Mixed.LongA:Mixed.LongB,Sizes/Slow release Sizes/Slow.*'
+expect pass "^${listed//\*/\\*}\$" suites "$work/program" --list Mixed.Long Sizes/Slow
+expect pass '^Quick release [^,]*,Mixed release [^,]*,Sizes/Slow release [^,]*$' suites "$work/program" --list '*'
+expect fail '^RELEASE Mix names no test' suites "$work/program" --list Mix
+expect pass '^absent_NOT_BUILT default' suites "$work/absent" --list Mixed
+echo "add_test(NAME g.Quick COMMAND $work/program --gtest_filter=Quick.*)" >>"$work/source/CMakeLists.txt"
+cmake "$work/build" >/dev/null
+expect fail '^FAILED: g.Quick.Two did not run' run_ctest true '[a-c].* why' 'g.Quick.One why'
+expect pass '^100% tests passed' run_ctest true '[a-c].* why' 'g.Quick.Two why'
 
 cat >>"$work/source/CMakeLists.txt" <<'END'
 add_test(NAME e.fails COMMAND sh -c "seq 500; echo 'not ok 7 - the cause'; seq 500; echo the last line; exit 1")

@@ -5,10 +5,5 @@ overwatch_test(vehicles
           protocol/report_test.cpp protocol/session_played_test.cpp protocol/session_test.cpp protocol/uds_test.cpp can/can_addresses_test.cpp
           can/can_channel_test.cpp can/can_session_test.cpp can/played_units.cpp adapters/elm_search_test.cpp
           protocol/custom_values_test.cpp
-  LINK overwatch::cli_render overwatch::vehicles dep::rapidcheck)
-# Instead of linking the whole command line, which the sanitized build would otherwise have to compile.
-add_library(vehicle_decoder OBJECT ../../runtime/cli/commands/vehicles/decode.cpp ../../runtime/cli/commands/vehicles/decode_lines.cpp)
-target_link_libraries(vehicle_decoder PRIVATE overwatch::cli_render overwatch::vehicles)
-overwatch_use_headers(vehicle_decoder overwatch_common_headers)
-target_link_libraries(test_vehicles PRIVATE vehicle_decoder)
+  LINK overwatch::cli overwatch::vehicles dep::rapidcheck)
 target_compile_definitions(test_vehicles PRIVATE EXAMPLE_VEHICLES="${PROJECT_SOURCE_DIR}/examples/vehicles")

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# run.sh OVERWATCH: runs and type-checks the manual's examples of middleware. It installs their packages and the type
-# checkers from conda-forge below .build, once.
+# python.sh ARGUMENT...: the interpreter for the tests of this folder. It installs the packages of the manual's examples of
+# middleware and the type checkers from conda-forge below .build, once.
 set -euo pipefail
 
 here=$(cd -- "$(dirname -- "${BASH_SOURCE[0]}")" && pwd)
@@ -11,4 +11,4 @@ readonly prefix=$here/../../../../.build/python-middleware
 source "$here/../../../support/conda.sh"
 
 conda_environment "$prefix" python=3.12 sqlalchemy=2.0 greenlet aiosqlite opentelemetry-sdk=1.44 mypy=1.20 pyright=1.1.408
-exec "$prefix/bin/python" -B "$here/../run.py" "$1" middleware
+exec "$prefix/bin/python" "$@"

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# run.sh OVERWATCH: runs the tests of the django.tasks backend, with `python3` if it has Django 6. Otherwise it installs
-# Python and Django from conda-forge below .build, once. It exits with 77 if micromamba is missing too.
+# python.sh ARGUMENT...: the interpreter for the tests of this folder. That is `python3` if it has Django 6. Otherwise it
+# installs Python and Django from conda-forge below .build, once. It exits with 77 if micromamba is missing too.
 set -euo pipefail
 
 here=$(cd -- "$(dirname -- "${BASH_SOURCE[0]}")" && pwd)
@@ -15,4 +15,4 @@ if ! "$python" -c 'import django.tasks' 2>/dev/null; then
   conda_environment "$prefix" python=3.12 django=6.0
   python=$prefix/bin/python
 fi
-exec "$python" -B "$here/../run.py" "$1" django_tasks
+exec "$python" "$@"
