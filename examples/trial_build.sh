@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # trial_build.sh: builds the node that the examples run, in a third of the time that a release takes: it is not optimized.
+# tests/run.sh adds its tests to the same build.
 # For the examples, which read it in; needs `root`.
 set -euo pipefail
 
