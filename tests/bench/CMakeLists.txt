@@ -20,7 +20,8 @@ add_library(overwatch_bench_allocations OBJECT EXCLUDE_FROM_ALL workers/allocati
 overwatch_test(bench
   SOURCES histogram_test.cpp load_generator_test.cpp peers/resp_test.cpp peers/comparison_test.cpp histogram.cpp load_generator.cpp
     interrupt.cpp peers/resp.cpp peers/comparison.cpp peers/aims.cpp
-  LINK overwatch_process_support)
+  LINK overwatch_process_support
+  RELEASE LoadGeneratorTest)
 
 # A run with tiny sizes, so that the benchmark keeps working. It saturates the processors for minutes.
 add_test(NAME bench.build COMMAND ${CMAKE_COMMAND} --build ${PROJECT_BINARY_DIR} --target overwatch-bench overwatch_bench_allocations)

@@ -12,6 +12,7 @@ overwatch_test(cli
           commands/vehicles_commands_test.cpp commands/vehicles_record_test.cpp commands/vehicles_values_test.cpp commands/watch_test.cpp
           commands/workflow_commands_test.cpp commands/crontab_test.cpp commands/edge_commands_test.cpp
           commands/rollout_commands_test.cpp commands/drain_wait_test.cpp
-  LINK overwatch::cli overwatch::actors_automation overwatch_process_support)
+  LINK overwatch::cli overwatch::actors_automation overwatch_process_support
+  RELEASE ManualTest.TheExamplesOfTheHelp UsageTest.EachCommand)
 target_compile_definitions(test_cli PRIVATE PROJECT_DIRECTORY="${PROJECT_SOURCE_DIR}")
 add_subdirectory(doctor)

@@ -11,5 +11,6 @@ overwatch_test(http
     transport/message_syntax_test.cpp request_cost_test.cpp transport/slow_clients_test.cpp transport/civetweb_test.cpp api/edges_test.cpp
     status/public_status_test.cpp status/status_routes_test.cpp reply_fields_test.cpp transport/client_socket_test.cpp
     api/replication_test.cpp api/batch_admission_test.cpp
-  LINK overwatch::http dep::rapidcheck)
+  LINK overwatch::http dep::rapidcheck
+  RELEASE MetricsTest.PrometheusAccepts)
 target_compile_definitions(test_http PRIVATE OVERWATCH_PAGE_FILES="${PROJECT_SOURCE_DIR}/http/page/files")

@@ -10,3 +10,5 @@ foreach(name frame journeys looks layout day modules jobs task_views forms statu
   set_tests_properties(page.${name} PROPERTIES LABELS release SKIP_RETURN_CODE 77 TIMEOUT 900
     FIXTURES_REQUIRED page_packages RESOURCE_LOCK chromium COST 150)
 endforeach()
+# Three journeys, and two checks that need no browser.
+set_tests_properties(page.install page.journeys page.jobs page.forms page.modules page.durations PROPERTIES LABELS default)

@@ -47,5 +47,8 @@ endforeach()
 overwatch_test(simulation
   SOURCES log_simulation_test.cpp node_simulation_test.cpp
   LINK overwatch::node_simulation
+  RELEASE EdgeSimulationTest.Finds LogSimulationTest.Finds MonitoringSimulationTest.Finds NodeSimulationTest.Finds
+    NodeSimulationTest.RunsDo NodeSimulationTest.SeedsReplay RolloutSimulationTest.Finds StepsSimulationTest.Finds
+    WorkerSimulationTest.Finds
   PROPERTIES COST 50)
 set_target_properties(test_simulation PROPERTIES UNITY_BUILD OFF) # both files have the same words for their own simulation

@@ -8,7 +8,7 @@
 #include <exception>
 #include <iostream>
 #include <stdexcept>
-#include <sys/resource.h>
+#include <sys/time.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -16,7 +16,7 @@ namespace overwatch::simulation {
 
 namespace {
 
-constexpr rlim_t seconds_for_batch = 120; ///< of processor time; then the process is ended: a run hangs
+constexpr itimerval time_for_seed{.it_interval{}, .it_value{60, 0}}; ///< of the processor; a longer run hangs
 
 constexpr size_t max_reason = 6'000; ///< bytes: its end says what went wrong
 
@@ -27,10 +27,9 @@ void report_or_exit(int fd, const std::string& text) {
 
 // In the child: a line before each seed and one after it. What libraries write goes to the same pipe.
 [[noreturn]] void run_batch(int out, uint64_t first, uint64_t last, const std::function<std::string(uint64_t)>& run) {
-  rlimit limit{seconds_for_batch, seconds_for_batch};
-  ::setrlimit(RLIMIT_CPU, &limit);
   ::dup2(out, STDERR_FILENO);
   for (auto seed = first; seed < last; ++seed) {
+    ::setitimer(ITIMER_PROF, &time_for_seed, nullptr); // its signal ends the process
     report_or_exit(out, "seed " + std::to_string(seed) + "\n");
     try {
       report_or_exit(out, "done " + run(seed) + "\n");

@@ -11,6 +11,8 @@ overwatch_test(storage
           shipped_runs_test.cpp store_backup_test.cpp temporary_directory.cpp killed_writer.cpp traced_kill.cpp
           lost_writes_test.cpp padded_wal_test.cpp scrub_test.cpp shared_values_test.cpp
           full_disk_recovery_test.cpp reclaim_crash_test.cpp reclaim_test.cpp disk_share_test.cpp
-  LINK overwatch::storage overwatch::test_support)
+  LINK overwatch::storage overwatch::test_support
+  RELEASE DiskShareTest Payloads/FullDiskRecoveryTest ReplacementCrashTest SharedValuesTest.DiskUse
+    SharedValuesTest.ReadersAndBackups)
 target_compile_definitions(test_storage PRIVATE DYING_WRITER="$<TARGET_FILE:dying_writer>")
 add_dependencies(test_storage dying_writer)

@@ -5,5 +5,6 @@ overwatch_test(vehicles
           protocol/report_test.cpp protocol/session_played_test.cpp protocol/session_test.cpp protocol/uds_test.cpp can/can_addresses_test.cpp
           can/can_channel_test.cpp can/can_session_test.cpp can/played_units.cpp adapters/elm_search_test.cpp
           protocol/custom_values_test.cpp
-  LINK overwatch::cli overwatch::vehicles dep::rapidcheck)
+  LINK overwatch::cli overwatch::vehicles dep::rapidcheck
+  RELEASE CanChannelTest CanSessionTest)
 target_compile_definitions(test_vehicles PRIVATE EXAMPLE_VEHICLES="${PROJECT_SOURCE_DIR}/examples/vehicles")

@@ -23,7 +23,8 @@ overwatch_test(health_actors
     edge_health_test.cpp
     edge_samples_test.cpp
     checks/heartbeat_runs_test.cpp
-  LINK overwatch::actors overwatch_test_support overwatch::replication)
+  LINK overwatch::actors overwatch_test_support overwatch::replication
+  RELEASE Planted/DeliveryRuleBugTest)
 
 overwatch_test(watching
   SOURCES

@@ -26,4 +26,5 @@ overwatch_test(monitors
     own_certificates_test.cpp
     file_probe_test.cpp
     unit_verdict_test.cpp
-  LINK overwatch::monitors overwatch_process_support)
+  LINK overwatch::monitors overwatch_process_support
+  RELEASE NagiosPluginTest.RealPlugins PostgresProbeTest)

@@ -6,7 +6,8 @@ overwatch_test(series
           resolution_test.cpp resource_metrics_test.cpp series_store_test.cpp
           ../../storage/killed_writer.cpp ../../storage/temporary_directory.cpp migration_test.cpp replication_test.cpp
   LINK overwatch::series overwatch::actors_events overwatch::cli overwatch::http overwatch::storage dep::rapidcheck
-       overwatch_test_support)
+       overwatch_test_support
+  RELEASE ResourceMetricsTest.PrometheusAccepts SeriesStoreTest.TwoYears)
 target_compile_definitions(test_series PRIVATE DYING_WRITER="$<TARGET_FILE:dying_sampler>"
   LEGACY_SERIES="${CMAKE_CURRENT_SOURCE_DIR}/legacy_series.txt")
 add_dependencies(test_series dying_sampler)

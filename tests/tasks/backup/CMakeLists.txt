@@ -4,4 +4,5 @@ overwatch_test(backup
           retention_test.cpp selection_test.cpp shared_repository_test.cpp sqlite_test.cpp
           ../../snapshots/killed_call.cpp ../../snapshots/random_tree.cpp ../../snapshots/scratch.cpp
           ../../snapshots/tree_image.cpp node_backup_test.cpp
-  LINK overwatch::backup dep::rapidcheck)
+  LINK overwatch::backup dep::rapidcheck
+  RELEASE CrashTest CreateTest.KeepsManyRandomTrees LargeTest ManyFilesTest)

@@ -7,4 +7,5 @@ overwatch_test(security
     prepared_root.cpp
     programs_test.cpp
     scan_test.cpp
-  LINK overwatch::security OpenSSL::Crypto dep::zlib)
+  LINK overwatch::security OpenSSL::Crypto dep::zlib
+  RELEASE ProgramsTest.Debsecan ProgramsTest.PackagesThatCouldNot)

@@ -3,4 +3,5 @@ overwatch_test(user_task
     process_usage_test.cpp
     result_secrets_test.cpp
     user_task_test.cpp
-  LINK overwatch::user_task)
+  LINK overwatch::user_task
+  RELEASE UserTaskTest.Flood UserTaskTest.HugeLine)
