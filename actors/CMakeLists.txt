@@ -1,9 +1,3 @@
-# Actors are marked LOOPS for the long simulations, which do not run under AddressSanitizer. Optimizing instrumented code
-# would take longer than all the tests that use it.
-if(OVERWATCH_SANITIZE)
-  set(OVERWATCH_OPTIMIZE_LOOPS OFF)
-endif()
-
 # A library per room, which links only those above it.
 add_subdirectory(seams)
 add_subdirectory(state)

@@ -5,7 +5,7 @@
 #   tests/run.sh                 the tests with the label `default`, in the build of the quickstart
 #   tests/run.sh --dev FOLDER... the incremental build, and the labels `default` and `release` of these folders (such as `cli`)
 #                                or of all; warnings are errors
-#   tests/run.sh --ci            --format, --lint and the label `default`; code that parses input also runs under ASan and UBSan.
+#   tests/run.sh --ci            --format, --lint and the label `default`; code that parses input runs under ASan and UBSan.
 #                                It adds all tests of the web UI or of a library that differs from `passed_commit`, and
 #                                clang-tidy checks only the files that do
 #   tests/run.sh --asan          only the unit tests, under AddressSanitizer and UBSan
@@ -36,8 +36,8 @@ readonly sanitized=(messages storage config http socketio handlers system health
 # Likewise, but only with --asan: these tests are slow to build and to run there, and parse no outside input.
 readonly sanitized_apart=(actors simulation)
 # Of these, what measures its own memory, or is killed a hundred times: too slow there. The tests of mcp that start a node
-# are here because the sanitized build has none.
-readonly unsanitized='backup\.(LargeTest|CrashTest|ManyFilesTest|CreateTest\.KeepsManyRandomTrees)|storage\.ReplacementCrashTest|user_task\.UserTaskTest\.(Flood|HugeLine)|simulation\.NodeSimulationTest\.(Finds|Nothing|Runs)|mcp\.AgentTest|mcp\.FaultyServerNodeTest'
+# are here because the sanitized build has none. In the folders of `sanitized`, all of these have the label `release`.
+readonly unsanitized='backup\.(LargeTest|CrashTest|ManyFilesTest|CreateTest\.KeepsManyRandomTrees)|storage\.ReplacementCrashTest|user_task\.UserTaskTest\.(Flood|HugeLine)|simulation\.NodeSimulationTest($|\.Finds|\.Runs)|mcp\.AgentTest|mcp\.FaultyServerNodeTest'
 # A commit of main that has passed CI. --ci looks more closely at what differs from it. Raise it when CI grows.
 readonly passed_commit=8c70b115
 readonly threaded=(messages actors http handlers system health user_task)
@@ -134,13 +134,15 @@ add_if_changed() {
   list_tests ci -R "^$1\\."
 }
 
+# Each folder runs once, with or without the sanitizers. The sanitized build uses the time in which the other tests wait.
 run_ci() {
-  local names=$root/.build/ci/selected.txt log=$root/.build/ci/tests.log
-  build ci
+  local plain names=$root/.build/ci/selected.txt log=$root/.build/ci/tests.log
+  mapfile -t plain < <(test_folders | sed 's|.*/||' | grep -vxF -f <(printf '%s\n' support "${sanitized[@]}"))
+  build ci "${plain[@]}"
   configure asan "${sanitized[@]}"
   start_job asan-build "${compile[@]}"
   {
-    list_tests ci -L default
+    list_tests ci -R "$(tests_of "${plain[@]}")" -L default
     add_if_changed page http/page tests/page
     add_if_changed clients.python {http,tests}/clients/python
     add_if_changed clients.typescript {http,tests}/clients/typescript tests/clients/scenario

@@ -13,6 +13,8 @@ overwatch_test(cli
           commands/workflow_commands_test.cpp commands/crontab_test.cpp commands/edge_commands_test.cpp
           commands/rollout_commands_test.cpp commands/drain_wait_test.cpp
   LINK overwatch::cli overwatch::actors_automation overwatch_process_support
-  RELEASE ManualTest.TheExamplesOfTheHelp UsageTest.EachCommand)
+  RELEASE DrainWaitTest EventsTest.AStreamThatEnds ManualTest.TheExamplesOfTheHelp McpCommandTest.AnAgentThatIsGone
+    RestClientTest.AFrozenNode RestClientTest.AStreamThatFallsSilent RestClientTest.OnlyAReadIsRepeated
+    StopTest.ANodeThatDoesNotEnd UsageTest.EachCommand VehiclesAtHandTest.DiagnosePrintsTheReport VehiclesRecordTest)
 target_compile_definitions(test_cli PRIVATE PROJECT_DIRECTORY="${PROJECT_SOURCE_DIR}")
 add_subdirectory(doctor)

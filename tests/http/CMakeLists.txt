@@ -12,5 +12,6 @@ overwatch_test(http
     status/public_status_test.cpp status/status_routes_test.cpp reply_fields_test.cpp transport/client_socket_test.cpp
     api/replication_test.cpp api/batch_admission_test.cpp
   LINK overwatch::http dep::rapidcheck
-  RELEASE MetricsTest.PrometheusAccepts)
+  RELEASE ConnectionLoopTest.AConnectionOutlives DoorTest.AnMcpWaitEnds HeadyLiveTest.AClientIsPaused HeadyLiveTest.TheMachineIs
+    LiveClientsTest.PollsAreServed MetricsTest.PrometheusAccepts ServerTest.SilentRuntime ServerTest.SlowBodies SlowClientsTest)
 target_compile_definitions(test_http PRIVATE OVERWATCH_PAGE_FILES="${PROJECT_SOURCE_DIR}/http/page/files")

@@ -13,5 +13,6 @@ overwatch_test(messages
     task_spread_test.cpp
     time_test.cpp
     worker_identity_test.cpp
-  LINK overwatch::client dep::json)
+  LINK overwatch::client dep::json
+  RELEASE NetworkTest.OnlySilentPeers)
 target_compile_definitions(test_messages PRIVATE STEP_CASES_FILE="${PROJECT_SOURCE_DIR}/tests/clients/step_cases.json")

@@ -6,5 +6,5 @@ overwatch_test(vehicles
           can/can_channel_test.cpp can/can_session_test.cpp can/played_units.cpp adapters/elm_search_test.cpp
           protocol/custom_values_test.cpp
   LINK overwatch::cli overwatch::vehicles dep::rapidcheck
-  RELEASE CanChannelTest CanSessionTest)
+  RELEASE CanChannelTest CanSessionTest CustomValuesTest PlayedReportTest PlayedSessionTest)
 target_compile_definitions(test_vehicles PRIVATE EXAMPLE_VEHICLES="${PROJECT_SOURCE_DIR}/examples/vehicles")

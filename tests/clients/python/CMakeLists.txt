@@ -20,6 +20,7 @@ function(add_python_modules folder label interpreter)
 endfunction()
 
 add_python_modules(. default ${Python3_EXECUTABLE})
+# These start a cluster or take long.
 foreach(name cluster endings_property entity_examples manual_steps offline retries_property)
   set_tests_properties(clients.python.${name} PROPERTIES LABELS release COST 100)
 endforeach()

@@ -27,4 +27,5 @@ overwatch_test(monitors
     file_probe_test.cpp
     unit_verdict_test.cpp
   LINK overwatch::monitors overwatch_process_support
-  RELEASE NagiosPluginTest.RealPlugins PostgresProbeTest)
+  RELEASE DiskProbeTest.OnlyTheMountThatHangs NagiosPluginTest.RealPlugins PathProbeTest.AHungMount PostgresProbeTest
+    ProcessProbeTest.ShortIntervals SystemProbeTest)

@@ -9,4 +9,5 @@ overwatch_test(system
     machine_test.cpp
     process_test.cpp
     procfs_test.cpp
-  LINK overwatch::system overwatch::curl_setup overwatch::actors_seams)
+  LINK overwatch::system overwatch::curl_setup overwatch::actors_seams
+  RELEASE ProcessTest.IdleGuardEnds ProcessTest.LimitOfProcessorTime ProcessTest.WhoIgnoresTheSignal)

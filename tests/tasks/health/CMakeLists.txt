@@ -3,4 +3,5 @@ overwatch_test(health
     performance_check_test.cpp
     system_health_test.cpp
     verdict_test.cpp
-  LINK overwatch::health)
+  LINK overwatch::health
+  RELEASE PerformanceCheckTest.ProfilesThisMachine)

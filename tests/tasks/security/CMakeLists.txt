@@ -8,4 +8,4 @@ overwatch_test(security
     programs_test.cpp
     scan_test.cpp
   LINK overwatch::security OpenSSL::Crypto dep::zlib
-  RELEASE ProgramsTest.Debsecan ProgramsTest.PackagesThatCouldNot)
+  RELEASE ParsersTest.LargeText ProgramsTest.Debsecan ProgramsTest.PackagesThatCouldNot)

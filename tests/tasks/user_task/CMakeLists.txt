@@ -4,4 +4,4 @@ overwatch_test(user_task
     result_secrets_test.cpp
     user_task_test.cpp
   LINK overwatch::user_task
-  RELEASE UserTaskTest.Flood UserTaskTest.HugeLine)
+  RELEASE UserTaskTest.Flood UserTaskTest.HugeLine UserTaskTest.HugeResult)
