@@ -13,3 +13,4 @@ set_tests_properties(openapi.install openapi.lint openapi.responses openapi.clie
   PROPERTIES LABELS release SKIP_RETURN_CODE 77 TIMEOUT 300)
 set_tests_properties(openapi.install PROPERTIES FIXTURES_SETUP openapi_packages)
 set_tests_properties(openapi.lint openapi.responses openapi.client PROPERTIES FIXTURES_REQUIRED openapi_packages)
+add_custom_target(openapi_node ALL DEPENDS overwatch)

@@ -12,3 +12,4 @@ foreach(name frame journeys looks layout day modules jobs task_views forms statu
 endforeach()
 # Three journeys, and two checks that need no browser.
 set_tests_properties(page.install page.journeys page.jobs page.forms page.modules page.durations PROPERTIES LABELS default)
+add_custom_target(page_node ALL DEPENDS overwatch)

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Copies CTest's output from standard input to standard output. With CI=true it fails if a test was skipped or disabled
-# and LIST does not allow that. The complaint is printed above CTest's summary, which stays the end of the output.
+# Copies CTest's output from standard input to standard output. If a test was skipped or disabled and LIST does not allow
+# that, it says so above CTest's summary, which stays the end of the output. With CI=true it also fails.
 #
 #   ctest ... | tests/tidy/check_skips.sh LIST [LOG]
 #
@@ -11,7 +11,7 @@
 set -euo pipefail
 
 readonly list=${1:?usage: check_skips.sh LIST [LOG]} log=${2:-}
-[[ ${CI:-} == true ]] || exec cat
+[[ ${CI:-} == true ]] && verdict=FAILED || verdict=Note
 
 patterns=()
 problems=()
@@ -74,8 +74,8 @@ if [[ -f $log ]]; then
 fi
 
 if ((${#problems[@]} > 0)); then
-  printf 'FAILED: %s\n' "${problems[@]}"
+  printf '%s\n' "${problems[@]/#/$verdict: }"
   echo
 fi
 ((${#summary[@]} == 0)) || printf '%s\n' "${summary[@]}"
-((${#problems[@]} == 0))
+[[ ${#problems[@]} == 0 || $verdict != FAILED ]]

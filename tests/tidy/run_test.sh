@@ -83,6 +83,7 @@ expect pass '^absent_NOT_BUILT default' suites "$work/absent" --list Mixed
 echo "add_test(NAME g.Quick COMMAND $work/program --gtest_filter=Quick.*)" >>"$work/source/CMakeLists.txt"
 cmake "$work/build" >/dev/null
 expect fail '^FAILED: g.Quick.Two did not run' run_ctest true '[a-c].* why' 'g.Quick.One why'
+expect pass '^Note: g.Quick.Two did not run' run_ctest false '[a-c].* why'
 expect pass '^100% tests passed' run_ctest true '[a-c].* why' 'g.Quick.Two why'
 
 cat >>"$work/source/CMakeLists.txt" <<'END'
