@@ -42,6 +42,7 @@ readonly unsanitized='backup\.(LargeTest|CrashTest|ManyFilesTest|CreateTest\.Kee
 readonly passed_commit=8c70b115
 readonly threaded=(messages actors http handlers system health user_task)
 # Of these, what needs threads of CAF's: their synchronisation is invisible to it, so its reports would be false.
+# A case can be named here only if it is a test of its own, which RELEASE makes it.
 readonly real_scheduler='PoolTest|JournalTest\.Checkpoint'
 # Tests at once. Many wait; still more would make those with real processes wait for each other on a small machine.
 readonly parallel_tests=4

@@ -195,7 +195,8 @@ overwatch_test(actors
     front/overload_test.cpp
     state/key_marks_test.cpp
   LINK overwatch::actors overwatch::rules overwatch::http overwatch_test_support overwatch::replication dep::rapidcheck
-  RELEASE LineNamesTest.ALargeBacklog LineNamesTest.TasksThatStartDuring LineNamesTest.TheEarlierFormat PoolTest.DrainWaits)
+  RELEASE JournalTest.Checkpoint LineNamesTest.ALargeBacklog LineNamesTest.TasksThatStartDuring LineNamesTest.TheEarlierFormat
+    PoolTest.DrainWaits)
 set_source_files_properties(automation/generator_lua_test.cpp scheduling/edge_scheduling_test.cpp
   PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 target_compile_definitions(test_actors PRIVATE PROJECT_DIRECTORY="${PROJECT_SOURCE_DIR}")
