@@ -7,13 +7,9 @@
 
 namespace overwatch {
 
-namespace {
-
 caf::message message_that_owns(caf::detail::message_data* data) {
   return caf::message{caf::detail::message_data::cow_ptr{data, false}};
 }
-
-} // namespace
 
 template <class Base>
 size_t boxed_tuple<Base>::size() const noexcept {

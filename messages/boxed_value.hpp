@@ -66,6 +66,9 @@ public:
   caf::detail::message_data* copy() const final;
 };
 
+/// Takes over the one reference of a new object.
+caf::message message_that_owns(caf::detail::message_data* data);
+
 /// An entry of a mailbox that holds its value itself, which saves an allocation.
 class boxed_element : public caf::mailbox_element, public boxed_tuple<caf::type_erased_tuple> {
 public:
