@@ -17,7 +17,7 @@ TEST(MessageTypeTest, FilesWithAndWithoutTheTypeIdsExchangeMessages) {
   caf::actor_system system{config};
   task_record task;
   task.spec.id = {7, 8};
-  for (auto sent : {wrap_without_type_ids(task)->move_content_to_message(), caf::make_message(task)}) {
+  for (const auto& sent : {wrap_without_type_ids(task)->move_content_to_message(), caf::make_message(task)}) {
     std::vector<char> bytes;
     ASSERT_FALSE((caf::binary_serializer{system, bytes}(sent)));
     caf::message received;
