@@ -7,7 +7,7 @@ set -euo pipefail
 # shellcheck disable=SC2154 # `root` is that of the script that reads this in
 overwatch=$root/.build/trial/runtime/overwatch
 # Minutes that one processor takes to compile it.
-readonly compile_minutes=11
+readonly compile_minutes=12
 
 build_trial() {
   "$root/config/install_packages.sh" trial
