@@ -236,7 +236,7 @@ uint64_t digest_of_random_work() {
 struct released_log {
   uint32_t format = 0;
   uint64_t digest = 0;
-  uint64_t upgraded_digest = 0; ///< after the log has continued in format 16
+  uint64_t upgraded_digest = 0; ///< after the log has continued in format 16, or in its own later one
 };
 
 class ReleasedFormatTest : public ::testing::TestWithParam<released_log> {};
@@ -248,7 +248,7 @@ TEST(FirstFormatTest, WorkflowsAndClocksStayWhatTheyWere) {
 }
 
 /// A node replays these logs after a crash, in a restore, and when it joins a cluster. The digests are those of the
-/// state machine of 0.8.0, and must never change.
+/// state machine of 0.8.0, or of the release that added the format, and must never change.
 TEST_P(ReleasedFormatTest, ALogIsReplayedWithTheSameVerdicts) {
   uint64_t digest = 0;
   uint64_t upgraded_digest = 0;
@@ -258,7 +258,7 @@ TEST_P(ReleasedFormatTest, ALogIsReplayedWithTheSameVerdicts) {
     log.run(GetParam().format, 250);
     digest = digest * 31 + log.digest();
     completed += log.completed();
-    log.run(16, 150);
+    log.run(std::max(GetParam().format, 16U), 150);
     upgraded_digest = upgraded_digest * 31 + log.digest();
   }
   EXPECT_GT(completed, 200U) << "the log does too little";
@@ -275,7 +275,8 @@ INSTANTIATE_TEST_SUITE_P(Releases, ReleasedFormatTest,
                                            released_log{13, 13'753'068'302'369'034'582U, 2'808'076'372'807'191'355U},
                                            released_log{14, 14'992'052'547'192'154'525U, 8'668'636'784'288'291'330U},
                                            released_log{15, 3'134'711'583'473'598'628U, 11'126'110'127'726'994'061U},
-                                           released_log{16, 9'386'775'707'021'809'612U, 7'681'204'204'867'098'383U}),
+                                           released_log{16, 9'386'775'707'021'809'612U, 7'681'204'204'867'098'383U},
+                                           released_log{17, 5'446'652'887'094'895'884U, 5'048'098'618'971'651'918U}),
                          [](const auto& x) { return "Format" + std::to_string(x.param.format); });
 
 } // namespace overwatch::test
