@@ -331,6 +331,10 @@ std::vector<task_row> make_task_rows() {
     internal("may_drop_children", 162),
     internal("retried_run", 180),
     internal("gate_place", 205),
+    internal("kept_arrival", 250),
+    internal("precedes_all_until", 251),
+    internal("borrowed_names", 252),
+    internal("has_lost_keys", 253),
   };
 }
 

@@ -52,6 +52,7 @@ public:
     // Of an attached worker that may have failed over.
     std::optional<time_point> held_until{};           ///< end of the last lease that a scheduler may have granted
     std::optional<stop_reason> stop{};                ///< that it was given with a renewal
+    std::optional<time_point> keys_until{};           ///< then it loses its concurrency keys; see `take_overdue_keys`
     std::function<void(bool accepted)> acknowledge{}; ///< called when its outcome is in the log
 
     bool is_away() const { return !pool && !finishing && !is_driven(state); }
@@ -155,6 +156,10 @@ public:
   /// if the pool is not registered yet; it sends the outcome again.
   bool outlives_pool(const attempt_outcome& x, const fleet::pool* from, time_point now);
 
+  /// A stopped attempt goes on for the sake of its exclusive names, but its concurrency keys are due after the grace
+  /// period. Returns each of them once.
+  std::vector<free_keys_command> take_overdue_keys(time_point now);
+
   /// The attempts that start or run on attached workers in other processes, until their outcomes are in the log.
   size_t count_on_workers() const;
 
@@ -207,6 +212,7 @@ private:
   static milliseconds extension_of(const failover_terms& x);
   void leave_pool(attempt& x, time_point lost_at);
   void lose_at(attempt& x, time_point time);
+  void lose_keys_at(attempt& x, time_point time);
   attempt_outcome outcome_of_absence(const attempt& x) const;
 
   options options_;
@@ -219,6 +225,7 @@ private:
   std::set<task_id> cancelled_early_;   // before it was known what runs
   std::set<task_id> driven_early_;      // likewise: clients may have ended or begun their attempts since
   std::optional<time_point> next_loss_; // of attempts without a pool
+  time_point next_key_loss_ = time_point::max();
   bool loaded_ = false;
   bool allows_custody_ = false;
 };

@@ -1,6 +1,7 @@
 #include "actors/scheduling/attempts.hpp"
 
 #include "actors/state/documents/edge_documents.hpp"
+#include "actors/state/values/lock_fields.hpp"
 #include "messages/exclusive_names.hpp"
 
 #include <algorithm>
@@ -110,6 +111,8 @@ std::optional<worker_report_reply::renewal> attempts::renew(const task_id& id, c
   auto lease = failover_terms_of(x->state.worker)->lease;
   if (const auto keeps_names = has_users_name(*x->spec); !x->stop || keeps_names) {
     x->stop = x->stop.or_else([&] { return due_stop(*x, now); });
+    if (x->stop && keeps_names)
+      lose_keys_at(*x, now.steady + worker_limits::stop_grace);
     auto until = now.steady + (x->stop && !keeps_names ? worker_limits::stop_grace : lease);
     auto never_before = [&](const std::optional<time_point>& earlier) {
       return earlier && must_not_run_twice(*x->spec) ? std::max(until, *earlier) : until;
@@ -148,6 +151,7 @@ bool attempts::outlives_pool(const attempt_outcome& x, const fleet::pool* from, 
   auto* running = (x.kind == violation::lost || runs_on) && x.started_at ? find_leased(x.id, x.fence, {}) : nullptr;
   if (running && runs_on) { // the pool has accepted heartbeats until now
     running->held_until = now + failover_terms_of(running->state.worker)->lease;
+    lose_keys_at(*running, now);
     if (!running->stop)
       running->stop = x.kind != violation::timeout ? stop_reason::cancelled
                       : x.retryable                ? stop_reason::timeout
@@ -164,6 +168,31 @@ bool attempts::outlives_pool(const attempt_outcome& x, const fleet::pool* from, 
   if (from)
     talk_.tell(*from, std::move(settled));
   return true;
+}
+
+void attempts::lose_keys_at(attempt& x, time_point time) {
+  if (x.spec->concurrency.key.empty() || x.spec->further.get(has_lost_keys))
+    return;
+  x.keys_until = std::min(x.keys_until.value_or(time), time);
+  next_key_loss_ = std::min(next_key_loss_, *x.keys_until);
+}
+
+std::vector<free_keys_command> attempts::take_overdue_keys(time_point now) {
+  std::vector<free_keys_command> result;
+  if (now < next_key_loss_)
+    return result;
+  next_key_loss_ = time_point::max();
+  for (auto& [id, x] : running_) {
+    if (x.keys_until > now) {
+      next_key_loss_ = std::min(next_key_loss_, *x.keys_until);
+    } else if (std::exchange(x.keys_until, std::nullopt)) {
+      auto spec = std::make_shared<task_spec>(*x.spec);
+      spec->further.set(has_lost_keys, true);
+      x.spec = std::move(spec);
+      result.push_back({id, x.state.fence});
+    }
+  }
+  return result;
 }
 
 size_t attempts::count_on_workers() const {

@@ -227,6 +227,9 @@ why_reply explain_queue(const task_record& record, const scheduler_view& by) {
                                        state.error.message + "); the task is retried after its backoff.");
     return say(wait_kind::time, "The task is scheduled for later.");
   }
+  if (state.status == task_status::retrying)
+    return say(wait_kind::backoff, "The backoff has ended, but an ancestor of the task is running under its exclusive "
+                                   "name. The task is retried when that attempt has ended.");
   switch (holds_up(by.still, spec.task_type) ? by.still : standstill::none) {
   case standstill::none:
     break;

@@ -982,6 +982,9 @@ void scheduler_state::watch() {
   if (!lead_)
     return;
   end_attempts(lead_->running.take_lost(self_->clock().now()));
+  if (format_ >= kept_arrival_format)
+    for (const auto& overdue : lead_->running.take_overdue_keys(self_->clock().now()))
+      lead_->entries.add(overdue);
   for (const auto& silent : lead_->talk.look()) {
     self_->demonitor(fleet_.find(silent)->handle.address());
     remove_pool(silent);

@@ -55,6 +55,7 @@ overwatch_library(actors_state LOOPS
     older/limit_queues_older.cpp
     older/older_ready_tasks.cpp
     lifecycle/admission_control.cpp
+    lifecycle/admission_control_keepers.cpp
     lifecycle/task_lifecycle.cpp
     lifecycle/task_lifecycle_conflicts.cpp
     lifecycle/task_lifecycle_gates.cpp

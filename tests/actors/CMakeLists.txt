@@ -194,6 +194,8 @@ overwatch_test(actors
     execution/custody_test.cpp
     front/overload_test.cpp
     state/key_marks_test.cpp
+    state/lock_effects_test.cpp
+    state/lock_keepers_test.cpp
   LINK overwatch::actors overwatch::rules overwatch::http overwatch_test_support overwatch::replication dep::rapidcheck
   RELEASE JournalTest.Checkpoint LineNamesTest.ALargeBacklog LineNamesTest.TasksThatStartDuring LineNamesTest.TheEarlierFormat
     PoolTest.DrainWaits)

@@ -4,8 +4,8 @@
 #include "actors/state/values/constraint_class.hpp"
 #include "actors/state/values/gate_arrival.hpp"
 #include "actors/state/values/keys.hpp"
+#include "actors/state/values/lock_fields.hpp"
 #include "actors/state/documents/stored_gate.hpp"
-#include "messages/codec.hpp"
 #include "messages/compensation.hpp"
 #include "messages/exclusive_names.hpp"
 #include "messages/owed_undo.hpp"
@@ -17,10 +17,6 @@
 namespace overwatch {
 
 namespace {
-
-uint64_t arrival_at(timestamp time) {
-  return static_cast<uint64_t>(std::max(time.time_since_epoch().count(), static_cast<int64_t>(first_arrival)));
-}
 
 uint64_t with_contested_bit(uint64_t order, uint32_t format) {
   return (order & ~contested_order_bits) | (format >= lock_order_format ? contested_order_bit : older_contested_bit);
@@ -50,39 +46,6 @@ bool is_due_for_renumbering(const applied_entry& entry) {
   return entry.index % entries_per_slice <= static_cast<uint64_t>(passing);
 }
 
-// The ids of the tasks that keep locks follow. The value is a `lock_keeper`.
-std::string lock_keepers_prefix(partition_id partition) { return keys::prefix(partition, 'S') + 'k'; }
-
-struct lock_keeper {
-  timestamp since; // it has held its locks from then on
-};
-
-template <class Inspector>
-Inspector::result_type inspect(Inspector& f, lock_keeper& x) {
-  return f(x.since);
-}
-
-// A task that began to keep its locks before `lock_order_format` has no time, and counts as having held them for long.
-timestamp keeping_since(const std::optional<std::string>& value) {
-  lock_keeper keeper;
-  return value && decode(*value, keeper) ? keeper.since : timestamp{};
-}
-
-std::vector<std::string> kept_locks_of(const task_spec& x) {
-  if (x.further.get(has_kept_locks))
-    return locks_of(x);
-  std::vector<std::string> result;
-  for (const auto& name : x.resources.exclusive)
-    if (auto reason = reason_of_limit(limit_kind::exclusive, name);
-        is_users_name(name) && !std::ranges::contains(result, reason))
-      result.push_back(std::move(reason));
-  return result;
-}
-
-bool keeps_names_for_backoff(const task_entry& x) {
-  return x.state.status == task_status::retrying && x.spec->further.get(resumes_locks);
-}
-
 bool reserves_files(const task_spec& x) {
   using phase = owed_undo::phase;
   return is_in_phase(x, phase::awaits_turn) || is_in_phase(x, phase::awaits_return) || is_in_phase(x, phase::reserved);
@@ -101,13 +64,7 @@ admission_control::admission_control(partition_context& context, task_table& tas
       usage_.hold(*spec, tasks.peek(spec->id).value_or(task_entry{}).state.started_at.value_or(timestamp{}));
   for (const auto& id : context.ids_with(keys::prefix(context.partition, 'x')))
     rolling_back_.insert(id);
-  const auto keepers = lock_keepers_prefix(context.partition);
-  for (const auto& id : context.ids_with(keepers)) {
-    const auto since = keeping_since(context.base.get(key_space::state, keepers + row_name(id)));
-    if (const auto task = tasks.peek(id))
-      for (const auto& reason : kept_locks_of(*task->spec))
-        usage_.hold(kept_locks_.emplace(reason, id)->first, *task->spec, since);
-  }
+  load_keepers();
 }
 
 limit_waits& admission_control::limits() {
@@ -120,6 +77,7 @@ limit_waits& admission_control::limits() {
 
 void admission_control::enqueue(task_entry& x) {
   auto& state = x.state;
+  update_borrowed_names(x);
   if (wait_of(state).cause == wait_cause::gate) // without a `gate_place`, its rank is about to change
     parked_order_.remove(state.waits_for, parked_rank(*x.spec, state), x.spec->id);
   tasks_.set_status(x, task_status::queued);
@@ -146,10 +104,12 @@ void admission_control::join_limits(task_entry& x, bool resumes) {
 }
 
 void admission_control::join_queues(const task_entry& x, bool resumes) {
-  if (x.spec->further.get(resumes_locks))
-    queues_.join(*x.spec, limit_turn::of_retry, true);
+  const auto& spec = *x.spec;
+  if (!spec.further.get(resumes_locks))
+    queues_.join(spec, *arrival_of(spec, x.state) - context_.clock().offset, resumes);
   else
-    queues_.join(*x.spec, *x.state.queued_at - context_.clock().offset, resumes);
+    queues_.join(
+      spec, limit_turn::of_retry(context_.format >= kept_arrival_format ? spec.importance : priority::critical), true);
 }
 
 void admission_control::prepare_start(task_entry& x) {
@@ -232,8 +192,8 @@ void admission_control::leave_queue(task_entry& x) {
 }
 
 change_kind admission_control::admit(task_entry& x, applied_entry& out) {
-  if (keeps_names_for_backoff(x))
-    release_kept_locks(*x.spec);
+  if (!end_backoff(x))
+    return change_kind::parked;
   if (x.state.order == 0 && wait_of(x.state).cause != wait_cause::gate && x.spec->further.get(gate_place))
     tasks_.edit_spec(x).further.take(gate_place);
   auto reason = blocked_outside_limits(x);
@@ -321,7 +281,10 @@ void admission_control::change_class(task_entry& x, const task_spec& old) {
   }
   if (queues_.has(old)) {
     queues_.leave(old, false);
-    queues_.join(*x.spec, *x.state.queued_at - context_.clock().offset, false);
+    if (context_.format >= kept_arrival_format)
+      join_queues(x, false);
+    else
+      queues_.join(*x.spec, *x.state.queued_at - context_.clock().offset, false);
   }
   recheck(x);
   if (x.state.order != 0)
@@ -457,6 +420,8 @@ wait_reason admission_control::blocked_outside_limits(const task_entry& x) {
 wait_reason admission_control::blocked_by(const task_entry& x) {
   if (auto reason = blocked_outside_limits(x))
     return reason;
+  if (auto reason = blocked_by_borrowed_name(*x.spec))
+    return reason;
   if (auto reason = older_waits_.blocker_on_arrival(x))
     return reason;
   return queues_.has(*x.spec) ? wait_reason::from_text(queues_.overtaken_by(*x.spec)) : wait_reason{};
@@ -496,6 +461,7 @@ void admission_control::start(task_entry& x) {
     scopes_.hold(scopes_for(spec, x.state.node));
   if (queues_.has(spec))
     queues_.leave(spec, true);
+  hold_borrowed_names(x);
 }
 
 void admission_control::free_reason(const wait_reason& reason, applied_entry& out) {
@@ -503,63 +469,18 @@ void admission_control::free_reason(const wait_reason& reason, applied_entry& ou
     out.freed.push_back(std::move(key));
 }
 
-void admission_control::release(const task_entry& x, applied_entry& out) {
+void admission_control::release(task_entry& x, applied_entry& out) {
+  usage_.release(*x.spec);
+  limits().release(*x.spec, out);
+  if (x.spec->further.get(has_lost_keys))
+    tasks_.edit_spec(x).further.take(has_lost_keys);
   const auto& spec = *x.spec;
-  usage_.release(spec);
-  limits().release(spec, out);
+  wake_keepers(spec);
   if (!has_snapshot_scope(spec))
     return;
   release_scopes(scopes_for(spec, x.state.node), out);
   if (awaits_restore(spec))
     hold_scopes(x);
-}
-
-void admission_control::keep_locks_of(const task_entry& x) {
-  const lock_keeper keeper{x.state.started_at.value_or(timestamp{})};
-  auto value = context_.format >= lock_order_format ? encode(keeper) : std::string{};
-  const auto since = keeping_since(value); // as after a restart
-  for (const auto& reason : kept_locks_of(*x.spec))
-    usage_.hold(kept_locks_.emplace(reason, x.spec->id)->first, *x.spec, since);
-  context_.unwritten.put(key_space::state, lock_keepers_prefix(context_.partition) + row_name(x.spec->id),
-                         std::move(value));
-}
-
-void admission_control::release_kept_locks(const task_spec& x) {
-  for (const auto& reason : kept_locks_of(x)) {
-    const auto [first, last] = kept_locks_.equal_range(reason); // an override admits several
-    kept_locks_.erase(std::find_if(first, last, [&](const auto& kept) { return kept.second == x.id; }));
-    usage_.release(reason, x.id);
-    queues_.wake(reason);
-  }
-  context_.unwritten.erase(key_space::state, lock_keepers_prefix(context_.partition) + row_name(x.id));
-}
-
-void admission_control::begin_keeping(task_entry& x) {
-  const auto locks = x.spec->further.get(has_kept_locks) ? std::vector<std::string>{} : locks_of(*x.spec);
-  if (locks.empty())
-    return;
-  for (const auto& reason : locks)
-    usage_.release(reason, x.spec->id);
-  tasks_.edit_spec(x).further.set(has_kept_locks, true);
-  keep_locks_of(x);
-}
-
-void admission_control::begin_backoff(task_entry& x) {
-  if (context_.format < backoff_locks_format || !has_users_name(*x.spec) || x.spec->further.get(has_kept_locks))
-    return;
-  tasks_.edit_spec(x).further.set(resumes_locks, true);
-  keep_locks_of(x);
-}
-
-void admission_control::end_keeping(task_entry& x) {
-  const auto keeps_all = x.spec->further.get(has_kept_locks).has_value();
-  if (keeps_all || keeps_names_for_backoff(x))
-    release_kept_locks(*x.spec);
-  if (keeps_all || x.spec->further.get(resumes_locks)) {
-    auto& fields = tasks_.edit_spec(x).further;
-    fields.take(has_kept_locks);
-    fields.take(resumes_locks);
-  }
 }
 
 // -- the scopes of snapshots ---------------------------------------------------
@@ -648,6 +569,7 @@ void admission_control::change_limit(const change_limit_request& x) {
   usage_.change(x);
   const auto reason = reason_of_limit(x.kind, x.key);
   queues_.wake(reason);
+  wake_keepers(reason);
   if (context_.format >= turns_format && (x.hold || x.paused.value_or(false)))
     queues_.recheck_offered(reason); // they are no longer runnable
   if (x.paused.value_or(false))
@@ -693,6 +615,7 @@ void admission_control::settle(applied_entry& out) {
     return task != nullptr && paused_tenants_.contains(task->spec->fairness_key);
   };
   auto park_for_tenant = [&](const task_id& id) { admit_and_report(*tasks_.lookup(id), task_status::queued, out); };
+  settle_keepers(out);
   size_t parked_for_tenants = 0;
   const auto older = older_ready_.take_slice();
   for (const auto& id : older)

@@ -81,7 +81,7 @@ public:
   /// An attempt holds its names, keys and scopes from `start` to `release`.
   /// Both go by the task's `state.node`. If its restore is overdue, its files there stay held after `release`.
   void start(task_entry& x);
-  void release(const task_entry& x, applied_entry& out);
+  void release(task_entry& x, applied_entry& out);
 
   /// No handler has begun the attempt that started at `started_at`, so its rates no longer count it.
   void return_rates(const task_spec& spec, timestamp started_at);
@@ -92,8 +92,21 @@ public:
   void end_keeping(task_entry& x);
 
   /// The task has become `retrying`, and has released its limits. It keeps its user's exclusive names until `admit`
-  /// makes it the front of its locks, or until `end_keeping`. As a front, it steps aside if it cannot run.
-  void begin_backoff(task_entry& x);
+  /// makes it the front of its locks, or until `end_keeping`. As a front, it steps aside if it cannot run. Without such
+  /// a name, it joins the back unless the attempt `was_lost`.
+  void begin_backoff(task_entry& x, bool was_lost);
+
+  /// The task is not queued, and joins the back when it is next admitted.
+  void forget_arrival(task_entry& x);
+
+  /// True if no other task can have the task's exclusive names. Always false before `kept_arrival_format`.
+  bool holds_users_names(const task_entry& x) const;
+
+  /// Makes `next` a retry whose backoff ends now, with the arrival of a task that has ended. Returns its initial state.
+  task_state hand_over(const task_entry& ended, task_spec& next) const;
+
+  /// The running attempt loses its concurrency keys; see `has_lost_keys`. It is idempotent.
+  void free_keys(task_entry& x, applied_entry& out);
 
   /// Frees those reasons of a task that have capacity: it may have been woken for one that it does not use.
   void wake_others(const task_spec& spec, applied_entry& out) { limits().pass_on(spec, out); }
@@ -145,11 +158,24 @@ private:
   wait_reason blocked_outside_limits(const task_entry& x);
   void join_limits(task_entry& x, bool resumes);
   void join_queues(const task_entry& x, bool resumes);
-  void keep_locks_of(const task_entry& x);
-  void release_kept_locks(const task_spec& x);
   void readmit(const task_id& id, size_t& parked_for_tenants, applied_entry& out);
   void free_reason(const wait_reason& reason, applied_entry& out);
   limit_waits& limits();
+
+  // admission_control_keepers.cpp
+  void load_keepers();
+  void keep_locks_of(const task_entry& x);
+  void release_kept_locks(const task_spec& x);
+  void keep_arrival(task_entry& x);
+  bool end_backoff(task_entry& x);
+  std::vector<task_id> ancestors_of(const task_spec& x);
+  bool may_borrow(const task_id& id, const std::string& reason);
+  void update_borrowed_names(task_entry& x);
+  wait_reason blocked_by_borrowed_name(const task_spec& x);
+  void hold_borrowed_names(task_entry& x);
+  void wake_keepers(const task_spec& x); // of its exclusive names
+  void wake_keepers(const std::string& reason);
+  void settle_keepers(applied_entry& out);
 
   partition_context& context_;
   task_table& tasks_;
@@ -168,6 +194,7 @@ private:
   std::set<std::string> paused_tenants_;
   std::set<std::string> resuming_tenants_; // a task had to wait behind their parked ones; empty between log entries
   std::set<std::string> releasing_gates_;  // likewise
+  std::set<task_id> woken_keepers_;        // for `settle_keepers`; likewise empty
   scope_set scopes_;
   scope_set reserved_files_;
   std::set<task_id> rolling_back_;            // the finished tasks that hold scopes

@@ -5,6 +5,7 @@
 #include "actors/state/documents/edge_documents.hpp"
 #include "actors/state/documents/edge_incarnation.hpp"
 #include "actors/state/documents/rollout_hold.hpp"
+#include "actors/state/values/lock_fields.hpp"
 #include "actors/state/values/unwanted_run.hpp"
 #include "actors/state/values/wait_reason.hpp"
 #include "messages/alert.hpp"
@@ -293,6 +294,8 @@ command_result task_lifecycle::run(const finish_command& x, task_entry& task, ap
     const auto deliveries = steps_.deliveries();
     wait = start_over(task) ? suspension{} : steps_.suspension_of(x.id, x.fence.attempt);
     forget_failures(task, deliveries);
+    if (wait && wait->keeps_locks && task.spec->further.get(has_lost_keys)) // its replay suspends with all of its locks
+      wait.reset();
   }
   const auto holds = should_hold(task, x);
   if ((holds || suspends) && task.spec->further.get(outdated_attempt) == x.fence.attempt)
@@ -323,10 +326,8 @@ command_result task_lifecycle::run(const finish_command& x, task_entry& task, ap
   if (goes_on) {
     const auto keeps_position = (context_.format >= turns_format && !suspends) ||
                                 (context_.format >= ordering_format && has_ordered_name(*task.spec));
-    if (!keeps_position) {
-      state.order = 0;
-      state.queued_at.reset();
-    }
+    if (!keeps_position)
+      admission_.forget_arrival(task);
     admission_.admit_and_report(task, task_status::running, out);
     return accepted(x.id, state.status);
   }
@@ -363,12 +364,8 @@ command_result task_lifecycle::run(const finish_command& x, task_entry& task, ap
   } else {
     ++context_.totals.retries;
     tasks_.set_status(task, task_status::retrying);
-    admission_.begin_backoff(task);
+    admission_.begin_backoff(task, x.kind == violation::lost);
     state.due = x.retry_at;
-    if (context_.format < turns_format || x.kind != violation::lost) { // a lost attempt does not count
-      state.order = 0;
-      state.queued_at.reset();
-    }
     tasks_.touch_and_report(change_kind::retrying, task, task_status::running, out);
     if (*x.retry_at <= context_.now())
       admission_.admit_and_report(task, task_status::retrying, out);
@@ -407,8 +404,7 @@ void task_lifecycle::reschedule(task_entry& x, std::optional<timestamp> due, app
 void task_lifecycle::suspend(task_entry& x, const suspension& wait, applied_entry& out) {
   auto& state = x.state;
   const auto before = state.status;
-  state.order = 0;
-  state.queued_at.reset();
+  admission_.forget_arrival(x);
   state.due = wait.due;
   admission_.set_waits(x, wait.reason);
   if (context_.format >= signal_lists_format && !wait.signals.empty() &&
@@ -445,6 +441,7 @@ void task_lifecycle::end(task_entry& x, task_status status, applied_entry& out) 
     tasks_.edit_spec(x).further.set(kept_since, context_.now());
   if (shows_health_of_type(x, status))
     health_.add_outcome(x.spec->task_type, status == task_status::failed);
+  const auto held_names = admission_.holds_users_names(x);
   end_hold(x);
   admission_.leave_queue(x);
   admission_.end_keeping(x);
@@ -463,7 +460,7 @@ void task_lifecycle::end(task_entry& x, task_status status, applied_entry& out) 
   tasks_.touch_and_report(change_kind::ended, x, before, out);
   if (before != task_status::running)
     admission_.wake_others(spec, out);
-  ended_.emplace_back(spec.id, status);
+  ended_.push_back({spec.id, status, held_names});
 }
 
 void task_lifecycle::complete_with(task_entry& x, const task_id& other, std::shared_ptr<const std::string> result,
@@ -513,11 +510,22 @@ void task_lifecycle::cancel_driven(task_entry& x, applied_entry& out) {
 }
 
 std::optional<std::pair<task_id, task_status>> task_lifecycle::take_ended() {
+  being_settled_ = {};
   if (ended_.empty())
     return std::nullopt;
-  auto first = ended_.front();
+  being_settled_ = ended_.front();
   ended_.pop_front();
-  return first;
+  return std::pair{being_settled_.id, being_settled_.status};
+}
+
+void task_lifecycle::add_rollback_task(const task_entry& owner, const submission& x, applied_entry& out) {
+  if (being_settled_.id != owner.spec->id || !being_settled_.held_names || x.spec->scheduled_at) {
+    add_task(x, true, out);
+    return;
+  }
+  auto spec = std::make_shared<task_spec>(*x.spec);
+  auto initial = admission_.hand_over(owner, *spec);
+  insert_task({std::move(spec), x.payload}, 0, out, std::move(initial));
 }
 
 // -- rollback -----------------------------------------------------------------

@@ -70,6 +70,10 @@ public:
   /// Adds a task that takes the unique key of one that has just ended. It waits for `admit_successor`.
   command_result add_successor(const task_spec& ended, task_spec spec, std::string payload, applied_entry& out);
 
+  /// Adds a rollback task. If its owner's end is being settled, the owner has held its exclusive names until then, and
+  /// the task can start at once, it comes before the other tasks of those names.
+  void add_rollback_task(const task_entry& owner, const submission& x, applied_entry& out);
+
   /// Changes the start time of a task that still waits for it. Nothing: it starts now.
   void reschedule(task_entry& x, std::optional<timestamp> due, applied_entry& out);
 
@@ -99,6 +103,12 @@ public:
   std::optional<std::pair<task_id, task_status>> take_ended();
 
 private:
+  struct task_end {
+    task_id id;
+    task_status status = task_status::completed;
+    bool held_names = false; // see `admission_control::holds_users_names`
+  };
+
   command_result insert_task(const submission& submitted, uint32_t other_parents, applied_entry& out,
                              task_state initial = {});
   bool displaces(const task_spec& x, const task_entry* holder) const;
@@ -133,7 +143,8 @@ private:
   type_health_table health_{context_};
   task_pins pins_{context_, tasks_};
   unique_succession successions_{context_};
-  std::deque<std::pair<task_id, task_status>> ended_;
+  std::deque<task_end> ended_;
+  task_end being_settled_; // the last result of `take_ended`; nil between commands
 };
 
 } // namespace overwatch

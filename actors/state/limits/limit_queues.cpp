@@ -240,8 +240,9 @@ void limit_queues::join(const task_spec& spec, timestamp since, bool resumes, co
   limit_place place{limit_stage::elsewhere, 0, spec.importance, since, {}};
   place.has_lanes = context_.format >= arrival_format && !resumes &&
                     (replaced == nullptr || places_.find(row_of(replaced->id))->has_lanes);
-  place.is_descendant = descends_from_keeper(spec);
-  const auto no_turn = since == limit_turn::of_retry ? 0 : ranked_order(spec.further.get(task_rank).value_or(0), 0);
+  place.is_descendant = passes_for_kept_locks(spec);
+  const auto no_turn =
+    limit_turn{0, since, {}}.is_of_retry() ? 0 : ranked_order(spec.further.get(task_rank).value_or(0), 0);
   auto& own = last_seats_ = find_seats(spec, place);
   place.turns.resize(place.has_lanes ? own.all.size() : own.limits.size(), no_turn);
   set_turns(own, place);
@@ -281,6 +282,8 @@ void limit_queues::leave(const task_spec& spec, bool started) {
   unlink(own, place);
   update_line_at_locks(own);
   places_.erase(row_of(spec.id));
+  if (read_limits_)
+    read_limits_->erase(spec.id);
   for (size_t i = 0; started && i < own.limits.size(); ++i)
     use_turn_in_other_groups(own.all[i], spec);
   for (const auto& x : own.all) {
@@ -542,6 +545,9 @@ void limit_queues::set_timer(const std::string& reason, const hooks& to) {
     else if (free > 0 && front && front->is_away)
       if (const auto aside = time_to_step_aside(other_limits_of(front->turn.id, reason)))
         next = *aside > context_.now() ? *aside : context_.now() + long_lock_hold; // past: too many lines stepped aside
+    if (free > 0 && front && front->turn.is_of_retry() && queue->groups.at(front->group).importance > group.importance)
+      if (const auto end = end_of_precedence(reason, front->turn))
+        next = std::min(next.value_or(*end), *end);
     if (next && (!earliest || *next < time)) {
       earliest = &group;
       time = *next;

@@ -23,10 +23,11 @@ struct limit_turn {
   timestamp since;
   task_id id;
 
-  /// The `since` of a task with `resumes_locks`. Its `turn` is 0, so only another such task precedes it.
-  static constexpr timestamp of_retry{};
+  /// The `since` of a task with `resumes_locks`. Its `turn` is 0, so only another such task precedes it: one of the
+  /// same or a higher priority. Before `kept_arrival_format`, all count as critical.
+  static constexpr timestamp of_retry(priority x) { return timestamp{std::chrono::microseconds{static_cast<int>(x)}}; }
 
-  bool is_of_retry() const { return since == of_retry; }
+  bool is_of_retry() const { return since >= of_retry(priority::critical) && since <= of_retry(priority::background); }
   bool operator<(const limit_turn& y) const { return std::tie(turn, since, id) < std::tie(y.turn, y.since, y.id); }
 };
 
@@ -134,7 +135,7 @@ struct limit_place {
   bool was_refused = false;    ///< it was parked by the refusal of its start; since `turns_format`
   bool has_lanes = false;      ///< it gets its turns when it comes first in its lanes; since `arrival_format`
   bool has_left_lanes = false; ///< those of its limits, to lead its line; see `leave_lanes`
-  bool is_descendant = false;  ///< it needs a lock, and an ancestor has `keep_locks`; since `lock_order_format`
+  bool is_descendant = false;  ///< see `passes_for_kept_locks`; since `lock_order_format`
 };
 
 template <class Inspector>
@@ -190,14 +191,15 @@ Inspector::result_type inspect(Inspector& f, line_rebuild& x) {
 /// A lock, which is a serial limit, has one *front* for each priority: its oldest task, in whichever group and wherever
 /// it waits. No younger task is offered or starts. Tasks that cannot run at all are left out: those that are withdrawn,
 /// those with a paused limit, and those whose class steps aside. All locks use the same order, so there is no cycle.
-/// A task that has kept its names through a backoff is the front for all priorities.
+/// A task that has kept its names through a backoff is the front for its own and all lower priorities, and until its
+/// `precedes_all_until` also for the higher ones.
 ///
 /// A holder closes a cycle if it waits for a task that is behind one which needs the held lock. So a task is also left
 /// out while another of its locks has had one holder for `long_lock_hold`, unless it has `keep_order`.
 ///
 /// A task that keeps a lock is known to wait for its *descendants*, so these need not wait that long. They have groups
 /// of their own. While the front waits for a kept lock, directly or behind other fronts, they have their own front: the
-/// oldest of them that needs no kept lock.
+/// oldest of them that needs no kept lock. A task with `borrowed_names` counts as one of them at its other locks.
 ///
 /// Tasks may state different numbers for a key. When a larger number lets a task overtake one that is parked under a
 /// smaller number, that one's group reserves the key: groups with other numbers have no capacity until it has offered a
@@ -323,6 +325,7 @@ private:
   struct other_limits {
     std::vector<shared_limit> all;
     bool keeps_order = false;
+    timestamp precedes_all_until{}; // of a retry, in `steady_now`
   };
 
   seats find_seats(const task_spec& spec, const limit_place& place) const;
@@ -395,11 +398,12 @@ private:
   std::optional<timestamp> time_to_step_aside(const other_limits& x) const;
   lock_fronts fronts_of(const std::string& reason, const limit_queue& queue, bool of_descendants = false,
                         std::optional<priority> only = std::nullopt) const;
+  std::optional<timestamp> end_of_precedence(const std::string& reason, const limit_turn& retry) const;
   bool is_behind_front(const std::string& reason, uint64_t hash, const limit_group& group, const limit_turn& turn,
                        const lock_fronts* known = nullptr);
   bool is_behind_front(const seat& x);
   void watch_fronts(const std::string& reason, bool of_descendants, size_t& parked_for_tenants, const hooks& to);
-  bool descends_from_keeper(const task_spec& spec) const;
+  bool passes_for_kept_locks(const task_spec& spec) const;
   bool waits_for_kept_lock(const std::string& reason, const lock_front& first, size_t level);
   timestamp next_look_at_front(const limit_turn& descendant) const;
   void convert_slice(const hooks& to);
@@ -449,7 +453,7 @@ private:
   bool settling_ = false;
 
   // All limits of the tasks that `other_limits_of` has read. It exists only during `settle`, which asks for each front
-  // several times and changes no task's limits.
+  // several times. A task's limits change only after it has left.
   mutable std::optional<std::map<task_id, other_limits>> read_limits_;
 };
 

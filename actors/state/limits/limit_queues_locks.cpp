@@ -1,5 +1,6 @@
 #include "actors/state/limits/limit_queues.hpp"
 #include "actors/state/values/line_name.hpp"
+#include "actors/state/values/lock_fields.hpp"
 #include "actors/state/values/ready_position.hpp"
 #include "actors/state/values/wait_reason.hpp"
 #include "messages/lock_order.hpp"
@@ -8,6 +9,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <ranges>
 #include <utility>
 
 /// The order of arrival under a lock, across its groups; since `lock_order_format`.
@@ -117,9 +119,10 @@ limit_queues::other_limits limit_queues::other_limits_of(const task_id& id, cons
     const auto task = tasks_.peek(id);
     expect_exact_index(task.has_value(), "a task that waits for a lock exists");
     if (task)
-      read = {shared_limits_of(*task->spec), keeps_order(*task->spec)};
+      read = {shared_limits_of(*task->spec), keeps_order(*task->spec),
+              task->spec->further.get(precedes_all_until).value_or({})};
   }
-  other_limits result{{}, read.keeps_order};
+  other_limits result{{}, read.keeps_order, read.precedes_all_until};
   std::ranges::copy_if(read.all, std::back_inserter(result.all),
                        [&](const shared_limit& x) { return x.reason != except; });
   return result;
@@ -169,13 +172,23 @@ limit_queues::lock_fronts limit_queues::fronts_of(const std::string& reason, con
     if (is_older(away) && (!of_descendants || passed < max_passed_lines))
       front = {*away, hash, true};
   }
-  std::optional<lock_front> retry;
-  for (const auto& front : result)
-    if (front && front->turn.is_of_retry() && (!retry || front->turn < retry->turn))
-      retry = front;
-  if (retry)
-    result.fill(retry);
+  const auto own = result;
+  for (size_t level = 0; level < own.size(); ++level) {
+    const auto& retry = own[level];
+    if (!retry || !retry->turn.is_of_retry())
+      continue;
+    const auto precedes_all = context_.format < kept_arrival_format || end_of_precedence(reason, retry->turn);
+    for (auto& front : result | std::views::drop(precedes_all ? 0 : level))
+      if (!front || retry->turn < front->turn)
+        front = retry;
+  }
   return result;
+}
+
+// By the cluster's clock. Nothing if the retry no longer precedes the higher priorities.
+std::optional<timestamp> limit_queues::end_of_precedence(const std::string& reason, const limit_turn& retry) const {
+  const auto until = other_limits_of(retry.id, reason).precedes_all_until;
+  return until > context_.steady_now() ? std::optional{until + context_.clock().offset} : std::nullopt;
 }
 
 bool limit_queues::is_behind_front(const std::string& reason, uint64_t hash, const limit_group& group,
@@ -204,15 +217,19 @@ void limit_queues::watch_fronts(const std::string& reason, bool of_descendants, 
   const auto* queue = context_.format >= lock_order_format ? table_of(reason).find(reason) : nullptr;
   if (queue == nullptr)
     return;
-  for (const auto& front : fronts_of(reason, *queue, of_descendants)) {
+  task_id previous;
+  for (const auto& [level, front] : fronts_of(reason, *queue, of_descendants) | std::views::enumerate) {
+    if (!front || std::exchange(previous, front->turn.id) == front->turn.id) // a retry is the front of lower ones too
+      continue;
+    const auto importance = static_cast<priority>(level);
     auto is_held_up = [&](const auto& x) {
       const auto& group = x.second;
       const auto waiting = group.first ? group.first : oldest_in(group);
       return waiting && front->turn < *waiting && group.is_serial() &&
-             (front->turn.is_of_retry() || group.importance == queue->groups.at(front->group).importance) &&
+             (front->turn.is_of_retry() ? group.importance >= importance : group.importance == importance) &&
              (front->is_away || x.first != front->group);
     };
-    if (!front || std::ranges::none_of(queue->groups, is_held_up))
+    if (std::ranges::none_of(queue->groups, is_held_up))
       continue;
     const auto id = front->turn.id;
     auto watched = standing_of(*queue, front->group).watched_class;
@@ -230,15 +247,16 @@ void limit_queues::watch_fronts(const std::string& reason, bool of_descendants, 
       to.park_for_tenant(id);
     else if (to.has_paused_tenant(id))
       watches_.wake(watched);
-    if (front->turn.is_of_retry()) // the other priorities have the same front
-      return;
   }
 }
 
 // -- descendants of tasks that keep a lock ---------------------------------------
 
-// An ancestor in another partition has no lock, but one of its own ancestors may.
-bool limit_queues::descends_from_keeper(const task_spec& spec) const {
+// True if the task has `borrowed_names`, or needs a lock and has an ancestor with `keep_locks`. An ancestor in another
+// partition has no lock, but one of its own ancestors may.
+bool limit_queues::passes_for_kept_locks(const task_spec& spec) const {
+  if (spec.further.get(borrowed_names))
+    return true;
   auto parent = spec.further.get(parent_task);
   if (!parent || context_.format < lock_order_format || locks_of(spec).empty())
     return false;
@@ -307,7 +325,7 @@ void limit_queues::convert_slice(const hooks& to) {
       update_line_at_locks(seats_of(spec, place));
     else if (place.at == limit_place::stage::offered && (task->state.order & older_contested_bit) != 0)
       to.mark_contested(spec.id);
-    if (!place.is_descendant && descends_from_keeper(spec)) {
+    if (!place.is_descendant && passes_for_kept_locks(spec)) {
       leave(spec, false);
       join(spec, place.since, !place.has_lanes);
       recheck(spec.id);

@@ -48,6 +48,18 @@ limit_usage::capacity limit_usage::capacity_of(const shared_limit& x) {
   return {std::max(1U, std::min(in_window, bucket->tokens(rate, now)))};
 }
 
+bool limit_usage::is_full(const shared_limit& x, size_t ignored) {
+  const auto* changed = find_override(x.reason);
+  const auto held = held_.find(x.reason);
+  return held != held_.end() &&
+         held->second.all.size() >= (changed && changed->limit > 0 ? changed->limit : x.limit) + ignored;
+}
+
+bool limit_usage::is_stopped(const std::string& reason) {
+  const auto* changed = find_override(reason);
+  return changed && (changed->paused || changed->held_until > context_.steady_now());
+}
+
 void limit_usage::start(const task_spec& spec) {
   for (const auto& x : shared_limits_of(spec)) {
     if (!x.is_rate()) {

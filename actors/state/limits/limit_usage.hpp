@@ -57,6 +57,12 @@ public:
   /// True if the running attempts that state this very number for the key use all of it. Never true for a rate.
   bool is_filled_by_its_own(const shared_limit& x) const;
 
+  /// True if the holders of a name or key leave no room, even without `ignored` of them.
+  bool is_full(const shared_limit& x, size_t ignored);
+
+  /// True during either kind of pause.
+  bool is_stopped(const std::string& reason);
+
   /// True until an operator resumes the limit. A hold is no pause.
   bool is_paused(const std::string& reason) const { return overrides_.peek(reason).value_or(limit_override{}).paused; }
 

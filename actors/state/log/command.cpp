@@ -30,6 +30,10 @@ bool inspect(Inspector& f, step_aside_command& x) {
   return f(x.blocking_class, x.steps_aside);
 }
 template <class Inspector>
+bool inspect(Inspector& f, free_keys_command& x) {
+  return f(x.id, x.fence);
+}
+template <class Inspector>
 bool inspect(Inspector& /*f*/, continue_command& /*x*/) {
   return true;
 }
@@ -275,6 +279,8 @@ uint32_t needed_format(const command& x) {
   const auto* setting = std::get_if<setting_command>(&x);
   if (std::holds_alternative<unpin_request>(x) || (setting != nullptr && is_exclusion_setting(setting->key)))
     return versions_format;
+  if (std::holds_alternative<free_keys_command>(x))
+    return kept_arrival_format;
   return oldest_served_format;
 }
 

@@ -90,6 +90,12 @@ struct step_aside_command {
   bool steps_aside = true;
 };
 
+/// Frees the concurrency keys of a running attempt whose handler has ignored its stop; see `has_lost_keys`.
+struct free_keys_command {
+  task_id id;
+  fencing_token fence;
+};
+
 /// Does nothing itself. Each log entry ends with a slice of the work that `applied_entry::has_work_left` reports.
 struct continue_command {};
 
@@ -271,7 +277,7 @@ using command =
                output_command, series_command, write_steps_request, signal_request, retry_command,
                retry_workflow_command, compensate_command, park_command, change_limit_request, run_now_request,
                overdue_undo_command, give_up_undo_request, step_aside_command, continue_command, defer_undo_command,
-               undo_verdict_command, unpin_request>;
+               undo_verdict_command, unpin_request, free_keys_command>;
 
 /// The format that all members must know before it is proposed.
 uint32_t needed_format(const command& x);

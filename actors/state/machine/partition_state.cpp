@@ -218,6 +218,8 @@ command_result partition_state::run(const setting_command& x, applied_entry& out
       dependencies_.count_waiting_children();
     if (before < owed_undo_format && context_.format >= owed_undo_format)
       admission_.reload_scopes(out);
+    if (before < kept_arrival_format && context_.format >= kept_arrival_format) // retries yield to urgent tasks
+      admission_.wake_held_up_locks();
   }
   if (const auto tenant = tenant_of_setting(x.key)) {
     admission_.set_tenant(*tenant, !x.value.empty(), out);

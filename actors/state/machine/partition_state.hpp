@@ -133,6 +133,7 @@ private:
   command_result run(const put_command& x, applied_entry& out);
   command_result run(const patch_command& x, task_entry& task, applied_entry& out);
   command_result run(const run_now_request& x, task_entry& task, applied_entry& out);
+  command_result run(const free_keys_command& x, task_entry& task, applied_entry& out);
   command_result run(const unpin_request& x, task_entry& task, applied_entry& out);
   command_result run(const approve_command& x, task_entry& task, applied_entry& out);
   command_result run(const retry_command& x, applied_entry& out);

@@ -81,8 +81,7 @@ command_result partition_state::run(const patch_command& x, task_entry& task, ap
       admission_.leave_queue(task);
       tasks_.set_status(task, task_status::pending);
       state.due = time;
-      state.order = 0;
-      state.queued_at.reset();
+      admission_.forget_arrival(task);
       if (before == task_status::queued)
         admission_.wake_others(*task.spec, out);
     } else if (before == task_status::pending && state.waits_for.empty()) {

@@ -1,3 +1,4 @@
+#include "actors/state/log/command_replies.hpp"
 #include "actors/state/machine/partition_state.hpp"
 #include "messages/exclusive_names.hpp"
 #include "messages/worker.hpp"
@@ -6,6 +7,13 @@
 
 /// The attempts whose handlers keep exclusive names long after their stop; see `messages/exclusive_names.hpp`.
 namespace overwatch {
+
+command_result partition_state::run(const free_keys_command& x, task_entry& task, applied_entry& out) {
+  if (task.state.status != task_status::running || task.state.fence != x.fence)
+    return refused(x.id, wrong_status(x.id, task.state.status, "the attempt has ended"));
+  admission_.free_keys(task, out);
+  return accepted(x.id, task.state.status);
+}
 
 std::vector<overdue_attempt> partition_state::overdue_attempts(timestamp now) const {
   std::vector<overdue_attempt> result;

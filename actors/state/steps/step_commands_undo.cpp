@@ -83,7 +83,7 @@ void step_commands::start_rollback(task_entry& x, applied_entry& out) {
   steps_.hold_started(x.spec->id);
   const auto rollback_task = rollback_task_of(*x.spec, rollback_start_of(x));
   lifecycle_.pins().take(x);
-  lifecycle_.add_task(rollback_task, true, out);
+  lifecycle_.add_rollback_task(x, rollback_task, out);
 }
 
 // Its payload is not the original one, so that a worker without steps cannot mistake it for new work.

@@ -2,6 +2,7 @@
 
 #include "actors/seams/invariant.hpp"
 #include "actors/state/values/gate_arrival.hpp"
+#include "actors/state/values/lock_fields.hpp"
 #include "actors/state/values/keys.hpp"
 #include "actors/state/values/ready_position.hpp"
 #include "actors/state/values/task_codec.hpp"
@@ -75,7 +76,7 @@ uint64_t parked_rank(const task_spec& spec, const task_state& state) {
     return rank_at_gate(spec.importance, *place);
   if (spec.importance == priority::critical)
     return 0;
-  const auto arrival = state.queued_at ? state.queued_at : spec.further.get(reached_gate_at);
+  const auto arrival = arrival_of(spec, state).or_else([&] { return spec.further.get(reached_gate_at); });
   auto since = arrival.value_or(spec.created_at).time_since_epoch().count();
   return static_cast<uint64_t>(std::max<int64_t>(0, since)) + static_cast<uint64_t>(spec.importance) * rank_step;
 }

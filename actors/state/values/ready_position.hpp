@@ -2,6 +2,7 @@
 
 #include "messages/task.hpp"
 
+#include <algorithm>
 #include <cstdint>
 #include <tuple>
 
@@ -17,6 +18,11 @@ inline constexpr uint64_t contested_order_bit = uint64_t{1} << 54;
 /// The same before `lock_order_format`. Such a task is in a ready queue of its own limits.
 inline constexpr uint64_t older_contested_bit = uint64_t{1} << 55;
 inline constexpr uint64_t contested_order_bits = contested_order_bit | older_contested_bit;
+
+/// The place of a task that arrives at this time, which is without the clock's corrections.
+inline uint64_t arrival_at(timestamp time) {
+  return static_cast<uint64_t>(std::max(time.time_since_epoch().count(), static_cast<int64_t>(first_arrival)));
+}
 
 inline uint64_t arrival_in_order(uint64_t order) { return order & (contested_order_bit - 1); }
 

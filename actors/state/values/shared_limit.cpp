@@ -1,6 +1,6 @@
 #include "actors/state/values/shared_limit.hpp"
 
-#include "messages/settlement.hpp"
+#include "actors/state/values/lock_fields.hpp"
 
 #include <algorithm>
 #include <tuple>
@@ -85,13 +85,21 @@ std::vector<shared_limit> stated_limits_of(const task_spec& spec) {
 } // namespace
 
 bool has_ordered_name(const task_spec& spec) {
-  return states_a_limit(spec) && (!spec.further.get(has_kept_locks) || !shared_limits_of(spec).empty());
+  const auto& fields = spec.further;
+  return states_a_limit(spec) &&
+         ((!fields.get(has_kept_locks) && !fields.get(borrowed_names)) || !shared_limits_of(spec).empty());
 }
 
 std::vector<shared_limit> shared_limits_of(const task_spec& spec) {
   auto result = stated_limits_of(spec);
-  if (!result.empty() && spec.further.get(has_kept_locks))
+  if (result.empty() || spec.further.empty())
+    return result;
+  if (spec.further.get(has_kept_locks))
     std::erase_if(result, [](const auto& x) { return x.is_serial(); });
+  if (spec.further.get(has_lost_keys))
+    std::erase_if(result, [](const auto& x) { return record_of_limit(x.reason).kind == limit_kind::concurrency; });
+  for (const auto& reason : spec.further.get(borrowed_names).value_or({}))
+    std::erase_if(result, [&](const auto& x) { return x.reason == reason; });
   return result;
 }
 

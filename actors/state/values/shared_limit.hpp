@@ -36,7 +36,7 @@ void set_keeper(limit_record& x, const task_id& keeper);
 bool has_ordered_name(const task_spec& spec);
 
 /// What a start has to take: exclusive names, then concurrency keys, then rates; each once. Locks that the task has
-/// kept since its last attempt are left out.
+/// kept since its last attempt are left out, and so are its `borrowed_names` and the keys of `has_lost_keys`.
 std::vector<shared_limit> shared_limits_of(const task_spec& spec);
 
 /// The reasons of the task's locks, which are its serial limits, whether or not it has kept them.

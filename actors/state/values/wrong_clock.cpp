@@ -1,5 +1,6 @@
 #include "actors/state/values/wrong_clock.hpp"
 
+#include "actors/state/values/lock_fields.hpp"
 #include "actors/state/values/retry.hpp"
 #include "actors/state/values/wait_reason.hpp"
 
@@ -36,6 +37,10 @@ bool move_back(microseconds by, timestamp now, task_spec& spec, task_state& stat
   }
   if (state.queued_at && is_ahead(*state.queued_at)) {
     *state.queued_at = std::min(*state.queued_at + by, now);
+    changed = true;
+  }
+  if (const auto arrival = spec.further.get(kept_arrival); arrival && is_ahead(*arrival)) {
+    spec.further.set(kept_arrival, std::min<timestamp>(*arrival + by, now));
     changed = true;
   }
   auto longest = backoff_delay(spec.retry, state.failures, 1);

@@ -590,6 +590,41 @@ TEST_F(WorkerSessionsTest, HandlerThatIgnoresItsStopKeepsItsExclusiveNameButNoSl
   }
 }
 
+TEST_F(WorkerSessionsTest, HandlerThatIgnoresItsStopLosesItsConcurrencyKey) {
+  ask<propose_reply>(links.scheduler,
+                     propose_request{{setting_command{std::string{format_setting}, std::to_string(newest_format)}}});
+  for (const int restarts_after : {0, 2, 5, 20}) { // in seconds; 0: never
+    SCOPED_TRACE(restarts_after);
+    const auto worker = attach_with(15s);
+    const auto submit_sync = [&](const std::string& account) {
+      return submit("sync",
+                    [&](task_spec& x) {
+                      x.task_type = "resize";
+                      x.resources.exclusive = {account};
+                      x.concurrency = {"crm", 1};
+                      x.timeout = 3s;
+                    })
+        .id;
+    };
+    const auto hung = submit_sync("first");
+    const auto attempt = claim_one(worker);
+    const auto other = submit_sync("second");
+    for (int second = 1; second <= 30; ++second) {
+      if (second == restarts_after)
+        restart();
+      sync({worker, {}, {{hung, attempt.fence, {}, {}, {}}}});
+      pass(500ms);
+      if (second <= 11 || second >= 18) {
+        EXPECT_EQ(get(other).state.waits_for, second <= 11 ? "concurrency:crm" : "") << "after " << second << " s";
+      }
+    }
+    EXPECT_EQ(status_of(hung), task_status::running);
+    ask<task_record>(gateway_handle, cancel_request{other, "enough"});
+    finish(worker, done(attempt));
+    pass(60s);
+  }
+}
+
 TEST_F(WorkerSessionsTest, ExclusiveNameOfAStoppedHandlerIsFreedWhenItsWorkerDies) {
   const auto worker = attach_with(15s);
   const auto id = submit("deposit", [](task_spec& x) {

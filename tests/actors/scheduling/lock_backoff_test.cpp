@@ -64,10 +64,32 @@ TEST_F(LockBackoffTest, NoTaskOfAnyPriorityRunsBetweenTwoAttempts) {
   EXPECT_THAT(ask<why_reply>(gateway_handle, why_request{bergen}).sentence,
               testing::AllOf(HasSubstr(to_string(oslo)), HasSubstr("run-now")));
   submit("slow", [](task_spec& x) { x.task_type = "other"; });
-  wait(60s);
+  wait(9s);
   EXPECT_THAT(run_all(pool), IsEmpty()) << "the retry waits only for a slot";
   EXPECT_THAT(run_all(writer), ElementsAre("slow", "oslo"));
   EXPECT_THAT(run_all(pool), ElementsAre("urgent", "bergen"));
+}
+
+TEST_F(LockBackoffTest, RetryWithoutASlotHoldsUpNoUrgentTaskForLong) {
+  fail_first_write();
+  submit_locked("urgent", [](task_spec& x) { x.importance = priority::critical; });
+  submit("slow", [](task_spec& x) { x.task_type = "other"; });
+  wait(11s);
+  EXPECT_THAT(run_all(pool), ElementsAre("urgent"));
+  EXPECT_THAT(run_all(writer), ElementsAre("slow", "oslo"));
+  EXPECT_THAT(run_all(pool), ElementsAre("bergen"));
+}
+
+TEST_F(LockBackoffTest, RetryPrecedesTheYoungerTasksOfItsTenant) {
+  fail_first_write();
+  for (const auto* name : {"slow", "later"})
+    submit(name, [](task_spec& x) {
+      x.task_type = "other";
+      x.fairness_key = "tenant";
+      waits_for_gate("deploy")(x);
+    });
+  wait(6s);
+  EXPECT_THAT(run_all(writer), ElementsAre("slow", "oslo", "later"));
 }
 
 TEST_F(LockBackoffTest, NamesAreKeptThroughARestart) {

@@ -54,8 +54,12 @@ bool arrived_before(const scheduling_model::task& x, const scheduling_model::tas
   const auto has_same_limits = modelled_keys(x.spec) == modelled_keys(y.spec) &&
                                rate_keys(x.spec) == rate_keys(y.spec) && x.spec.on_closed_gate == y.spec.on_closed_gate;
   return (has_same_limits || !can_be_parked(x.spec)) && !is_retry_with_names(y) &&
-         x.spec.fairness_key == y.spec.fairness_key && !x.moved && !y.moved && x.state.queued_at && y.state.queued_at &&
-         *x.state.queued_at < *y.state.queued_at;
+         x.spec.fairness_key == y.spec.fairness_key && !x.moved && !y.moved && x.arrival && y.arrival &&
+         *x.arrival < *y.arrival;
+}
+
+bool is_modelled_lock(const std::pair<const std::string, uint32_t>& key) {
+  return key.second == 1 && !key.first.starts_with("snapshot:");
 }
 
 } // namespace
@@ -122,51 +126,56 @@ std::string scheduling_model::obstacle(const task& x, milliseconds margin) const
   return {};
 }
 
+bool scheduling_model::can_run(const task& y, const std::string& shared, bool in_doubt) const {
+  auto is_closed = [&](const std::string& gate) { return closed_gates.contains(gate); };
+  auto names = rate_keys(y.spec);
+  auto is_paused = [&](const std::string& name) { return changed.contains(name) && changed.at(name).paused; };
+  const auto keys = modelled_keys(y.spec);
+  const auto margin = milliseconds{in_doubt ? -100 : 100};
+  auto fits_if_idle = [&](worker idle) {
+    idle.running.clear();
+    idle.reserved_for.reset();
+    return fits(y, idle);
+  };
+  auto has_worker = [&](const auto& entry) { return fits_if_idle(entry.second); };
+  auto is_awaited = [&](const departure& gone) {
+    const auto is_known = elected < gone.time || y.spec.created_at < gone.time; // or the leader has not seen its type
+    return now + margin < gone.time + patience &&
+           (in_doubt ? gone.who.task_type == y.spec.task_type : is_known && fits_if_idle(gone.who));
+  };
+  auto has_held_a_lock_for_long = [&](const auto& entry) {
+    const auto& spec = entry.second.spec;
+    if (now + margin < entry.second.state.started_at.value_or(now) + long_lock_hold_of(spec))
+      return false;
+    return std::any_of(keys.begin(), keys.end(), [&](const auto& key) {
+      return key.first != shared && is_modelled_lock(key) && holds_key(entry.second, key.first);
+    });
+  };
+  return (keeps_order(y.spec) || std::ranges::none_of(tasks, has_held_a_lock_for_long)) &&
+         std::ranges::none_of(y.spec.required_gates, is_closed) && !paused_tenants.contains(y.spec.fairness_key) &&
+         std::ranges::none_of(keys, [&](const auto& key) { return is_paused(key.first); }) &&
+         std::ranges::none_of(names, [&](const auto& key) { return is_paused("rate:" + key); }) &&
+         (std::ranges::any_of(workers, has_worker) || std::ranges::any_of(departures, is_awaited) ||
+          (in_doubt && now + margin < elected + patience));
+}
+
 std::string scheduling_model::in_front_of(const task& x, bool in_doubt) const {
   auto place_of = [](const task& y) {
     if (is_retry_with_names(y))
-      return std::tuple{false, uint8_t{0}, timestamp{}, y.spec.id};
-    return std::tuple{true, y.spec.further.get(task_rank).value_or(0), y.state.queued_at.value_or(timestamp::max()),
-                      y.spec.id};
+      return std::tuple{false, static_cast<uint8_t>(y.spec.importance), timestamp{}, y.spec.id};
+    return std::tuple{true, y.spec.further.get(task_rank).value_or(0), y.arrival.value_or(timestamp::max()), y.spec.id};
   };
-  auto is_lock = [](const auto& key) { return key.second == 1 && key.first.rfind("snapshot:", 0) != 0; };
-  auto can_run = [&](const task& y, const std::string& shared) {
-    auto is_closed = [&](const std::string& gate) { return closed_gates.contains(gate); };
-    auto names = rate_keys(y.spec);
-    auto is_paused = [&](const std::string& name) { return changed.contains(name) && changed.at(name).paused; };
-    const auto keys = modelled_keys(y.spec);
-    const auto margin = milliseconds{in_doubt ? -100 : 100};
-    auto fits_if_idle = [&](worker idle) {
-      idle.running.clear();
-      idle.reserved_for.reset();
-      return fits(y, idle);
-    };
-    auto has_worker = [&](const auto& entry) { return fits_if_idle(entry.second); };
-    auto is_awaited = [&](const departure& gone) {
-      const auto is_known = elected < gone.time || y.spec.created_at < gone.time; // or the leader has not seen its type
-      return now + margin < gone.time + patience &&
-             (in_doubt ? gone.who.task_type == y.spec.task_type : is_known && fits_if_idle(gone.who));
-    };
-    auto has_held_a_lock_for_long = [&](const auto& entry) {
-      const auto& [spec, state, moved] = entry.second;
-      if (now + margin < state.started_at.value_or(now) + long_lock_hold_of(spec))
-        return false;
-      return std::any_of(keys.begin(), keys.end(), [&](const auto& key) {
-        return key.first != shared && is_lock(key) && holds_key(entry.second, key.first);
-      });
-    };
-    return (keeps_order(y.spec) || std::ranges::none_of(tasks, has_held_a_lock_for_long)) &&
-           std::ranges::none_of(y.spec.required_gates, is_closed) && !paused_tenants.contains(y.spec.fairness_key) &&
-           std::ranges::none_of(keys, [&](const auto& key) { return is_paused(key.first); }) &&
-           std::ranges::none_of(names, [&](const auto& key) { return is_paused("rate:" + key); }) &&
-           (std::ranges::any_of(workers, has_worker) || std::ranges::any_of(departures, is_awaited) ||
-            (in_doubt && now + margin < elected + patience));
+  auto holds_up_its_priority = [&](const task& y) {
+    const auto margin = milliseconds{in_doubt ? -400 : 400};
+    return y.spec.importance == x.spec.importance ||
+           (is_retry_with_names(y) &&
+            (y.spec.importance < x.spec.importance || now + margin < y.backoff_ended.value_or(now) + precedence));
   };
   for (const auto& key : modelled_keys(x.spec))
     for (const auto& [id, other] : tasks)
-      if (is_lock(key) && other.state.status == task_status::queued &&
-          (other.spec.importance == x.spec.importance || is_retry_with_names(other)) && place_of(other) < place_of(x) &&
-          modelled_keys(other.spec).contains(key.first) && can_run(other, key.first))
+      if (is_modelled_lock(key) && other.state.status == task_status::queued && holds_up_its_priority(other) &&
+          place_of(other) < place_of(x) && modelled_keys(other.spec).contains(key.first) &&
+          can_run(other, key.first, in_doubt))
         return other.spec.name;
   return {};
 }
@@ -206,13 +215,13 @@ double scheduling_model::risen_priority(const task& x) const {
   const auto own = static_cast<double>(x.spec.importance);
   if (x.spec.importance == priority::critical || ageing_step.count() == 0)
     return own;
-  auto oldest = x.state.queued_at.value_or(now);
+  auto oldest = x.arrival.value_or(now);
   for (const auto& [id, other] : tasks)
     if (other.state.status == task_status::queued &&
         (other.state.waits_for.empty() || (is_retry_with_names(x) && has_same_limit(other.spec, x.spec))) &&
         other.spec.importance == x.spec.importance && has_same_class(other.spec, x.spec) &&
         other.spec.further.get(task_rank).value_or(0) == x.spec.further.get(task_rank).value_or(0))
-      oldest = std::min(oldest, other.state.queued_at.value_or(now));
+      oldest = std::min(oldest, other.arrival.value_or(now));
   const auto steps = std::chrono::duration<double>{now - oldest} / ageing_step;
   return std::max(own - steps, static_cast<double>(priority::high));
 }

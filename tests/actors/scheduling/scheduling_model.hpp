@@ -14,8 +14,10 @@ namespace overwatch::test {
 struct scheduling_model {
   struct task {
     task_spec spec;
-    task_state state;   ///< only its status, backoff, and times of queueing and starting count
-    bool moved = false; ///< a patch, a replacement or a pause of its tenant changed its position
+    task_state state;                         ///< only its status, backoff, and times of queueing and starting count
+    bool moved = false;                       ///< a patch, a replacement or a pause of its tenant changed its position
+    std::optional<timestamp> arrival{};       ///< with an exclusive name, a failure does not change it
+    std::optional<timestamp> backoff_ended{}; ///< of a retry with an exclusive name that has yet to start
   };
 
   struct worker {
@@ -41,6 +43,9 @@ struct scheduling_model {
   /// For so long after a departure or an election, a task without a worker can keep its position at its locks.
   static constexpr milliseconds patience{30'000};
 
+  /// For so long after its backoff, a retry is in front of the higher priorities of its locks too.
+  static constexpr milliseconds precedence{5'000};
+
   struct changed_limit {
     uint32_t limit = 0; ///< of a concurrency key; 0: the tasks' own
     bool paused = false;
@@ -50,6 +55,9 @@ struct scheduling_model {
   /// Why the task's conditions do not hold; empty if they do. A rate may be a little late, so times within `margin` of
   /// an edge count against the task. A negative margin counts them for it.
   std::string obstacle(const task& x, milliseconds margin) const;
+
+  /// False if the task steps aside at the lock `shared`, for a reason that the manual lists. See `in_front_of`.
+  bool can_run(const task& y, const std::string& shared, bool in_doubt) const;
 
   /// The name of an older task that is in front of this one at a lock; empty if there is none. With `in_doubt`, one
   /// without a worker also counts after an election, or after any worker of its type has left.

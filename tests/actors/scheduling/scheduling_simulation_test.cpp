@@ -153,6 +153,9 @@ protected:
     played.clear();
     exclusions.clear();
     parked_at_start.clear();
+    values.clear();
+    may_be_late.clear();
+    patched.clear();
     history.clear();
     uniform = seed % 4 == 0;
     scheduling.waiting.ready = {2 + dice.below(6), dice.below(4) == 0 ? 0s : 2s};
@@ -412,6 +415,7 @@ protected:
     else
       patch.scheduled_at = std::optional<timestamp>{time() + 1s * dice.below(3)};
     model.tasks.at(id).moved = true;
+    patched.insert(id);
     propose(dice.below(2) == 0 ? command{cancel_command{id, "test"}} : command{patch});
     observe();
   }
@@ -517,6 +521,10 @@ protected:
   // -- checks
 
   void update(model_task& task, model_task next) {
+    const auto keeps_arrival = has_users_name(next.spec) && next.state.fence.attempt > 0 && task.arrival;
+    next.arrival = keeps_arrival ? task.arrival : next.state.queued_at;
+    if (next.spec.further.get(resumes_locks) && next.state.status != task_status::retrying)
+      next.backoff_ended = task.backoff_ended.value_or(time());
     if (const auto text = summary_of(next); text != summary_of(task))
       note(text);
     task = std::move(next);
@@ -527,7 +535,8 @@ protected:
   }
 
   static std::string summary_of(const model_task& x) {
-    const auto& [spec, state, moved] = x;
+    const auto& spec = x.spec;
+    const auto& state = x.state;
     auto text = "task " + spec.name + ' ' + std::string{name_of(state.status)} + " '" + state.waits_for + "' " +
                 spec.task_type + ' ' + std::string{name_of(spec.importance)} + ' ' + spec.fairness_key + " order " +
                 std::to_string(state.order) + " due " + milliseconds_of(state.due.value_or(timestamp{})) + " class " +
@@ -571,6 +580,7 @@ protected:
       if (!common.concurrency.key.empty() && common.concurrency.limit == 1)
         check_arrival_order(model.tasks.at(x.task.spec->id));
       check_lock_order(before, model.tasks.at(x.task.spec->id));
+      write_values(before, model.tasks.at(x.task.spec->id));
     }
   }
 
@@ -662,6 +672,26 @@ protected:
       << "task " << task.spec.name << " has passed it under a lock";
   }
 
+  // Each attempt writes under its exclusive names. It may overwrite a younger task's value only if it has stepped aside
+  // for that task, which it has not if both have returned at once.
+  void write_values(const scheduling_model& before, const model_task& task) {
+    const auto& id = task.spec.id;
+    if (patched.contains(id)) // it may have had another priority
+      return;
+    for (const auto& name : task.spec.resources.exclusive) {
+      const auto lock = "exclusive:" + name;
+      auto& youngest = values[{name, task.spec.importance, task.spec.further.get(task_rank).value_or(0)}];
+      EXPECT_TRUE(youngest.first <= task.arrival || may_be_late.contains(id))
+        << "task " << task.spec.name << " overwrites the value of " << youngest.second << " under " << name;
+      youngest = std::max(youngest, std::pair{task.arrival, task.spec.name});
+      const auto could_run = before.can_run(before.tasks.at(id), lock, false);
+      for (const auto& [other_id, other] : model.tasks)
+        if (other.arrival < task.arrival && std::ranges::contains(other.spec.resources.exclusive, name) &&
+            (!model.can_run(other, lock, false) || (could_run && !before.can_run(other, lock, false))))
+          may_be_late.insert(other_id);
+    }
+  }
+
   // A pinned task steps aside while its version has no worker. `check_lock_order` knows when that is.
   void check_arrival_order(const model_task& task) {
     for (const auto& [id, other] : model.tasks)
@@ -681,6 +711,10 @@ protected:
   bool is_recovering = false;
   bool has_earlier_format = false;
   std::map<std::pair<task_id, std::optional<timestamp>>, std::set<task_id>> parked_at_start; // by id and `queued_at`
+  // The arrival and the name of the youngest task that has written, by exclusive name, priority and rank.
+  std::map<std::tuple<std::string, priority, uint8_t>, std::pair<std::optional<timestamp>, std::string>> values;
+  std::set<task_id> may_be_late; // they have stepped aside for a younger task
+  std::set<task_id> patched;
   uint64_t starts = 0;
   std::string history; // printed after a failure
 };

@@ -127,7 +127,8 @@ std::vector<command> one_of_each() {
         command{continue_command{}},
         command{defer_undo_command{{1, 2}, "van", true, "away"}},
         command{undo_verdict_command{{1, 2}, {undo_outcome::superseded, "rewritten", {{3, 4}}}}},
-        command{unpin_request{{1, 2}}}})
+        command{unpin_request{{1, 2}}},
+        command{free_keys_command{{1, 2}, {3, 4}}}})
     commands.push_back(std::move(x));
   return commands;
 }

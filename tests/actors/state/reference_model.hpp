@@ -107,6 +107,7 @@ private:
   bool run(const defer_undo_command&) { return false; }   // later_undos_test.cpp
   bool run(const undo_verdict_command&) { return false; } // likewise
   bool run(const run_now_request&) { return false; }      // incident_actions_test.cpp
+  bool run(const free_keys_command&) { return false; }    // lock_keepers_test.cpp
   bool run(const unpin_request&) { return false; }        // task_pins_test.cpp
   bool run(const change_limit_request&) { return true; }  // scheduling_simulation_test.cpp
 
