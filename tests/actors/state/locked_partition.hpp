@@ -84,7 +84,7 @@ public:
 
   /// Lets the time pass and the timers fire, and returns the tasks that are in the ready queue.
   std::vector<task_id> ready_after(milliseconds duration = {}) {
-    time += duration;
+    time += duration + milliseconds{1}; // each arrival has put the log's time a microsecond ahead
     for (const auto& id : std::set{open})
       if (const auto due = record_of(id).state.due; due && *due <= time)
         play(promote_command{id});
