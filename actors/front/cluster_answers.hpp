@@ -9,15 +9,15 @@ class cluster_answers {
 public:
   explicit cluster_answers(gateway_context& gateway) : gateway_{gateway} {}
 
-  caf::result<cluster_status> status(const cluster_request& x);
-  caf::result<lag_reply> lag(); ///< in the partitions that this node leads
-  caf::result<cluster_status> add(const add_node_request& x);
-  caf::result<cluster_status> remove(const remove_node_request& x);
-  caf::result<cluster_status> drain(const drain_node_request& x);
+  answer<cluster_status> status(cluster_request x);
+  answer<lag_reply> lag(); ///< in the partitions that this node leads
+  answer<cluster_status> add(add_node_request x);
+  answer<cluster_status> remove(remove_node_request x);
+  answer<cluster_status> drain(drain_node_request x);
 
 private:
-  void describe(caf::typed_response_promise<cluster_status> promise);
-  void store(std::vector<command> commands, caf::typed_response_promise<cluster_status> promise);
+  answer<cluster_status> describe();
+  answer<cluster_status> store(std::vector<command> commands);
 
   gateway_context& gateway_;
 };

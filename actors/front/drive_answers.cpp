@@ -17,68 +17,50 @@ bool ends_attempt(const drive_request& x) { return x.step != drive_step::start &
 
 } // namespace
 
-caf::result<task_record> drive_answers::drive(drive_request& x) {
-  auto promise = gateway_.self->make_response_promise<task_record>();
-  auto answer = [promise](task_record& task) mutable { promise.deliver(std::move(task)); };
-  auto request = std::make_shared<drive_request>(std::move(x));
-  if (!ends_attempt(*request) || request->lines.empty()) {
-    take_step(request, answer, promise);
-    return promise;
+answer<task_record> drive_answers::drive(drive_request x) {
+  if (ends_attempt(x) && !x.lines.empty()) { // they are of the attempt that it ends: nobody would hear them afterwards
+    drive_request before;
+    before.id = x.id;
+    before.driver = x.driver;
+    before.lines = std::exchange(x.lines, {});
+    co_await take_step(std::move(before));
   }
-  // Its lines are of the attempt that it ends: nobody would hear them afterwards.
-  auto before = std::make_shared<drive_request>();
-  before->id = request->id;
-  before->driver = request->driver;
-  before->lines = std::exchange(request->lines, {});
-  take_step(
-    before, [this, request, answer, promise](task_record&) { take_step(request, answer, promise); }, promise);
-  return promise;
+  co_return co_await take_step(std::move(x));
 }
 
-void drive_answers::take_step(const request_ptr& x, taker then, task_promise promise) {
-  drive_command step{x->id, x->step, x->driver, x->percent, x->message, nullptr, x->fence};
-  if (!x->result.empty())
-    step.result = std::make_shared<const std::string>(x->result);
-  gateway_.change(
-    std::move(step),
-    [this, x, then, promise](const command_result& done) mutable {
-      if (std::exchange(epoch_, done.epoch) != done.epoch)
-        lines_.clear();
-      auto begins = x->step == drive_step::start && !done.existing;
-      gateway_.ask(
-        gateway_.links.replica, get_request{x->id},
-        [this, x, then, begins, promise](task_record& task) {
-          if (begins)
-            count_lines(x->id, {task.state.fence.attempt, 0});
-          if (ends_attempt(*x))
-            lines_.erase(x->id);
-          if (x->lines.empty()) {
-            tell(x, task);
-            then(task);
-            return;
-          }
-          auto held = std::make_shared<task_record>(std::move(task));
-          with_last_line(*held, [this, x, then, held, promise] {
-            store_lines(
-              x, *held, [then, held] { then(*held); }, promise);
-            tell(x, *held);
-          });
-        },
-        promise);
-    },
-    promise);
+// The client gets its response only when the lines can be read in the task's log.
+answer<task_record> drive_answers::take_step(drive_request x) {
+  drive_command step{x.id, x.step, x.driver, x.percent, x.message, nullptr, x.fence};
+  if (!x.result.empty())
+    step.result = std::make_shared<const std::string>(x.result);
+  const auto applied = co_await gateway_.change(std::move(step));
+  if (std::exchange(epoch_, applied.epoch) != applied.epoch)
+    lines_.clear();
+  auto task = co_await gateway_.ask(gateway_.links.replica, get_request{x.id});
+  const auto attempt = task.state.fence.attempt;
+  if (x.step == drive_step::start && !applied.existing)
+    count_lines(x.id, {attempt, 0});
+  if (ends_attempt(x))
+    lines_.erase(x.id);
+  answer<output_reply> stored = output_reply{};
+  if (!x.lines.empty()) {
+    co_await count_stored_lines(x.id, attempt);
+    stored = gateway_.ask(gateway_.links.scheduler, output_batch{{number_lines(x, attempt)}});
+  }
+  tell(std::move(x), task.state);
+  co_await std::move(stored);
+  co_return task;
 }
 
 // Progress and lines are events.
-void drive_answers::tell(const request_ptr& x, const task_record& task) {
-  const auto& state = task.state;
+void drive_answers::tell(drive_request x, const task_state& state) {
   attempt_progress report;
-  report.id = x->id;
+  report.id = x.id;
   report.fence = state.fence;
-  report.has_progress = !ends_attempt(*x) && (x->percent || !x->message.empty());
+  report.has_progress = !ends_attempt(x) && (x.percent || !x.message.empty());
   report.percent = state.percent;
-  report.message = x->message; // what was said before is told already
-  report.lines = std::move(x->lines);
+  report.message = x.message; // what was said before is told already
+  report.lines = std::move(x.lines);
   if (!report.has_progress && report.lines.empty())
     return;
   progress_batch batch;
@@ -86,13 +68,11 @@ void drive_answers::tell(const request_ptr& x, const task_record& task) {
   gateway_.self->send(gateway_.links.scheduler, std::move(batch));
 }
 
-// Numbers the lines. The client gets its response only when they can be read in the task's log.
-void drive_answers::store_lines(const request_ptr& x, const task_record& task, std::function<void()> then,
-                                task_promise promise) {
-  auto& count = lines_[x->id].count;
-  output_command output{x->id, task.state.fence.attempt, gateway_.options.output_limit, true, {}};
+output_command drive_answers::number_lines(drive_request& x, uint32_t attempt) {
+  auto& count = lines_[x.id].count;
+  output_command output{x.id, attempt, gateway_.options.output_limit, true, {}};
   output.chunk.start.lines = count;
-  for (auto& line : x->lines) {
+  for (auto& line : x.lines) {
     line.attempt = output.attempt;
     line.sequence = keys::sequence_of_line(line.attempt, ++count);
     if (line.time == timestamp{})
@@ -100,8 +80,7 @@ void drive_answers::store_lines(const request_ptr& x, const task_record& task, s
     output.chunk.add(line);
   }
   output.chunk.compress();
-  auto stored = [then = std::move(then)](const output_reply&) { then(); };
-  gateway_.ask(gateway_.links.scheduler, output_batch{{output}}, stored, promise);
+  return output;
 }
 
 void drive_answers::count_lines(const task_id& id, const written_lines& x) {
@@ -111,31 +90,21 @@ void drive_answers::count_lines(const task_id& id, const written_lines& x) {
 }
 
 // Another node may have led when the earlier ones were written.
-void drive_answers::with_last_line(const task_record& task, std::function<void()> then) {
-  const auto& id = task.spec.id;
-  auto attempt = task.state.fence.attempt;
-  if (auto known = lines_.find(id); known != lines_.end() && known->second.attempt == attempt) {
-    then();
-    return;
-  }
-  auto count_from = [this, id, attempt, then](uint64_t last) {
-    if (auto known = lines_.find(id); known == lines_.end() || known->second.attempt != attempt)
-      count_lines(id, {attempt, last}); // else another request was faster
-    then();
-  };
-  auto read = [count_from, attempt](const log_page& page) {
-    uint64_t last = 0;
-    for (const auto& line : page.entries)
-      if (line.attempt == attempt)
-        last = std::max(last, keys::line_of_sequence(line.sequence));
-    count_from(last);
-  };
-  auto not_read = [count_from](const caf::error&) { count_from(0); };
-  log_request question{id, keys::sequence_of_line(attempt, 0), static_cast<uint32_t>(keys::log_slots)};
-  if (gateway_.links.front)
-    gateway_.self->request(gateway_.links.front, gateway_.options.request_timeout, question).then(read, not_read);
-  else
-    gateway_.self->request(gateway_.links.reader, gateway_.options.request_timeout, question).then(read, not_read);
+answer<done> drive_answers::count_stored_lines(task_id id, uint32_t attempt) {
+  const auto is_counted = [&] { return lines_.contains(id) && lines_.at(id).attempt == attempt; };
+  if (is_counted())
+    co_return done{};
+  const auto& links = gateway_.links;
+  const log_request wanted{id, keys::sequence_of_line(attempt, 0), static_cast<uint32_t>(keys::log_slots)};
+  auto request = links.front ? gateway_.request(links.front, wanted) : gateway_.request(links.reader, wanted);
+  const auto page = (co_await std::move(request).or_error()).value_or(log_page{});
+  uint64_t last = 0;
+  for (const auto& line : page.entries)
+    if (line.attempt == attempt)
+      last = std::max(last, keys::line_of_sequence(line.sequence));
+  if (!is_counted()) // another request may have been faster
+    count_lines(id, {attempt, last});
+  co_return done{};
 }
 
 } // namespace overwatch

@@ -2,7 +2,6 @@
 
 #include "actors/front/gateway_context.hpp"
 
-#include <functional>
 #include <unordered_map>
 
 namespace overwatch {
@@ -13,17 +12,13 @@ class drive_answers {
 public:
   explicit drive_answers(gateway_context& gateway) : gateway_{gateway} {}
 
-  caf::result<task_record> drive(drive_request& x);
+  answer<task_record> drive(drive_request x);
 
 private:
-  using task_promise = caf::typed_response_promise<task_record>;
-  using request_ptr = std::shared_ptr<drive_request>;
-  using taker = std::function<void(task_record&)>;
-
-  void take_step(const request_ptr& x, taker then, task_promise promise);
-  void tell(const request_ptr& x, const task_record& task);
-  void store_lines(const request_ptr& x, const task_record& task, std::function<void()> then, task_promise promise);
-  void with_last_line(const task_record& task, std::function<void()> then);
+  answer<task_record> take_step(drive_request x);
+  void tell(drive_request x, const task_state& state);
+  output_command number_lines(drive_request& x, uint32_t attempt);
+  answer<done> count_stored_lines(task_id id, uint32_t attempt);
 
   // The lines that the newest attempt of a task has.
   struct written_lines {

@@ -10,23 +10,24 @@ class edge_answers {
 public:
   explicit edge_answers(gateway_context& gateway) : gateway_{gateway} {}
 
-  caf::result<edges_reply> list(const edges_request& x);
-  caf::result<join_token> create_token(const create_join_token_request& x);
-  caf::result<join_tokens_reply> list_tokens(const join_tokens_request& x);
-  caf::result<join_tokens_reply> revoke_token(const revoke_join_token_request& x);
-  caf::result<edge_record> change(const change_edge_request& x);
-  caf::result<edge_record> remove(const remove_edge_request& x);
-  caf::result<edge_receipt> put(put_edge_document_request& x);
+  answer<edges_reply> list(edges_request x);
+  answer<join_token> create_token(create_join_token_request x);
+  answer<join_tokens_reply> list_tokens(join_tokens_request x);
+  answer<join_tokens_reply> revoke_token(revoke_join_token_request x);
+  answer<edge_record> change(change_edge_request x);
+  answer<edge_record> remove(remove_edge_request x);
+  answer<edge_receipt> put(put_edge_document_request x);
 
 private:
-  void store_change(const change_edge_request& x, uint32_t tries, caf::typed_response_promise<edge_record> promise);
-  using record_promise = caf::typed_response_promise<edge_record>;
+  struct stored_node {
+    edge_node_document document;
+    uint64_t version = 0;
+  };
 
-  void with_node(const std::string& node, std::function<void(edge_node_document&, uint64_t version)> then,
-                 record_promise promise);
-  void issue_token(const create_join_token_request& x, caf::typed_response_promise<join_token> promise,
-                   unsigned polls_left);
-  void add_token(const create_join_token_request& x, join_token reply, caf::typed_response_promise<join_token> promise);
+  answer<stored_node> find_node(std::string node);
+
+  /// The addresses and the fingerprint of the servers. It has no address while none accepts edge nodes.
+  answer<join_token> find_servers();
 
   gateway_context& gateway_;
 };

@@ -2,27 +2,46 @@
 
 #include "actors/front/gateway_context.hpp"
 
-#include <functional>
+#include <string>
 #include <vector>
 
 /// Keeps tasks and definitions from requiring a gate that does not exist; see `messages/required_gates.hpp`.
 ///
-/// The state machine checks the tasks, and these functions check the definitions and the deletions. Like a task type, a
+/// The state machine checks the tasks, and this class checks the definitions and the deletions. Like a task type, a
 /// missing gate is awaited for `gateway_options::declaration_patience`.
 namespace overwatch {
 
-/// Proposes the commands, and later once more those that were refused, if a gate was missing. Commands that name a
-/// gate wait while it is being deleted. `limit` applies to each proposal.
-void propose_awaiting_gates(gateway_context& gateway, propose_request x, caf::duration limit,
-                            std::function<void(propose_reply&)> then, std::function<void(caf::error&)> failed);
+/// Passes requests to the owners of gates and definitions, unless that would leave a definition or a task with a gate
+/// that does not exist.
+class gate_checks {
+public:
+  explicit gate_checks(gateway_context& gateway) : gateway_{gateway} {}
 
-/// Each passes the request to the owner of the definition, if the gates of its task are declared.
-caf::result<schedule_record> check_gates_and_pass(gateway_context& gateway, const put_schedule_request& x);
-caf::result<monitor_record> check_gates_and_pass(gateway_context& gateway, const put_monitor_request& x);
-caf::result<rule_record> check_gates_and_pass(gateway_context& gateway, const put_rule_request& x);
-caf::result<rollout_record> check_gates_and_pass(gateway_context& gateway, const create_rollout_request& x);
+  /// Proposes the commands, and later once more those that were refused, if a gate was missing. Commands that name a
+  /// gate wait while it is being deleted. `limit` applies to each proposal.
+  answer<propose_reply> propose(propose_request x, caf::duration limit);
 
-/// Fails with `conflict` if a stored definition or an unfinished task requires the gate. It reads all unfinished tasks.
-caf::result<gate_record> check_gates_and_pass(gateway_context& gateway, const remove_gate_request& x);
+  answer<schedule_record> pass(put_schedule_request x);
+  answer<monitor_record> pass(put_monitor_request x);
+  answer<rule_record> pass(put_rule_request x);
+  answer<rollout_record> pass(create_rollout_request x);
+
+  /// Fails with `conflict` if a stored definition or an unfinished task requires the gate. It reads all unfinished
+  /// tasks.
+  answer<gate_record> pass(remove_gate_request x);
+
+private:
+  answer<propose_reply> propose_now(propose_request x, caf::duration limit);
+  answer<propose_reply> propose_with_gates(propose_request x, caf::duration limit);
+  answer<propose_reply> propose_after_deletions(propose_request x, caf::duration limit);
+
+  /// Like `gateway_context::when_current`, and fails if a gate is missing. `field` is where the request has its task.
+  answer<done> check_declared(std::vector<std::string> gates, std::string field);
+
+  /// What requires the gate, as the end of a sentence. It is empty if nothing does.
+  answer<std::string> find_user(std::string gate);
+
+  gateway_context& gateway_;
+};
 
 } // namespace overwatch

@@ -4,6 +4,7 @@
 #include "actors/front/cluster_answers.hpp"
 #include "actors/front/drive_answers.hpp"
 #include "actors/front/edge_answers.hpp"
+#include "actors/front/edge_runs.hpp"
 #include "actors/front/key_answers.hpp"
 #include "actors/front/node_answers.hpp"
 #include "actors/front/partition_answers.hpp"
@@ -12,6 +13,8 @@
 #include "actors/front/step_answers.hpp"
 #include "actors/front/task_import.hpp"
 #include "actors/front/task_intake.hpp"
+#include "actors/front/tenant_answers.hpp"
+#include "actors/front/version_answers.hpp"
 #include "actors/front/workflow_answers.hpp"
 
 namespace overwatch {
@@ -27,9 +30,13 @@ public:
   using pointer = interface::stateful_pointer<gateway_state>;
 
   void connect(gateway_links links);
-  caf::result<submit_reply> generate(const generate_request& x);
+  answer<submit_reply> generate(generate_request x);
+  answer<store_series_reply> store_series(store_series_request x);
+  answer<limit_page> change_limit(change_limit_request x);
+  answer<rollout_record> create_rollout(create_rollout_request x);
 
   gateway_context context;
+  gate_checks gates{context};
   task_intake intake{context};
   task_import imports{context, intake};
   drive_answers driving{context};
@@ -40,6 +47,9 @@ public:
   key_answers keys{context, intake};
   access_answers access{context};
   edge_answers edges{context};
+  edge_runs runs{context, intake};
+  tenant_answers tenants{context};
+  version_answers versions{context};
   node_answers node{context};
   cluster_answers cluster{context};
   setting_answers settings{context};

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "actors/front/answer.hpp"
 #include "actors/interfaces/actors.hpp"
 #include "actors/interfaces/cluster.hpp"
 #include "actors/interfaces/worker_sessions.hpp"
@@ -71,15 +72,17 @@ struct gateway_links : host_links, executor_links {
 /// The public interface and what only the node itself says to a gateway.
 using gateway_interface = partition_gateway_actor::extend<caf::reacts_to<gateway_links>, caf::reacts_to<disk_report>,
                                                           caf::reacts_to<caf::leave_atom>,
-                                                          // Internal: look once more for a type that nobody knew.
+                                                          // Internal: end the oldest `pause`.
                                                           caf::reacts_to<caf::tick_atom>,
                                                           // Internal: look for submits that take too long.
                                                           caf::reacts_to<caf::update_atom>>;
 
+/// The type of the response that an actor gives to a request.
+template <class Handle, class Request>
+using response_of = caf::detail::tl_head_t<caf::response_type_t<typename Handle::signatures, Request>>;
+
 /// What the parts of a gateway share: what it knows, and how it asks the components behind it. Keeps nothing but what
-/// it was told. `gateway_requests.hpp` has the bodies of its templates, for the gateway's own source files.
-///
-/// Most of them answer `promise` themselves when something goes wrong, and call `then` only with a good answer.
+/// it was told. `gateway_requests.hpp` has the bodies of its other templates, for the gateway's own source files.
 struct gateway_context {
   gateway_interface::pointer self = nullptr;
   gateway_options options;
@@ -88,7 +91,6 @@ struct gateway_context {
   bool leaving = false;        ///< the node stops
   std::set<std::string> types; ///< of tasks, that are known: those of the options, and those that the log declares
   task_id_generator ids{1};
-  std::deque<std::function<void()>> undeclared;                 ///< what waits for a type or a gate, the oldest first
   std::vector<std::weak_ptr<const std::string>> gate_deletions; ///< the gates' names; one expires with its deletion
 
   void set_up(gateway_interface::pointer actor, gateway_options x);
@@ -99,54 +101,83 @@ struct gateway_context {
   /// Whether its type is known here; one without a spec is refused for that.
   bool knows(const submission& x) const { return !x.spec || types.count(x.spec->task_type) > 0; }
 
-  template <class Reply, class Handle, class Request, class Then>
-  void ask(const Handle& to, const Request& x, Then then, caf::typed_response_promise<Reply> promise,
-           milliseconds extra = milliseconds{0});
+  /// Fails with `not_leader` while the component has not started. `extra` is added to the timeout.
+  template <class Handle, class Request>
+  answer<response_of<Handle, Request>> ask(const Handle& to, Request x, milliseconds extra = {}) {
+    return ask_for<response_of<Handle, Request>>(caf::actor_cast<caf::actor>(to), caf::make_message(std::move(x)),
+                                                 extra);
+  }
 
-  /// Passes a request on and its answer back.
-  template <class Reply, class Handle, class Request>
-  caf::result<Reply> forward(const Handle& to, const Request& x, milliseconds extra = milliseconds{0});
+  /// The same after `when_current`. Use it for a read, and for whatever may be refused because something exists or is
+  /// missing: only the leader can say that.
+  template <class Handle, class Request>
+  answer<response_of<Handle, Request>> read(const Handle& to, Request x, consistency level = consistency::current,
+                                            milliseconds extra = {}) {
+    return read_for<response_of<Handle, Request>>(caf::actor_cast<caf::actor>(to), caf::make_message(std::move(x)),
+                                                  level, extra);
+  }
 
-  /// The same for a read, and for whatever may be refused for what is there or is not: only who leads can say that.
-  template <class Reply, class Handle, class Request>
-  caf::result<Reply> read(const Handle& to, const Request& x, consistency level = consistency::current,
-                          milliseconds extra = milliseconds{0});
+  /// Like `ask`, for a request that a full disk does not delay.
+  template <class Handle, class Request>
+  answer<response_of<Handle, Request>> request(const Handle& to, Request x) {
+    return send<response_of<Handle, Request>>(caf::actor_cast<caf::actor>(to), caf::make_message(std::move(x)),
+                                              caf::duration{options.request_timeout}, false);
+  }
 
-  /// Calls `then` once it is certain that nothing newer was acknowledged elsewhere, if that was asked for.
-  template <class Reply, class Then>
-  void when_current(consistency level, Then then, caf::typed_response_promise<Reply> promise);
+  /// Asks each of the actors at once.
+  template <class Handle, class Request>
+  answer<std::vector<response_of<Handle, Request>>> ask_each(const std::vector<Handle>& actors, const Request& x) {
+    std::vector<answer<response_of<Handle, Request>>> replies;
+    for (const auto& to : actors)
+      replies.push_back(ask(to, x));
+    return all_values(std::move(replies));
+  }
 
-  /// Asks for what must not be denied by a node that does not lead, or does not know yet what it leads.
-  template <class Reply, class Handle, class Request, class Then>
-  void look_up(const Handle& from, const Request& x, Then then, caf::typed_response_promise<Reply> promise);
+  /// The basis of the functions above.
+  template <class Reply>
+  answer<Reply> send(const caf::actor& to, caf::message x, caf::duration limit, bool blames_disk);
 
-  template <class Reply, class Then>
-  void propose(std::vector<command> commands, Then then, caf::typed_response_promise<Reply> promise);
+  /// Ends once it is certain that nothing newer was acknowledged elsewhere, if the level asks for that.
+  answer<uint64_t> when_current(consistency level = consistency::current);
 
-  /// Proposes one command; `then` gets its result when it was accepted.
-  template <class Reply, class Then>
-  void change(command x, Then then, caf::typed_response_promise<Reply> promise);
+  /// Ends once the other partitions, if there are any, have what this one has.
+  answer<uint64_t> when_mirrored();
 
-  /// Proposes one command, and answers with what the replica has then.
-  template <class Reply, class Request>
-  void change_and_get(command x, const Request& what, caf::typed_response_promise<Reply> promise);
+  answer<propose_reply> propose(std::vector<command> commands);
 
-  /// Calls `then` once the other partitions, if there are any, have what this one has.
-  template <class Reply, class Then>
-  void when_mirrored(Then then, caf::typed_response_promise<Reply> promise);
+  /// Proposes one command, and fails if that is refused.
+  answer<command_result> change(command x);
 
   /// Types that workers brought, or somebody declared, are in the log. They are read again when a type is not known
   /// here; what the control partition has may not have come to the others yet.
-  template <class Reply, class Then>
-  void with_declared_types(Then then, caf::typed_response_promise<Reply> promise);
+  answer<done> read_declared_types();
 
-  /// A program that submits and one that brings the type are often started together: what is not `known` waits a
-  /// moment, and is looked up once more.
-  template <class Reply, class Known, class Then>
-  void when_declared(Known known, Then then, caf::typed_response_promise<Reply> promise);
+  /// A program that submits and one that brings the type are often started together: unless the types are known after
+  /// reading them, it waits a moment and reads them once more.
+  answer<done> when_declared(std::function<bool()> is_known);
   bool may_await_declaration() const;
-  void look_again();
+
+  /// Pauses end in the order of their beginnings, so they should be similarly short.
+  answer<done> pause(milliseconds duration);
+  void end_pause();
+
+  /// Replaces a timeout with its cause if the disk is full.
+  caf::error blame_full_disk(caf::error error) const;
+
+private:
+  // These depend only on the reply, so that they are compiled less often.
+  template <class Reply>
+  answer<Reply> ask_for(const caf::actor& to, caf::message x, milliseconds extra);
+  template <class Reply>
+  answer<Reply> read_for(caf::actor to, caf::message x, consistency level, milliseconds extra);
+
+  milliseconds timeout() const;
+
+  std::deque<answer<done>::source> paused_;
 };
+
+/// The result of the proposal's first command. Fails if that is refused.
+answer<command_result> first_accepted(answer<propose_reply> proposal);
 
 gateway_interface spawn_gateway(caf::actor_system& system, gateway_options options);
 

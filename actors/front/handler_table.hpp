@@ -1,5 +1,6 @@
 #pragma once
 
+#include "actors/front/answer.hpp"
 #include "actors/front/request_checks.hpp"
 #include "messages/request_traits.hpp"
 
@@ -40,13 +41,23 @@ private:
   bool modifies_;
 };
 
+/// What CAF gets for the result of a handler.
+template <class Result>
+struct caf_result : std::type_identity<Result> {};
+template <class Reply>
+struct caf_result<answer<Reply>> : std::type_identity<caf::result<Reply>> {};
+
 template <class Handler>
 class handler_row final : public table_row {
-  using argument = caf::detail::tl_head_t<typename caf::detail::get_callable_trait<Handler>::arg_types>;
+  using traits = caf::detail::get_callable_trait<Handler>;
+  using argument = caf::detail::tl_head_t<typename traits::arg_types>;
+  using result_type = caf_result<typename traits::result_type>::type;
   using request_type = std::decay_t<argument>;
   static constexpr bool is_mutable = std::is_same_v<argument, request_type&>;
 
 public:
+  using signature = caf::detail::dmi<result_type(argument)>::type;
+
   explicit handler_row(Handler handler) : table_row{typeid(request_type), is_mutable}, handler_{std::move(handler)} {}
 
   void run(caf::detail::invoke_result_visitor& visitor, caf::type_erased_tuple& content,
@@ -58,7 +69,7 @@ public:
     }
     if (on_change && !is_read(content.get_as<request_type>(0)))
       on_change();
-    auto result = handler_(request_in(content));
+    result_type result = handler_(request_in(content));
     visitor.visit(result);
   }
 
@@ -87,10 +98,11 @@ struct typed_handlers : handler_list {
   using signatures = caf::detail::type_list<Signatures...>;
 };
 
-/// Handlers that each take one request and return its response. They get only requests that pass `check_request`.
+/// Handlers that each take one request and return its response, or an `answer`. They get only requests that pass
+/// `check_request`.
 template <class... Handlers>
-typed_handlers<caf::deduce_mpi_t<Handlers>...> handle_requests(Handlers... handlers) {
-  typed_handlers<caf::deduce_mpi_t<Handlers>...> list;
+auto handle_requests(Handlers... handlers) {
+  typed_handlers<typename handler_row<Handlers>::signature...> list;
   (list.add(new handler_row<Handlers>{std::move(handlers)}), ...);
   return list;
 }

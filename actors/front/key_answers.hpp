@@ -9,10 +9,10 @@ class key_answers {
 public:
   key_answers(gateway_context& gateway, const task_intake& intake) : gateway_{gateway}, intake_{intake} {}
 
-  caf::result<key_record> get(const get_key_request& x);
-  caf::result<key_record> put(put_key_request& x);
-  caf::result<key_record> remove(const remove_key_request& x);
-  caf::result<key_page> list(const list_keys_request& x);
+  answer<key_record> get(get_key_request x);
+  answer<key_record> put(put_key_request x);
+  answer<key_record> remove(remove_key_request x);
+  answer<key_page> list(list_keys_request x);
 
 private:
   gateway_context& gateway_;

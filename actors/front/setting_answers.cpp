@@ -31,29 +31,20 @@ constexpr size_t max_task_types = 10'000;
 
 } // namespace
 
-caf::result<dispatch_reply> setting_answers::dispatch(const dispatch_request& x) {
-  auto promise = gateway_.self->make_response_promise<dispatch_reply>();
-  gateway_.ask(
-    gateway_.links.scheduler, scheduler_status_request{},
-    [this, promise, x](const scheduler_status& before) mutable {
-      auto changed = before.dispatching != x.run;
-      std::vector<command> commands{setting_command{"dispatch", x.run ? "" : "stopped"}};
-      if (before.settings.contains(restore_pause_setting))
-        commands.emplace_back(setting_command{restore_pause_setting, ""});
-      if (const auto cancels = !x.run && x.cancel_running;
-          cancels || (changed && before.settings.count(cancel_running_setting) > 0))
-        commands.emplace_back(setting_command{cancel_running_setting, cancels ? "1" : ""});
-      gateway_.propose(
-        std::move(commands),
-        [this, promise, x, changed](const propose_reply&) mutable {
-          if (x.cancel_running)
-            gateway_.self->send(gateway_.links.scheduler, caf::close_atom::value);
-          gateway_.when_mirrored([promise, changed]() mutable { promise.deliver(dispatch_reply{changed}); }, promise);
-        },
-        promise);
-    },
-    promise);
-  return promise;
+answer<dispatch_reply> setting_answers::dispatch(dispatch_request x) {
+  const auto before = co_await gateway_.ask(gateway_.links.scheduler, scheduler_status_request{});
+  const auto changed = before.dispatching != x.run;
+  std::vector<command> commands{setting_command{"dispatch", x.run ? "" : "stopped"}};
+  if (before.settings.contains(restore_pause_setting))
+    commands.emplace_back(setting_command{restore_pause_setting, ""});
+  if (const auto cancels = !x.run && x.cancel_running;
+      cancels || (changed && before.settings.contains(cancel_running_setting)))
+    commands.emplace_back(setting_command{cancel_running_setting, cancels ? "1" : ""});
+  co_await gateway_.propose(std::move(commands));
+  if (x.cancel_running)
+    gateway_.self->send(gateway_.links.scheduler, caf::close_atom::value);
+  co_await gateway_.when_mirrored();
+  co_return dispatch_reply{changed};
 }
 
 failure setting_answers::check(const std::string& key, const std::string& value) const {
@@ -106,16 +97,6 @@ failure setting_answers::check(const std::string& key, const std::string& value)
           "slots.<task type>, task_types.<task type>, paused_types.<task type>"};
 }
 
-caf::result<settings_reply> setting_answers::settings(const settings_request& x) {
-  auto promise = gateway_.self->make_response_promise<settings_reply>();
-  auto names_unknown_type = [this](const auto& one) { return check(one.first, one.second).code == ec::not_found; };
-  if (std::any_of(x.set.begin(), x.set.end(), names_unknown_type)) // it may have been declared under another leader
-    gateway_.with_declared_types([this, x, promise] { change(x, promise); }, promise);
-  else
-    change(x, promise);
-  return promise;
-}
-
 settings_reply setting_answers::in_force(const scheduler_status& status) const {
   settings_reply reply{gateway_.options.settings};
   for (const auto& [key, value] : status.settings)
@@ -129,52 +110,36 @@ settings_reply setting_answers::in_force(const scheduler_status& status) const {
 
 // Waits until earlier changes are applied. One that is proposed meanwhile is a conflict, because the status may lack
 // it.
-void setting_answers::change_if(const std::string& fingerprint, const settings_request& x,
-                                caf::typed_response_promise<settings_reply> promise) {
-  auto compare = [this, fingerprint, x, promise, before = proposed_](const scheduler_status& now) mutable {
-    if (proposed_ == before && fingerprint_of(in_force(now)) == fingerprint)
-      change(x, promise);
-    else
-      promise.deliver(make_error(ec::conflict, "the settings changed while the request was in progress",
-                                 std::string{precondition_field}));
-  };
-  gateway_.propose(
-    {remove_command{}}, // a barrier: no task has the nil id
-    [this, compare, promise](const propose_reply&) {
-      gateway_.ask(gateway_.links.scheduler, scheduler_status_request{}, compare, promise);
-    },
-    promise);
+answer<done> setting_answers::check_unchanged(std::string fingerprint) {
+  const auto before = proposed_;
+  co_await gateway_.propose({remove_command{}}); // a barrier: no task has the nil id
+  const auto now = co_await gateway_.ask(gateway_.links.scheduler, scheduler_status_request{});
+  if (proposed_ != before || fingerprint_of(in_force(now)) != fingerprint)
+    co_return make_error(ec::conflict, "the settings changed while the request was in progress",
+                         std::string{precondition_field});
+  co_return done{};
 }
 
-void setting_answers::change(const settings_request& x, caf::typed_response_promise<settings_reply> promise) {
-  if (auto guard = x.set.find(std::string{guard_separator}); guard != x.set.end()) {
-    auto rest = x;
-    rest.set.erase(guard->first);
-    change_if(guard->second, rest, promise);
-    return;
-  }
+answer<settings_reply> setting_answers::settings(settings_request x) {
+  const auto names_unknown_type = [this](const auto& one) {
+    return check(one.first, one.second).code == ec::not_found;
+  };
+  if (std::ranges::any_of(x.set, names_unknown_type)) // it may have been declared under another leader
+    co_await gateway_.read_declared_types();
+  if (const auto guard = x.set.extract(std::string{guard_separator}))
+    co_await check_unchanged(guard.mapped());
   std::vector<command> commands;
-  for (const auto& [key, value] : x.set) {
-    if (auto fault = check(key, value)) {
-      promise.deliver(make_error(fault));
-      return;
-    }
-    commands.emplace_back(setting_command{key, value});
-  }
   scheduler_status_request wanted;
-  for (const auto& [key, value] : x.is_brief ? x.set : decltype(x.set){}) {
-    wanted.only_settings.push_back(key);
-    if (const auto type = declared_type(key))
+  for (const auto& [key, value] : x.set) {
+    if (auto fault = check(key, value))
+      co_return make_error(fault);
+    commands.emplace_back(setting_command{key, value});
+    if (x.is_brief)
+      wanted.only_settings.push_back(key);
+    if (const auto type = declared_type(key); type && x.is_brief)
       wanted.only_settings.push_back(std::string{paused_types_setting} + *type);
   }
-  auto answer = [this, promise, is_whole = wanted.only_settings.empty()](const scheduler_status& now) mutable {
-    if (is_whole)
-      gateway_.learn_types(now.settings);
-    else
-      gateway_.types.merge(declared_types(now.settings));
-    promise.deliver(in_force(now));
-  };
-  if (std::any_of(x.set.begin(), x.set.end(), [](const auto& one) { return is_live_configuration(one.first); }))
+  if (std::ranges::any_of(x.set, [](const auto& one) { return is_live_configuration(one.first); }))
     ++proposed_;
   if (auto interval = x.set.find("generation_interval"); interval != x.set.end()) {
     auto configured = gateway_.options.settings.find(interval->first);
@@ -183,17 +148,18 @@ void setting_answers::change(const settings_request& x, caf::typed_response_prom
     gateway_.self->send(gateway_.links.generator, caf::update_atom::value,
                         static_cast<uint32_t>(text.empty() ? 0 : std::stoul(text)));
   }
-  if (commands.empty())
-    gateway_.look_up(gateway_.links.scheduler, scheduler_status_request{}, answer, promise);
+  if (commands.empty()) {
+    co_await gateway_.when_current();
+  } else {
+    co_await gateway_.propose(std::move(commands));
+    co_await gateway_.when_mirrored();
+  }
+  const auto now = co_await gateway_.ask(gateway_.links.scheduler, wanted);
+  if (wanted.only_settings.empty())
+    gateway_.learn_types(now.settings);
   else
-    gateway_.propose(
-      std::move(commands),
-      [this, promise, answer, wanted](const propose_reply&) mutable {
-        gateway_.when_mirrored([this, promise, answer,
-                                wanted]() mutable { gateway_.ask(gateway_.links.scheduler, wanted, answer, promise); },
-                               promise);
-      },
-      promise);
+    gateway_.types.merge(declared_types(now.settings));
+  co_return in_force(now);
 }
 
 } // namespace overwatch

@@ -9,15 +9,13 @@ class setting_answers {
 public:
   explicit setting_answers(gateway_context& gateway) : gateway_{gateway} {}
 
-  caf::result<settings_reply> settings(const settings_request& x);
+  answer<settings_reply> settings(settings_request x);
 
   /// Every partition is asked, because each cancels what it runs.
-  caf::result<dispatch_reply> dispatch(const dispatch_request& x);
+  answer<dispatch_reply> dispatch(dispatch_request x);
 
 private:
-  void change(const settings_request& x, caf::typed_response_promise<settings_reply> promise);
-  void change_if(const std::string& fingerprint, const settings_request& x,
-                 caf::typed_response_promise<settings_reply> promise);
+  answer<done> check_unchanged(std::string fingerprint);
   settings_reply in_force(const scheduler_status& status) const;
   failure check(const std::string& key, const std::string& value) const;
 

@@ -89,19 +89,17 @@ std::shared_ptr<task_spec> child_spec(const task_spec& x, const task_spec& paren
 template <class Reply, class Then>
 void step_answers::propose(command x, size_t tasks, caf::typed_response_promise<Reply> promise, Then then,
                            std::function<void(const failure&)> refused) {
-  std::vector<command> commands;
-  commands.push_back(std::move(x));
-  intake_.propose(
-    std::move(commands), tasks,
-    [promise, then, refused = std::move(refused)](propose_reply& done) mutable {
-      if (auto& result = done.results.front(); !result.error)
-        then(result);
-      else if (refused)
-        refused(result.error);
-      else
-        promise.deliver(make_error(result.error));
-    },
-    [promise](caf::error why) mutable { promise.deliver(std::move(why)); });
+  intake_.propose(std::move(x), tasks)
+    .then(
+      [promise, then, refused = std::move(refused)](propose_reply& done) mutable {
+        if (auto& result = done.results.front(); !result.error)
+          then(result);
+        else if (refused)
+          refused(result.error);
+        else
+          promise.deliver(make_error(result.error));
+      },
+      promise);
 }
 
 // The parent is held if the operator can make the node accept its child. `attempt` needs no steps.
@@ -155,8 +153,7 @@ void step_answers::cancel_remote_children(const task_id& parent, std::vector<tas
       promise.deliver(std::move(why));
   };
   const auto request = [this, failed](auto x, auto then) {
-    on_reply(gateway_.self->request(gateway_.links.front, gateway_.options.request_timeout, std::move(x)), then,
-             failed);
+    gateway_.request(gateway_.links.front, std::move(x)).then(then, failed);
   };
   request(get_request{child}, [parent, next, request](const task_record& task) {
     if (task.spec.further.get(parent_task) != parent)
@@ -174,7 +171,7 @@ caf::result<step_page> step_answers::write(write_steps_request& x) {
     step.submitted = {};
   }
   if (x.steps.front().operation == step_operation::running)
-    return gateway_.read<step_page>(gateway_.links.replica, x);
+    return gateway_.read(gateway_.links.replica, x);
   auto promise = gateway_.self->make_response_promise<step_page>();
   if (std::ranges::none_of(
         x.steps, [](const auto& step) { return step.task.spec != nullptr || step.kind == step_kind::continuation; })) {
@@ -186,15 +183,14 @@ caf::result<step_page> step_answers::write(write_steps_request& x) {
     return std::all_of(held->steps.begin(), held->steps.end(),
                        [this](const auto& step) { return gateway_.knows(step.task); });
   };
-  auto read_parent = [this, held, promise] {
-    gateway_.look_up(
-      gateway_.links.replica, get_request{held->id},
-      [this, held, promise](const task_record& parent) { prepare_children(held, parent, promise); }, promise);
+  auto read_parent = [this, held, promise](done) {
+    gateway_.read(gateway_.links.replica, get_request{held->id})
+      .then([this, held, promise](const task_record& parent) { prepare_children(held, parent, promise); }, promise);
   };
   if (known())
-    read_parent();
+    read_parent({});
   else
-    gateway_.when_declared(known, read_parent, promise);
+    gateway_.when_declared(known).then(read_parent, promise);
   return promise;
 }
 
@@ -252,7 +248,7 @@ void step_answers::prepare_children(const request_ptr& x, const task_record& par
     }
     store(std::move(*x), promise);
   };
-  gateway_.ask(gateway_.links.front, elsewhere, record, promise);
+  gateway_.ask(gateway_.links.front, std::move(elsewhere)).then(record, promise);
 }
 
 caf::result<signal_receipt> step_answers::signal(signal_request& x) {

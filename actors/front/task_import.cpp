@@ -93,24 +93,15 @@ failure task_import::check(const imported_task& x) const {
   return ended ? check_submission(x.task, {type}, roots) : check_submission(x.task, gateway_.types, roots);
 }
 
-caf::result<import_reply> task_import::import(import_request& x) {
+answer<import_reply> task_import::import(import_request x) {
   if (x.tasks.empty() || x.tasks.size() > max_imported_tasks)
-    return make_error(ec::invalid,
-                      std::to_string(x.tasks.size()) + " tasks; one request takes 1 to " +
-                        std::to_string(max_imported_tasks),
-                      "/tasks");
-  auto promise = gateway_.self->make_response_promise<import_reply>();
-  auto is_known = [this](const auto& one) { return is_terminal(one.state.status) || gateway_.knows(one.task); };
-  if (std::all_of(x.tasks.begin(), x.tasks.end(), is_known)) {
-    store(x, promise);
-    return promise;
-  }
-  auto held = std::make_shared<import_request>(std::move(x));
-  gateway_.with_declared_types([this, held, promise] { store(*held, promise); }, promise);
-  return promise;
-}
-
-void task_import::store(import_request& x, import_promise promise) {
+    co_return make_error(ec::invalid,
+                         std::to_string(x.tasks.size()) + " tasks; one request takes 1 to " +
+                           std::to_string(max_imported_tasks),
+                         "/tasks");
+  const auto is_known = [this](const auto& one) { return is_terminal(one.state.status) || gateway_.knows(one.task); };
+  if (!std::ranges::all_of(x.tasks, is_known))
+    co_await gateway_.read_declared_types();
   auto time = gateway_.options.clock();
   import_reply reply;
   std::vector<command> commands;
@@ -141,19 +132,12 @@ void task_import::store(import_request& x, import_promise promise) {
     commands.emplace_back(std::move(command));
     places.push_back(reply.receipts.size() - 1);
   }
-  if (commands.empty()) {
-    promise.deliver(std::move(reply));
-    return;
-  }
-  auto count = commands.size();
-  intake_.propose(
-    std::move(commands), count,
-    [promise, reply = std::move(reply), places = std::move(places)](const propose_reply& done) mutable {
-      for (size_t i = 0; i < places.size(); ++i)
-        reply.receipts[places[i]] = {done.results[i].id, done.results[i].existing, done.results[i].error};
-      promise.deliver(std::move(reply));
-    },
-    [promise](caf::error why) mutable { promise.deliver(std::move(why)); }, is_batch({count, 0}));
+  if (commands.empty())
+    co_return reply;
+  const auto stored = co_await intake_.propose_all(std::move(commands), places.size(), is_batch({places.size(), 0}));
+  for (size_t i = 0; i < places.size(); ++i)
+    reply.receipts[places[i]] = {stored.results[i].id, stored.results[i].existing, stored.results[i].error};
+  co_return reply;
 }
 
 } // namespace overwatch

@@ -10,12 +10,9 @@ class task_import {
 public:
   task_import(gateway_context& gateway, task_intake& intake) : gateway_{gateway}, intake_{intake} {}
 
-  caf::result<import_reply> import(import_request& x);
+  answer<import_reply> import(import_request x);
 
 private:
-  using import_promise = caf::typed_response_promise<import_reply>;
-
-  void store(import_request& x, import_promise promise);
   failure check(const imported_task& x) const;
 
   gateway_context& gateway_;

@@ -1,6 +1,5 @@
 #include "actors/front/task_intake.hpp"
 
-#include "actors/front/gate_checks.hpp"
 #include "actors/front/gateway_requests.hpp"
 #include "actors/state/values/format.hpp"
 #include "actors/state/values/submission_rules.hpp"
@@ -41,26 +40,25 @@ std::function<void()> task_intake::take_off(const in_flight_budget::claim& x) {
   return [this, x] { budget_.give_back(x); };
 }
 
-void task_intake::propose(std::vector<command> commands, size_t tasks, std::function<void(propose_reply&)> then,
-                          std::function<void(caf::error)> failed, bool is_batch) {
+answer<propose_reply> task_intake::propose_all(std::vector<command> commands, size_t tasks, bool is_batch) {
   size_t bytes = 0;
   for (const auto& x : commands)
     bytes += encoded_size(x);
-  if (auto fault = cannot_take(tasks, bytes, is_batch)) {
-    failed(make_error(fault));
-    return;
-  }
-  auto land = take_off({{tasks, bytes}, is_batch});
-  propose_awaiting_gates(
-    gateway_, {.commands = std::move(commands), .is_batch = is_batch}, caf::duration{gateway_.options.request_timeout},
-    [land, then = std::move(then)](propose_reply& done) {
-      land();
-      then(done);
-    },
-    [this, land, failed = std::move(failed)](caf::error& why) {
-      land();
-      failed(blame_full_disk(gateway_, std::move(why)));
-    });
+  if (auto fault = cannot_take(tasks, bytes, is_batch))
+    co_return make_error(fault);
+  const auto land = take_off({{tasks, bytes}, is_batch});
+  propose_request request{.commands = std::move(commands), .is_batch = is_batch};
+  auto reply = co_await gates_.propose(std::move(request), caf::duration{gateway_.options.request_timeout}).or_error();
+  land();
+  if (!reply)
+    co_return gateway_.blame_full_disk(std::move(reply.error()));
+  co_return std::move(*reply);
+}
+
+answer<propose_reply> task_intake::propose(command x, size_t tasks) {
+  std::vector<command> commands;
+  commands.push_back(std::move(x));
+  return propose_all(std::move(commands), tasks);
 }
 
 caf::result<submit_reply> task_intake::submit(submit_request& x) {
@@ -73,8 +71,8 @@ caf::result<submit_reply> task_intake::submit(submit_request& x) {
     return promise;
   }
   auto held = std::make_shared<submit_request>(std::move(x));
-  gateway_.when_declared([known, held] { return known(*held); }, [this, held, promise] { admit(*held, promise); },
-                         promise);
+  gateway_.when_declared([known, held] { return known(*held); })
+    .then([this, held, promise](done) { admit(*held, promise); }, promise);
   return promise;
 }
 
@@ -86,7 +84,13 @@ void task_intake::admit(submit_request& x, submit_promise promise) {
     store(x, promise);
     return;
   }
-  take_any_ids(std::make_shared<submit_request>(std::move(x)), promise);
+  std::map<partition_id, std::vector<task_id>> others;
+  for (const auto& task : x.tasks)
+    if (task.spec && task.spec->id.partition() != gateway_.options.partition &&
+        task.spec->id.partition() < gateway_.links.replicas.size())
+      others[task.spec->id.partition()].push_back(task.spec->id);
+  find_elsewhere(std::move(others))
+    .then([this, x = std::move(x), promise](const tasks_by_id& known) mutable { store(x, promise, known); }, promise);
 }
 
 // Of the tasks that are `known` to be elsewhere only the receipts are passed on.
@@ -145,16 +149,16 @@ void task_intake::store(submit_request& x, submit_promise promise, const tasks_b
   }
   auto flight = begin(std::move(promise), {{commands.size(), bytes}, is_large});
   // The flight has the deadline, so that all submits share one timer; see `end_overdue`.
-  propose_awaiting_gates(
-    gateway_, {.commands = std::move(commands), .is_batch = is_large, .client = x.client.value_or(0)}, caf::infinite,
-    [flight, reply = std::move(reply), places = std::move(places)](const propose_reply& done) mutable {
-      for (size_t i = 0; i < places.size(); ++i) {
-        const auto& x = done.results[i];
-        reply.receipts[places[i]] = {x.id, x.status, x.existing, x.error};
-      }
-      flight->end(std::move(reply));
-    },
-    [flight](caf::error& error) { flight->end(std::move(error)); });
+  gates_.propose({.commands = std::move(commands), .is_batch = is_large, .client = x.client.value_or(0)}, caf::infinite)
+    .then(
+      [flight, reply = std::move(reply), places = std::move(places)](const propose_reply& done) mutable {
+        for (size_t i = 0; i < places.size(); ++i) {
+          const auto& x = done.results[i];
+          reply.receipts[places[i]] = {x.id, x.status, x.existing, x.error};
+        }
+        flight->end(std::move(reply));
+      },
+      [flight](caf::error& error) { flight->end(std::move(error)); });
 }
 
 std::shared_ptr<task_intake::flight> task_intake::begin(submit_promise promise, const in_flight_budget::claim& x) {
@@ -183,39 +187,23 @@ void task_intake::end_overdue() {
 // -- ids of the clients ---------------------------------------------------------
 
 // The same id may have been submitted for the partition that it names: then it is that task.
-void task_intake::take_any_ids(std::shared_ptr<submit_request> x, submit_promise promise) {
-  std::map<partition_id, std::vector<task_id>> others;
-  for (const auto& task : x->tasks)
-    if (task.spec && task.spec->id.partition() != gateway_.options.partition &&
-        task.spec->id.partition() < gateway_.links.replicas.size())
-      others[task.spec->id.partition()].push_back(task.spec->id);
-  if (others.empty()) {
-    store(*x, promise);
-    return;
+answer<task_intake::tasks_by_id> task_intake::find_elsewhere(std::map<partition_id, std::vector<task_id>> ids) {
+  std::vector<answer<submit_reply>> partitions;
+  for (auto& [partition, own] : ids)
+    partitions.push_back(gateway_.ask(gateway_.links.front, receipts_request{partition, std::move(own)}));
+  std::vector<answer<task_record>> tasks; // for their types
+  for (auto& partition : partitions) {
+    const auto there = co_await std::move(partition);
+    for (const auto& receipt : there.receipts)
+      tasks.push_back(gateway_.ask(gateway_.links.front, get_request{receipt.id}));
   }
-  auto found = std::make_shared<tasks_by_id>();
-  auto missing = std::make_shared<size_t>(others.size());
-  for (auto& [partition, ids] : others)
-    gateway_.ask(
-      gateway_.links.front, receipts_request{partition, std::move(ids)},
-      [this, x, promise, found, missing](const submit_reply& there) {
-        const auto count_down = [this, x, promise, found, missing] {
-          if (--*missing == 0)
-            store(*x, promise, *found);
-        };
-        *missing += there.receipts.size();
-        for (const auto& receipt : there.receipts) // for its type
-          gateway_.ask(
-            gateway_.links.front, get_request{receipt.id},
-            [found, count_down](task_record& task) {
-              const auto id = task.spec.id;
-              found->emplace(id, task_record{std::move(task.spec), std::move(task.state), {}, {}});
-              count_down();
-            },
-            promise);
-        count_down();
-      },
-      promise);
+  tasks_by_id found;
+  for (auto& one : tasks) {
+    auto task = co_await std::move(one);
+    const auto id = task.spec.id;
+    found.emplace(id, task_record{std::move(task.spec), std::move(task.state), {}, {}});
+  }
+  co_return found;
 }
 
 } // namespace overwatch

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "actors/front/gateway_context.hpp"
+#include "actors/front/gate_checks.hpp"
 #include "messages/in_flight_budget.hpp"
 
 namespace overwatch {
@@ -22,10 +22,10 @@ public:
   /// Why so much can not be stored now, if so.
   failure cannot_take(size_t tasks, size_t bytes, bool is_batch = false) const;
 
-  /// Proposes commands that count as `tasks` tasks and with their encoded size until they are applied. Calls `then`, or
-  /// `failed` with the reason, which may be that of `cannot_take`.
-  void propose(std::vector<command> commands, size_t tasks, std::function<void(propose_reply&)> then,
-               std::function<void(caf::error)> failed, bool is_batch = false);
+  /// Proposes commands that count as `tasks` tasks and with their encoded size until they are applied. It can fail with
+  /// the reason of `cannot_take`.
+  answer<propose_reply> propose_all(std::vector<command> commands, size_t tasks, bool is_batch = false);
+  answer<propose_reply> propose(command x, size_t tasks);
 
   /// Answers those whose time is over.
   void end_overdue();
@@ -54,10 +54,11 @@ private:
   std::function<void()> take_off(const in_flight_budget::claim& x);
   std::shared_ptr<flight> begin(submit_promise promise, const in_flight_budget::claim& x);
   void admit(submit_request& x, submit_promise promise);
-  void take_any_ids(std::shared_ptr<submit_request> x, submit_promise promise);
+  answer<tasks_by_id> find_elsewhere(std::map<partition_id, std::vector<task_id>> ids);
   void store(submit_request& x, submit_promise promise, const tasks_by_id& known = {});
 
   gateway_context& gateway_;
+  gate_checks gates_{gateway_};
   in_flight_budget budget_;
   std::deque<std::shared_ptr<flight>> flights_; // by their deadlines
   bool watches_ = false;                        // a look at the deadlines is on its way

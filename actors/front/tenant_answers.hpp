@@ -2,10 +2,18 @@
 
 #include "actors/front/gateway_context.hpp"
 
-/// Pauses, resumes and lists tenants; see `actors/state/values/tenant_setting.hpp`.
 namespace overwatch {
 
-caf::result<paused_tenants_reply> pause_tenant(gateway_context& gateway, const pause_tenant_request& x);
-caf::result<paused_tenants_reply> list_paused_tenants(gateway_context& gateway, const paused_tenants_request& x);
+/// Pauses, resumes and lists tenants; see `actors/state/values/tenant_setting.hpp`.
+class tenant_answers {
+public:
+  explicit tenant_answers(gateway_context& gateway) : gateway_{gateway} {}
+
+  answer<paused_tenants_reply> pause(pause_tenant_request x);
+  answer<paused_tenants_reply> list(paused_tenants_request x);
+
+private:
+  gateway_context& gateway_;
+};
 
 } // namespace overwatch

@@ -86,71 +86,46 @@ struct exclusion_list {
   }
 };
 
-// It is proposed even if nothing changes, so that the reply waits for an earlier request that is still in progress.
-template <class Reply>
-void store_exclusion(gateway_context& gateway, std::vector<command> commands, Reply reply,
-                     caf::typed_response_promise<Reply> promise) {
-  auto deliver = [promise, reply = std::move(reply)]() mutable { promise.deliver(std::move(reply)); };
-  gateway.propose(
-    std::move(commands),
-    [&gateway, deliver, promise](const propose_reply&) { gateway.when_mirrored(deliver, promise); }, promise);
-}
-
 } // namespace
 
-caf::result<worker_versions_reply> list_worker_versions(gateway_context& gateway, const worker_versions_request& x) {
-  if (x.level == consistency::local || gateway.options.partition != control_partition)
-    return gateway.read<worker_versions_reply>(gateway.links.replica, x, x.level);
-  auto promise = gateway.self->make_response_promise<worker_versions_reply>();
-  auto add_work = [&gateway, x, promise](const scheduler_status& status) {
-    auto add_workers = [pools = status.pools, promise = promise](worker_versions_reply reply) mutable {
-      for (auto& [pool, task_types] : pools)
-        if (const auto version = identity_of(pool).version; !version.empty()) {
-          ++reply.versions[version].workers;
-          reply.versions[version].task_types.merge(task_types);
-        }
-      promise.deliver(std::move(reply));
-    };
-    gateway.ask(gateway.links.replica, x, add_workers, promise);
-  };
-  gateway.look_up(gateway.links.scheduler, status_with_pools(), add_work, promise);
-  return promise;
+answer<worker_versions_reply> version_answers::list(worker_versions_request x) {
+  if (x.level == consistency::local || gateway_.options.partition != control_partition)
+    co_return co_await gateway_.read(gateway_.links.replica, x, x.level);
+  auto status = co_await gateway_.read(gateway_.links.scheduler, status_with_pools());
+  auto reply = co_await gateway_.ask(gateway_.links.replica, x);
+  for (auto& [pool, task_types] : status.pools)
+    if (const auto version = identity_of(pool).version; !version.empty()) {
+      ++reply.versions[version].workers;
+      reply.versions[version].task_types.merge(task_types);
+    }
+  co_return reply;
 }
 
-caf::result<retire_version_reply> retire_version(gateway_context& gateway, const retire_version_request& x) {
-  auto promise = gateway.self->make_response_promise<retire_version_reply>();
-  auto change = [&gateway, x, promise](const scheduler_status& status) mutable {
-    const exclusion_list versions{retired_versions_setting, &worker_identity::version, status};
-    if (x.retired && !versions.knows(x.version)) {
-      promise.deliver(make_error(ec::not_found, "no attached worker has the version \"" + x.version +
-                                                  "\"; `overwatch workers versions` lists the versions"));
-      return;
-    }
-    auto entry = versions.find_or_new(x.version, gateway.options.clock());
-    auto reply = divide_types(x, status, entry.task_types);
-    entry.task_types = reply.retired_types;
-    const auto value = entry.task_types.empty() ? std::nullopt : std::optional{std::move(entry)};
-    store_exclusion(gateway, versions.commands_to_set(x.version, value), std::move(reply), promise);
-  };
-  gateway.look_up(gateway.links.scheduler, status_with_pools(), change, promise);
-  return promise;
+answer<retire_version_reply> version_answers::retire(retire_version_request x) {
+  const auto status = co_await gateway_.read(gateway_.links.scheduler, status_with_pools());
+  const exclusion_list versions{retired_versions_setting, &worker_identity::version, status};
+  if (x.retired && !versions.knows(x.version))
+    co_return make_error(ec::not_found, "no attached worker has the version \"" + x.version +
+                                          "\"; `overwatch workers versions` lists the versions");
+  auto entry = versions.find_or_new(x.version, gateway_.options.clock());
+  auto reply = divide_types(x, status, entry.task_types);
+  entry.task_types = reply.retired_types;
+  const auto value = entry.task_types.empty() ? std::nullopt : std::optional{std::move(entry)};
+  co_await gateway_.propose(versions.commands_to_set(x.version, value));
+  co_await gateway_.when_mirrored();
+  co_return reply;
 }
 
-caf::result<drain_worker_reply> drain_worker(gateway_context& gateway, const drain_worker_request& x) {
-  auto promise = gateway.self->make_response_promise<drain_worker_reply>();
-  auto change = [&gateway, x, promise](const scheduler_status& status) mutable {
-    exclusion_list names{drained_workers_setting, &worker_identity::name, status};
-    if (x.drained && !names.knows(x.name)) {
-      promise.deliver(make_error(ec::not_found, "no attached worker is named \"" + x.name +
-                                                  "\"; `overwatch workers` lists the names"));
-      return;
-    }
-    const auto value = x.drained ? std::optional{names.find_or_new(x.name, gateway.options.clock())} : std::nullopt;
-    auto commands = names.commands_to_set(x.name, value);
-    store_exclusion(gateway, std::move(commands), drain_worker_reply{names.attached[x.name]}, promise);
-  };
-  gateway.look_up(gateway.links.scheduler, status_with_pools(), change, promise);
-  return promise;
+answer<drain_worker_reply> version_answers::drain(drain_worker_request x) {
+  const auto status = co_await gateway_.read(gateway_.links.scheduler, status_with_pools());
+  exclusion_list names{drained_workers_setting, &worker_identity::name, status};
+  if (x.drained && !names.knows(x.name))
+    co_return make_error(ec::not_found,
+                         "no attached worker is named \"" + x.name + "\"; `overwatch workers` lists the names");
+  const auto value = x.drained ? std::optional{names.find_or_new(x.name, gateway_.options.clock())} : std::nullopt;
+  co_await gateway_.propose(names.commands_to_set(x.name, value));
+  co_await gateway_.when_mirrored();
+  co_return drain_worker_reply{names.attached[x.name]};
 }
 
 } // namespace overwatch

@@ -2,11 +2,21 @@
 
 #include "actors/front/gateway_context.hpp"
 
-/// The gateway's responses about the versions of attached workers; see `messages/worker_versions.hpp`.
 namespace overwatch {
 
-caf::result<worker_versions_reply> list_worker_versions(gateway_context& gateway, const worker_versions_request& x);
-caf::result<retire_version_reply> retire_version(gateway_context& gateway, const retire_version_request& x);
-caf::result<drain_worker_reply> drain_worker(gateway_context& gateway, const drain_worker_request& x);
+/// The gateway's responses about the versions of attached workers; see `messages/worker_versions.hpp`.
+///
+/// A change is proposed even if it changes nothing, so that its reply waits for an earlier request that is in progress.
+class version_answers {
+public:
+  explicit version_answers(gateway_context& gateway) : gateway_{gateway} {}
+
+  answer<worker_versions_reply> list(worker_versions_request x);
+  answer<retire_version_reply> retire(retire_version_request x);
+  answer<drain_worker_reply> drain(drain_worker_request x);
+
+private:
+  gateway_context& gateway_;
+};
 
 } // namespace overwatch

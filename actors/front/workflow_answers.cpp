@@ -76,34 +76,7 @@ failure workflow_answers::check(const submit_workflow_request& x) const {
   return {};
 }
 
-caf::result<workflow_record> workflow_answers::submit(submit_workflow_request& x) {
-  auto promise = gateway_.self->make_response_promise<workflow_record>();
-  auto known = [this](const submit_workflow_request& y) {
-    return std::all_of(y.tasks.begin(), y.tasks.end(), [this](const auto& one) {
-      auto undo = one.task.spec ? one.task.spec->further.get(compensating_task) : std::nullopt;
-      return gateway_.knows(one.task) && (!undo || gateway_.knows(*undo));
-    });
-  };
-  if (known(x)) {
-    store(x, promise);
-    return promise;
-  }
-  auto held = std::make_shared<submit_workflow_request>(std::move(x));
-  gateway_.when_declared([known, held] { return known(*held); }, [this, held, promise] { store(*held, promise); },
-                         promise);
-  return promise;
-}
-
-void workflow_answers::store(submit_workflow_request& x, caf::typed_response_promise<workflow_record> promise) {
-  if (auto fault = check(x)) {
-    promise.deliver(make_error(fault));
-    return;
-  }
-  auto order = order_of_tasks(x.tasks);
-  if (!order) {
-    promise.deliver(std::move(order.error()));
-    return;
-  }
+workflow_command workflow_answers::command_for(submit_workflow_request x, const std::vector<size_t>& order) {
   auto time = gateway_.options.clock();
   workflow_command command;
   auto& record = command.record;
@@ -113,7 +86,7 @@ void workflow_answers::store(submit_workflow_request& x, caf::typed_response_pro
                                              [](const auto& one) { return has_compensating_task(*one.task.spec); });
   record.compensation = x.compensate ? compensation_status::ready : compensation_status::off;
   std::map<std::string, task_id> ids;
-  for (auto i : *order) {
+  for (auto i : order) {
     auto& member = x.tasks[i];
     auto spec = std::make_shared<task_spec>(*member.task.spec);
     spec->id = gateway_.ids.next(time, gateway_.options.partition);
@@ -132,30 +105,32 @@ void workflow_answers::store(submit_workflow_request& x, caf::typed_response_pro
       {member.name, spec->id, task_status::pending, rollback_status::none, std::move(member.depends_on)});
     command.tasks.push_back({std::move(spec), member.task.payload});
   }
-  auto id = record.id;
-  std::vector<overwatch::command> commands;
-  commands.emplace_back(std::move(command));
-  intake_.propose(
-    std::move(commands), x.tasks.size(),
-    [this, id, promise](const propose_reply& done) mutable {
-      if (const auto& fault = done.results.front().error)
-        promise.deliver(make_error(fault));
-      else
-        gateway_.ask(
-          gateway_.links.replica, get_workflow_request{id},
-          [promise](workflow_record& stored) mutable { promise.deliver(std::move(stored)); }, promise);
-    },
-    [promise](caf::error why) mutable { promise.deliver(std::move(why)); });
+  return command;
 }
 
-caf::result<workflow_record> workflow_answers::cancel(const cancel_workflow_request& x) {
-  auto promise = gateway_.self->make_response_promise<workflow_record>();
-  gateway_.change_and_get(cancel_workflow_command{x.id, x.reason}, get_workflow_request{x.id}, promise);
-  return promise;
+answer<workflow_record> workflow_answers::submit(submit_workflow_request x) {
+  const auto is_known = [&] {
+    return std::ranges::all_of(x.tasks, [this](const auto& one) {
+      auto undo = one.task.spec ? one.task.spec->further.get(compensating_task) : std::nullopt;
+      return gateway_.knows(one.task) && (!undo || gateway_.knows(*undo));
+    });
+  };
+  if (!is_known())
+    co_await gateway_.when_declared(is_known);
+  if (auto fault = check(x))
+    co_return make_error(fault);
+  const auto order = order_of_tasks(x.tasks);
+  if (!order)
+    co_return order.error();
+  auto workflow = command_for(std::move(x), *order);
+  const get_workflow_request stored{workflow.record.id};
+  co_await first_accepted(intake_.propose(std::move(workflow), order->size()));
+  co_return co_await gateway_.ask(gateway_.links.replica, stored);
 }
 
-caf::result<workflow_page> workflow_answers::list(const list_workflows_request& x) {
-  return gateway_.read<workflow_page>(gateway_.links.replica, x, x.level);
+answer<workflow_record> workflow_answers::cancel(cancel_workflow_request x) {
+  co_await gateway_.change(cancel_workflow_command{x.id, x.reason});
+  co_return co_await gateway_.ask(gateway_.links.replica, get_workflow_request{x.id});
 }
 
 } // namespace overwatch

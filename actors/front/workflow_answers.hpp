@@ -9,15 +9,14 @@ class workflow_answers {
 public:
   workflow_answers(gateway_context& gateway, task_intake& intake) : gateway_{gateway}, intake_{intake} {}
 
-  caf::result<workflow_record> submit(submit_workflow_request& x);
-  caf::result<workflow_record> cancel(const cancel_workflow_request& x);
-  caf::result<workflow_page> list(const list_workflows_request& x);
+  answer<workflow_record> submit(submit_workflow_request x);
+  answer<workflow_record> cancel(cancel_workflow_request x);
 
 private:
   failure check_task(const submission& x) const;
   failure check_step(submission x) const;
   failure check(const submit_workflow_request& x) const;
-  void store(submit_workflow_request& x, caf::typed_response_promise<workflow_record> promise);
+  workflow_command command_for(submit_workflow_request x, const std::vector<size_t>& order);
 
   gateway_context& gateway_;
   task_intake& intake_;
