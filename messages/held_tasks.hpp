@@ -21,9 +21,6 @@ inline constexpr further_field<exhaustion_policy> on_exhausted{80};
 /// Set while the task is held. Only the state machine sets it.
 inline constexpr further_field<bool> held_task{81};
 
-/// Only in the spec that an attempt gets: tells programs of 0.8.0 that a step can be held or skipped.
-inline constexpr further_field<bool> accepts_step_reports{82};
-
 inline bool holds_when_exhausted(const task_spec& x) { return x.further.get(on_exhausted) == exhaustion_policy::hold; }
 inline bool is_held(const task_spec& x) { return x.further.get(held_task).has_value(); }
 

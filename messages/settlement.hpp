@@ -50,9 +50,6 @@ inline constexpr further_field<unsettled_work> unsettled{130};
 inline unsettled_work unsettled_of(const task_spec& x) { return x.further.get(unsettled).value_or(unsettled_work{}); }
 inline bool is_settling(const task_spec& x) { return unsettled_of(x).settling; }
 
-/// Only in the spec that an attempt gets: tells programs of 0.8.0 that the cluster settles cleanups.
-inline constexpr further_field<bool> accepts_settlement{131};
-
 /// Set by the state machine on a task with a signal or a cleanup, so that other tasks complete without a read of steps.
 inline constexpr further_field<bool> may_owe{132};
 

@@ -79,9 +79,6 @@ inline constexpr further_field<task_id> parent_task{50};
 /// and reads that task's steps and payload with `steps_request`.
 inline constexpr further_field<task_id> rollback_of{51};
 
-/// Only in the spec that an attempt gets: the cluster accepts the extensions.
-inline constexpr further_field<bool> has_step_extensions{52};
-
 /// How often the task has started over with a `continuation`.
 inline constexpr further_field<uint32_t> task_generation{53};
 
@@ -106,9 +103,6 @@ inline constexpr further_field<std::vector<std::string>> skipped_undos{56};
 
 /// The names of the first stored steps that a handler ended without reaching.
 inline constexpr further_field<std::vector<std::string>> unreached_steps{57};
-
-/// Only in the spec that an attempt gets: tells programs of 0.8.0 that the cluster keeps the keys of steps.
-inline constexpr further_field<bool> accepts_step_keys{150};
 
 struct running_step {
   std::string name;

@@ -33,6 +33,12 @@ namespace overwatch {
 
 namespace {
 
+// Reserved: a leader of 0.9.0 sets these in the spec of an attempt, and nothing reads them.
+constexpr further_field<bool> has_step_extensions{52};
+constexpr further_field<bool> accepts_step_reports{82};
+constexpr further_field<bool> accepts_settlement{131};
+constexpr further_field<bool> accepts_step_keys{150};
+
 // A row of the table. `described` gives the field's JSON, its check and its schema, unless it has code of its own.
 struct task_row : task_field {
   std::optional<fields::row> described{};
@@ -259,7 +265,6 @@ std::vector<task_row> make_task_rows() {
     internal("task_rank", task_rank.number, carried),
     internal("parent_task", parent_task.number, submits),
     internal("rollback_of", rollback_of.number),
-    internal("has_step_extensions", has_step_extensions.number),
     internal("task_generation", task_generation.number),
     internal("resumed_from", resumed_from.number),
     internal("earlier_children", earlier_children.number, carried),
@@ -276,10 +281,8 @@ std::vector<task_row> make_task_rows() {
     internal("home_of_schedule", home_of_schedule.number),
     internal("held_task", held_task.number),
     internal("several_signals", several_signals.number),
-    internal("accepts_step_reports", accepts_step_reports.number),
     internal("succession_of_key", succession_of_key.number),
     internal("unsettled", unsettled.number),
-    internal("accepts_settlement", accepts_settlement.number),
     internal("undo_owed", undo_owed.number),
     internal("kept_for_workflow", kept_for_workflow.number),
     internal("later_changes", later_changes.number),
@@ -294,7 +297,6 @@ std::vector<task_row> make_task_rows() {
     internal("signal_successor", signal_successor.number),
     internal("has_kept_locks", has_kept_locks.number),
     internal("earlier_failures", earlier_failures.number),
-    internal("accepts_step_keys", accepts_step_keys.number),
     internal("running_steps", running_steps.number),
     internal("cancel_discards", cancel_discards.number),
     internal("retry_obstacle", retry_obstacle.number),
@@ -317,6 +319,11 @@ std::vector<task_row> make_task_rows() {
     internal("key_version", key_version.number, carried),
 
     internal("selected_waits", 241), // only in filters
+
+    internal("has_step_extensions", has_step_extensions.number),
+    internal("accepts_step_reports", accepts_step_reports.number),
+    internal("accepts_settlement", accepts_settlement.number),
+    internal("accepts_step_keys", accepts_step_keys.number),
 
     // These are declared in `actors/state`.
     internal("submitting_key", 58, carried),

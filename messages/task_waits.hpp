@@ -18,9 +18,6 @@ std::vector<std::string> signals_awaited_by(const task_spec& spec, const task_st
 
 inline constexpr size_t max_selected_waits = 20;
 
-/// Servers know `select_waits` since this protocol.
-inline constexpr uint32_t waits_filter_protocol = 15;
-
 /// Whether `x` is `approval`, `gate`, `gate:NAME`, `signal` or `signal:NAME`.
 bool is_selectable_wait(std::string_view x);
 

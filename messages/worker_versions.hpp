@@ -29,7 +29,6 @@ inline constexpr size_t max_worker_exclusions = 1'000;
 /// Lets any worker run an unfinished task. The reply is the task. It is idempotent, but the next attempt that stores a
 /// step may pin the task again. Fails with `conflict` if the task has ended and has no pin.
 struct unpin_request {
-  static constexpr uint32_t since_protocol = 15;
   task_id id;
 };
 template <class Inspector>
@@ -40,7 +39,6 @@ Inspector::result_type inspect(Inspector& f, unpin_request& x) {
 /// Lists the versions that have a worker, a running attempt or a pinned task, or that are retired. It reads no tasks.
 struct worker_versions_request {
   static constexpr bool only_reads = true;
-  static constexpr uint32_t since_protocol = 15;
   consistency level = consistency::current; ///< `local` omits `workers` and `task_types`
 };
 template <class Inspector>
@@ -74,7 +72,6 @@ Inspector::result_type inspect(Inspector& f, worker_versions_reply& x) {
 /// types its workers then get only the tasks that are pinned to it. Repeating the request adds types and removes none.
 /// Fails with `not_found` if the version has no attached worker and is not retired.
 struct retire_version_request {
-  static constexpr uint32_t since_protocol = 15;
   std::string version;
   bool retired = true; ///< false: restores it for all types
 };
@@ -95,7 +92,6 @@ Inspector::result_type inspect(Inspector& f, retire_version_reply& x) {
 /// The attached workers with this name get no new attempts, also after they restart. Running attempts finish. Fails
 /// with `not_found` if no attached worker has the name and it is not drained.
 struct drain_worker_request {
-  static constexpr uint32_t since_protocol = 15;
   std::string name;
   bool drained = true; ///< false: resumes them
 };

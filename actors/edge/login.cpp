@@ -4,6 +4,7 @@
 #include "config/settings/cluster_nodes.hpp"
 
 #include <algorithm>
+#include <array>
 
 namespace overwatch {
 
@@ -157,10 +158,11 @@ void edge_registry::set(const std::string& name, const std::string* value, uint6
 
 login_step plan_login(const edge_registry& known, const edge_hello& hello, const std::string& server, timestamp now,
                       const edge_crypto& crypto) {
-  if (hello.incarnation == 0)
-    return refuse_login(
-      "this edge node runs Overwatch 0.2.0, which the cluster no longer supports: upgrade the node and start it on the "
-      "same data directory, which keeps its credential and its undelivered results");
+  if (std::ranges::any_of(std::array{"0.2.", "0.3.", "0.4."},
+                          [&](auto release) { return hello.version.starts_with(release); }))
+    return refuse_login("this edge node runs a release before Overwatch 0.5.0, which the cluster no longer supports: "
+                        "upgrade the node and "
+                        "start it on the same data directory, which keeps its credential and its undelivered results");
   if (auto found = known.nodes.find(hello.node); found != known.nodes.end())
     if (auto generation = generation_of(found->second.value, hello.credential, crypto))
       return admit(found->second.value, found->second.version, *generation, hello, server, now, crypto);

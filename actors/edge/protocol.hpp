@@ -70,7 +70,7 @@ struct edge_hello {
   std::string version;
   timestamp clock;
   uint64_t dropped = 0;     ///< outbox entries, since the node joined
-  uint64_t incarnation = 0; ///< random for each start of the node; 0: it runs 0.2.0, and is refused
+  uint64_t incarnation = 0; ///< random for each start of the node
   bool returns = false;     ///< a server has admitted this incarnation before
   uint64_t epoch = 0;       ///< of the newest welcome that the node knows of
   bool rejoins = false;     ///< its credential was refused, so it offers the token that it joined with again

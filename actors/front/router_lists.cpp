@@ -1,16 +1,8 @@
 #include "actors/front/merged_replies.hpp"
 #include "actors/front/router_requests.hpp"
-#include "messages/task_waits.hpp"
 
 /// Requests with a task filter. They are forwarded in their released layout whenever that can express them.
 namespace overwatch {
-
-uint32_t needed_protocol(const task_filter& x) {
-  if (!x.pinned_version.empty() || !x.required_gate.empty()) // both came with one protocol
-    return unpin_request::since_protocol;
-  auto rest = x;
-  return take_selected_waits(rest).empty() ? oldest_protocol : waits_filter_protocol;
-}
 
 caf::result<task_page> router_state::list(list_request& x) {
   auto merge = [limit = x.limit](task_page& all, task_page&& one) { add_tasks(all, std::move(one), limit); };

@@ -94,13 +94,11 @@ std::string router_state::describe_snapshot_wait() const {
   return {};
 }
 
-// Only a leader of 0.8.0 makes this last: it waits until it has seen that every member knows the format.
 std::string router_state::describe_format_wait() const {
   for (const auto& [partition, x] : leaders_)
     if (x.has_old_format && !x.node.empty())
       return "partition " + std::to_string(partition) + " has not reached storage format " +
-             std::to_string(oldest_served_format) +
-             " on this node yet; try again in a moment. If this lasts, upgrade all servers of the cluster";
+             std::to_string(oldest_served_format) + " on this node yet; try again in a moment";
   return {};
 }
 

@@ -25,10 +25,6 @@ template <class Request>
 uint32_t needed_protocol(const Request&) {
   return first_protocol<Request>::value;
 }
-uint32_t needed_protocol(const task_filter& x);
-inline uint32_t needed_protocol(const list_request& x) { return needed_protocol(x.filter); }
-inline uint32_t needed_protocol(const search_tasks_request& x) { return needed_protocol(x.filter); }
-inline uint32_t needed_protocol(const search_failures_request& x) { return needed_protocol(x.filter); }
 inline uint32_t needed_protocol(const any_request& x) { return x.protocol; }
 
 /// Moves from `x`.

@@ -48,7 +48,6 @@ overwatch_library(actors_health
     checks/edge_book.cpp
     checks/edge_rules.cpp
     health_book_edges.cpp
-    checks/newer_checks.cpp
     checks/node_labels.cpp
     health_manager_homes.cpp
   LINK overwatch::actors_seams overwatch::actors_state overwatch::actors_interfaces overwatch::actors_events

@@ -126,11 +126,8 @@ caf::expected<watch_orders> health_book::hear(const edge_watch_request& x, times
     return make_error(ec::not_found, "there is no edge node \"" + x.node + '"', "/node");
   see_edge(*node, now);
   auto orders = edges_.orders_for(*node, x.orders);
-  if (auto current = x.current) {
-    for (auto& state : edges_.withheld_from(*node, now))
-      current->resources.push_back(std::move(state));
+  if (auto current = x.current)
     take_current(*node, *current, orders.version, now);
-  }
   return orders;
 }
 
@@ -244,8 +241,6 @@ void health_book::evaluate_on_edge(const resource_state& x, edge_usage& usage, t
 bool health_book::lose_on_edge(const edge_book::node& node, const resource_book::key& x, timestamp time) {
   const auto& name = resources_.find(x.first, x.second)->state.monitor;
   auto is_assigned = edges_.is_assigned(node, name);
-  if (is_assigned && !monitors_.find(name)->paused && edges_.is_withheld(node, x.first, x.second))
-    return false;
   if (is_assigned && monitors_.find(name)->paused && alerts_.has_open(x.first, x.second))
     return false;
   forget(x,

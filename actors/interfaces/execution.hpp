@@ -180,7 +180,7 @@ typename Inspector::result_type inspect(Inspector& f, output_batch& x) {
 }
 
 struct output_reply {
-  bool replicated = true; ///< always true; a pool of 0.8.0 reads it
+  bool replicated = true; ///< always true, and never read; a released message keeps its fields
 };
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, output_reply& x) {

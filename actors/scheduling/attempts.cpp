@@ -84,16 +84,13 @@ attempts::taken_slots::iterator attempts::free_slot(taken_slots::iterator x) {
   return handed_over_.erase(x);
 }
 
-// Tells the handler how often the task has failed. Nodes and attached programs of 0.8.0 also need the marks of the step
-// writes that the cluster accepts. A `noop` task needs neither, and is spared the copy.
+// Tells the handler how often the task has failed, and whether it can be pinned. Most tasks are spared the copy.
 std::shared_ptr<const task_spec> attempts::spec_for_attempt(const task_change& start, bool can_pin) {
-  if (start.spec->task_type == "noop")
+  if (start.spec->task_type == "noop" || (start.state.fence.attempt == 1 && !can_pin))
     return start.spec;
   auto copy = std::make_shared<task_spec>(*start.spec);
   if (start.state.fence.attempt > 1)
     copy->further.set(earlier_failures, start.state.failures);
-  for (const auto mark : {has_step_extensions, accepts_step_reports, accepts_settlement, accepts_step_keys})
-    copy->further.set(mark, true);
   if (can_pin)
     copy->further.set(accepts_pins, true);
   return copy;
@@ -115,10 +112,11 @@ attempts::outcomes attempts::begin(const task_change& change) {
   if (!slot.pool)
     return {sent_back(running, std::string{unstarted_message})};
   hand_custody_to(*slot.pool);
-  running.mark = talk_.assign(*slot.pool, {{spec_for_attempt(change, nodes_.can_pin(*slot.pool)), change.payload},
-                                           change.state.fence,
-                                           *change.state.started_at,
-                                           change.parents});
+  running.mark =
+    talk_.assign(*slot.pool, {{spec_for_attempt(change, !slot.pool->worker.version.empty()), change.payload},
+                              change.state.fence,
+                              *change.state.started_at,
+                              change.parents});
   return {};
 }
 
@@ -319,17 +317,11 @@ attempts::outcomes attempts::agree(fleet::pool& pool, const pool_offer& x) {
   return gone;
 }
 
-void attempts::allow_custody() {
-  allows_custody_ = true;
-  for (const auto& [who, pool] : nodes_.server_pools())
-    hand_custody_to(*pool);
-}
-
 // While the log still has an attempt of a predecessor as running, the next leader would take it for one that never
 // arrived.
 void attempts::hand_custody_to(fleet::pool& pool) {
   auto& work = pool.work;
-  if (work.has_custody || !work.agreed || !allows_custody_ || pool.is_edge())
+  if (work.has_custody || !work.agreed || pool.is_edge())
     return;
   std::erase_if(work.inherited, [&](const task_id& id) {
     const auto* running = find(id);

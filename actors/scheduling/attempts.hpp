@@ -110,9 +110,6 @@ public:
   /// What the pool names is adopted or stopped. What it does not name is gone once it has answered what it holds.
   outcomes agree(fleet::pool& pool, const pool_offer& x);
 
-  /// All servers know the `custody_notice`, so pools get it from now on.
-  void allow_custody();
-
   /// Says which attempts may go on; those that are about to begin need open gates.
   void grant(const lease_request& x, const fleet::pool& pool, bool begins);
 
@@ -227,7 +224,6 @@ private:
   std::optional<time_point> next_loss_; // of attempts without a pool
   time_point next_key_loss_ = time_point::max();
   bool loaded_ = false;
-  bool allows_custody_ = false;
 };
 
 } // namespace overwatch

@@ -217,10 +217,6 @@ public:
   /// Follows a setting for which `is_exclusion_setting` holds.
   void set_exclusion(const std::string& key, const std::string& value);
 
-  /// Whether the cluster has `versions_format`.
-  void set_pinning(bool enabled) { can_pin_ = enabled; }
-  bool can_pin(const pool& x) const { return can_pin_ && !x.worker.version.empty(); }
-
   /// `until`: when what still runs there goes back to the queue; none: never.
   void drain(const std::string& name, std::optional<timestamp> until);
   void end_drain(const std::string& name);
@@ -338,7 +334,6 @@ private:
   uint64_t changes_ = 0;
   uint32_t limit_ = 0;
   bool has_shares_ = false;
-  bool can_pin_ = false;
 };
 
 /// Nobody: nothing.

@@ -18,7 +18,6 @@
 #include "config/log/log.hpp"
 #include "messages/machine_tasks.hpp"
 #include "messages/needs_upgrade.hpp"
-#include "messages/required_gates.hpp"
 #include "messages/restore_pause.hpp"
 #include "messages/workflow_ancestor.hpp"
 
@@ -131,8 +130,6 @@ void scheduler_state::take_role(const role_report& x, replica_actor replica) {
   enter_early();
   if (!lead_)
     return;
-  if (format_ >= overload_format)
-    lead_->running.allow_custody();
   lead_->began_at = self_->clock().now();
   for (const auto& task : x.later_undos)
     lead_->undone.resume(task);
@@ -293,12 +290,6 @@ void scheduler_state::enter(propose_request&& x, propose_promise promise) {
   for (const auto& one : x.commands)
     needed = std::max(needed, options_.needed_format(one));
   const auto& [common, behind] = lead_->formats;
-  auto checks_its_gates = [](const command& one) {
-    const auto* submit = std::get_if<submit_command>(&one);
-    return submit != nullptr && submit->task.spec->further.get(checks_gates) == true;
-  };
-  if (format_ < known_gates_format && common >= known_gates_format && std::ranges::any_of(x.commands, checks_its_gates))
-    needed = std::max(needed, known_gates_format); // it could do without, but would not be checked
   auto comes_soon = behind.empty() || needed <= common;
   if (needed > format_) {
     if (comes_soon && early_.size() < max_early)
@@ -308,9 +299,6 @@ void scheduler_state::enter(propose_request&& x, propose_promise promise) {
         make_error(ec::unavailable, upgrade_first(behind), std::string{behind.empty() ? "" : needs_upgrade_field}));
     return;
   }
-  // A server of 0.8.0 forwards the submits of a client without waiting for its batches.
-  if (format_ < overload_format && !x.commands.empty() && std::holds_alternative<submit_command>(x.commands.front()))
-    x.client = 1;
   lead_->entries.add(std::move(x), [promise](caf::expected<propose_reply> reply) mutable {
     if (reply)
       promise.deliver(std::move(*reply));
@@ -373,7 +361,7 @@ type_health_reply scheduler_state::find_stalls() {
     return result;
   const auto now = options_.clock();
   result.stalled = lead_->stalls.find(lead_->waiting.ready(), now);
-  if (format_ >= stall_setting_format && !leaving_)
+  if (!leaving_)
     for (auto& change : lead_->stalls.changes_to(settings_, now))
       lead_->entries.add(std::move(change));
   return result;
@@ -441,7 +429,6 @@ void scheduler_state::use_setting(const std::string& key, const std::string& val
         resize(*pool);
   } else if (key == format_setting) {
     format_ = format_of(settings_);
-    fleet_.set_pinning(format_ >= versions_format);
   } else if (is_exclusion_setting(key)) {
     fleet_.set_exclusion(key, value);
   } else if (auto task_type = paused_type(key)) {
@@ -548,8 +535,6 @@ void scheduler_state::applied(const applied_entry& entry) {
     use_setting(key, value);
   if (format_ != had_format)
     enter_early();
-  if (had_format < overload_format && format_ >= overload_format)
-    lead_->running.allow_custody();
   if (entry.clock)
     use_clock(*entry.clock);
   for (const auto& document : entry.documents)

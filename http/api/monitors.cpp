@@ -177,7 +177,7 @@ bool implies_dns_lookup(const monitor_definition& x, const std::optional<monitor
 
 // What a body means: with `kind` a whole definition, else that of the stored monitor with the fields that the body
 // names. `name` is that of the path; without one the body may have it.
-// Options are stored as text, and a server or edge node of 0.8.0 reads `90min` but not `90 min` or `+90min`.
+// Options are stored as text, and an edge node before 0.9.0 reads `90min` but not `90 min` or `+90min`.
 void compact_duration_options(monitor_definition& x) {
   for (const auto& option : monitors::all_options)
     if (option.type == monitors::option_type::duration && option.kind == name_of(x.kind))

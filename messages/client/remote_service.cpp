@@ -192,9 +192,7 @@ bool remote_service::should_pin(const task_spec& task) {
     return options_.pins;
   if (!std::exchange(has_warned_of_pins_, true))
     std::cerr << "overwatch: tasks of type " << task.task_type << " are not pinned: "
-              << (identity_in_address(options_.address).version.empty()
-                    ? "set client_options::version or OVERWATCH_WORKER_VERSION\n"
-                    : "pinning needs a newer Overwatch on all servers\n");
+              << "set client_options::version or OVERWATCH_WORKER_VERSION\n";
   return false;
 }
 

@@ -446,7 +446,6 @@ TEST_F(DurableStepsTest, AWriteIsRetriedWithoutRunningTheStepAgain) {
 }
 
 TEST_F(DurableStepsTest, AFailureThatAnOlderWorkerMovedPastIsFinal) {
-  task_.further.set(has_step_extensions, true);
   stored_.resize(2);
   stored_[0].name = "count";
   stored_[0].status = step_status::failed;

@@ -47,13 +47,14 @@ TEST_F(LoginTest, ANodeGetsTheTermsOfItsTokenAndACredential) {
   EXPECT_TRUE(log_in("van", {"own"}).refusal) << "the first secret ends when the next one is used";
 }
 
-TEST_F(LoginTest, ANodeOf020IsRefusedWithTheFixAndUsesNoToken) {
+TEST_F(LoginTest, ANodeBefore050IsRefusedWithTheFixAndUsesNoToken) {
   const auto before = version;
-  const auto refusal = log_in({"van", {"own"}, "token", "0.2.0", time}).refusal;
-  ASSERT_TRUE(refusal);
-  EXPECT_THAT(refusal.message, testing::HasSubstr("upgrade the node and start it on the same data directory"));
+  for (const auto* release : {"0.2.0", "0.3.0", "0.4.0"}) {
+    const auto refusal = log_in({"van", {"own"}, "token", release, time, 0, 1}).refusal;
+    EXPECT_THAT(refusal.message, testing::HasSubstr("upgrade the node and start it on the same data directory"));
+  }
   EXPECT_EQ(version, before);
-  EXPECT_TRUE(log_in("van", {"own"}, "token").admitted);
+  EXPECT_TRUE(log_in({"van", {"own"}, "token", "0.5.0", time, 0, 1}).admitted);
 }
 
 TEST_F(LoginTest, ANodesDocumentBeginsWithTheBytesOfTheLastRelease) {

@@ -179,7 +179,6 @@ struct step_case_run {
 
   void execute(const json::object& x, step_case_node& node) {
     task_spec task;
-    task.further.set(has_step_extensions, true);
     if (case_flag(x, "rollback"))
       task.further.set(rollback_of, {1, 1});
     const std::string payload = "{}";
@@ -245,8 +244,6 @@ TEST(StepCasesTest, TheCommonCasesHold) {
 TEST(StepCasesTest, APublishInsideAStepOrAnUndoDoesNotDisturbTheReplay) {
   step_case_node node{json::array{}};
   task_spec task;
-  task.further.set(has_step_extensions, true);
-  task.further.set(accepts_settlement, true);
   const std::string payload = "{}";
   const auto run_attempt = [&](bool goes_on) {
     const auto handler = [&](durable_steps& steps) {

@@ -1,7 +1,6 @@
 #include "actors/health/checks/edge_book.hpp"
 
 #include "actors/health/checks/edge_rules.hpp"
-#include "actors/health/checks/newer_checks.hpp"
 #include "actors/health/checks/text_digest.hpp"
 #include "config/text/glob.hpp"
 #include "config/monitors/monitor_options.hpp"
@@ -84,7 +83,7 @@ watch_orders edge_book::orders_for(const node& x, uint64_t known) const {
       if (!runs_on_edge(x.record, entry))
         continue;
       kinds |= edge_kind_bit(entry.what.definition->kind); // a paused one may have samples in the outbox
-      if (entry.what.definition->paused || !why_edge_is_too_old(*entry.what.definition, x.record.version).empty())
+      if (entry.what.definition->paused)
         continue;
       given.push_back(&monitor);
       encoder{digests}(entry.digest);
@@ -102,31 +101,6 @@ watch_orders edge_book::orders_for(const node& x, uint64_t known) const {
   if (!silences.definition.options.empty())
     result.monitors.push_back(std::move(silences));
   return result;
-}
-
-std::vector<resource_state> edge_book::withheld_from(const node& x, timestamp now) const {
-  const auto& name = x.record.node;
-  std::vector<resource_state> result;
-  for (const auto* names : {&monitors_.on_many_nodes(), &monitors_.on_node(name)})
-    for (const auto& monitor : *names) {
-      const auto& entry = monitors_.all().at(monitor);
-      auto why = why_edge_is_too_old(*entry.what.definition, x.record.version);
-      if (why.empty() || !runs_on_edge(x.record, entry))
-        continue;
-      const auto record = monitors_.record_of(monitor);
-      auto& state = result.emplace_back(unseen_resource(record, name));
-      state.resource_id = node_mark(record.definition, name, true) + default_id(record, name, true);
-      state.checked_at = now;
-      state.problem = std::move(why);
-    }
-  return result;
-}
-
-bool edge_book::is_withheld(const node& x, const std::string& resource_type, const std::string& resource_id) const {
-  const auto all = withheld_from(x, {});
-  return std::ranges::any_of(all, [&](const resource_state& one) {
-    return one.resource_type == resource_type && one.resource_id == resource_id;
-  });
 }
 
 // Only those that can stop one of its repairs, and without their names and texts.

@@ -59,10 +59,6 @@ public:
   /// The version is a digest of the content, so it is the same under every leader. `known`: the node's version.
   watch_orders orders_for(const node& x, uint64_t known) const;
 
-  /// One resource without data for each monitor that the node is too old for. Its orders leave those out.
-  std::vector<resource_state> withheld_from(const node& x, timestamp now) const;
-  bool is_withheld(const node& x, const std::string& resource_type, const std::string& resource_id) const;
-
   /// The node delivered a status change from before its connection, or one that shows the present.
   static void note_report(node& x, bool is_late, timestamp now);
 

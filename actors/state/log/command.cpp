@@ -1,7 +1,6 @@
 #include "actors/state/log/command.hpp"
 
 #include "actors/state/values/format.hpp"
-#include "actors/state/values/worker_exclusions.hpp"
 #include "messages/codec.hpp"
 
 #include <algorithm>
@@ -276,12 +275,7 @@ size_t body_size(const command& x) {
 } // namespace
 
 uint32_t needed_format(const command& x) {
-  const auto* setting = std::get_if<setting_command>(&x);
-  if (std::holds_alternative<unpin_request>(x) || (setting != nullptr && is_exclusion_setting(setting->key)))
-    return versions_format;
-  if (std::holds_alternative<free_keys_command>(x))
-    return kept_arrival_format;
-  return oldest_served_format;
+  return std::holds_alternative<free_keys_command>(x) ? kept_arrival_format : oldest_served_format;
 }
 
 bool brings_served_format(const mirror_command& x) {

@@ -82,7 +82,7 @@ inline constexpr uint32_t kept_arrival_format = 18;  ///< the rules of `lock_fie
 inline constexpr uint32_t newest_format = 18;
 
 /// Every server of `oldest_protocol` knows this format, so a leader raises an earlier one without waiting for anybody.
-inline constexpr uint32_t oldest_served_format = 16;
+inline constexpr uint32_t oldest_served_format = 17;
 
 inline bool is_served(uint32_t format) { return format >= oldest_served_format; }
 

@@ -144,8 +144,6 @@ TEST_F(GeneratorSchedulesTest, EndOfTheTaskIsSeenAfterARestart) {
 
 TEST_F(GeneratorSchedulesTest, AnUnfinishedRetryIsSeenAfterARestart) {
   start_generator();
-  ask<propose_reply>(links.scheduler, propose_request{{setting_command{std::string{format_setting},
-                                                                       std::to_string(run_retries_format)}}});
   auto pool = offer("noop", 1);
   auto x = every(10s);
   x.overlap = overlap_policy::skip;

@@ -70,15 +70,16 @@ TEST(PeerRulesTest, WhoDoesNotKnowTheFormatOfTheClusterIsRefused) {
   EXPECT_EQ(refusal_text(x, view), "");
 }
 
-TEST(PeerRulesTest, AServerBefore080IsRefusedWithTheFix) {
+TEST(PeerRulesTest, AServerBefore090IsRefusedWithTheFix) {
   auto x = hello_of_b();
+  x.oldest = 14;
+  x.protocol = 15;
+  EXPECT_EQ(refusal_text(x, view_of_a()), "");
+  x.version = "0.8.0";
   x.oldest = 10;
   x.protocol = 14;
-  EXPECT_EQ(refusal_text(x, view_of_a()), "");
-  x.version = "0.7.0";
-  x.protocol = 13;
   EXPECT_EQ(refusal_text(x, view_of_a()),
-            "\"b\" (Overwatch 0.7.0) supports versions 10 to 13 of the cluster protocol, \"a\" versions 14 to " +
+            "\"b\" (Overwatch 0.8.0) supports versions 10 to 14 of the cluster protocol, \"a\" versions 15 to " +
               std::to_string(protocol_version) +
               ": \"b\" is too old for a rolling upgrade. Stop all servers of the cluster and start them with the newer "
               "release, or upgrade them one release at a time");

@@ -137,13 +137,12 @@ TEST_F(CustodyProofTest, WithoutAProofTheLeaseOfAWorkerDecides) {
   EXPECT_TRUE(outcomes_with({5, {1}}, worker).at(0).requeue);
 }
 
-TEST_F(CustodyProofTest, NoNoticeIsSentBeforeAllServersKnowIt) {
+TEST_F(CustodyProofTest, APoolGetsTheNoticeOnceItHasAnswered) {
   attempts subject{{5s, 3}, nodes, talk, {}};
   auto& pool = add_pool("far", 1, false);
   talk.ask(pool);
-  subject.agree(pool, {"noop", "far", 1, true, {}, 1, pool.work.asked});
   EXPECT_TRUE(take<custody_notice>(pool).empty());
-  subject.allow_custody();
+  subject.agree(pool, {"noop", "far", 1, true, {}, 1, pool.work.asked});
   EXPECT_EQ(take<custody_notice>(pool).at(0).epoch, 7U);
 }
 

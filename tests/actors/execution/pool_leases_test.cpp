@@ -231,6 +231,7 @@ TEST_F(PoolLeaseTest, SilenceOfTheSchedulerIsNoticedWithoutBeingTold) {
 // What is said to a node arrives late, as after it stood still.
 TEST_F(PoolLeaseTest, GateThatClosedMeanwhileKeepsAnAttemptFromBeginning) {
   start();
+  set_gate("g", true);
   auto& far = add_pool("far", 10);
   connect(far);
   back.held = true;

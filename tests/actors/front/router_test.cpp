@@ -405,14 +405,6 @@ TEST_F(RouterTest, AStopIsAcknowledgedOnceThisNodeShowsItOrAfterTwoSeconds) {
   EXPECT_TRUE(*started && **started) << "the change has taken effect, although this node lags behind";
 }
 
-// A leader of 0.8.0 would ignore the gate, so a bulk action would change the tasks without it too.
-TEST(RouterProtocolTest, AFilterByGateNeedsANewerLeader) {
-  search_tasks_request x;
-  EXPECT_EQ(needed_protocol(x), oldest_protocol);
-  x.filter.required_gate = "deploy";
-  EXPECT_GT(needed_protocol(x), oldest_protocol);
-}
-
 TEST_F(RouterTest, ARefusalUntilNodesAreUpgradedIsNotRetried) {
   peer("there", true, caf::actor_cast<gateway_actor>(keep(system_.spawn([]() -> caf::behavior {
          return {[](const pause_tenant_request&) -> caf::result<paused_tenants_reply> {

@@ -127,25 +127,6 @@ TEST_F(EdgeHealthTest, ANodeGetsOnlyItsOwnMonitors) {
   EXPECT_EQ(book->plan().nodes(), std::set<std::string>{"n1"});
 }
 
-TEST_F(EdgeHealthTest, AnOlderNodeIsReportedInsteadOfGettingANewerCheck) {
-  edges["van"].version = "0.4.0";
-  set_online(true);
-  monitor("dump", [](monitor_definition& x) {
-    x.kind = monitor_kind::file;
-    x.target = "/dump";
-    x.node = "van";
-  });
-  run(30s);
-  EXPECT_EQ(ordered().count("dump"), 0u);
-  const auto resources = book->list_monitors("dump").at(0).resources;
-  ASSERT_EQ(resources.size(), 1u);
-  EXPECT_EQ(resources[0].status, health_status::no_data);
-  EXPECT_EQ(resources[0].problem, "the kind file needs Overwatch 0.5 or later; upgrade this edge node");
-  edges["van"].version = "0.10.0";
-  set_online(true);
-  EXPECT_EQ(ordered().count("dump"), 1u);
-}
-
 TEST_F(EdgeHealthTest, LabelsSelectServersToo) {
   monitor("vans", [](monitor_definition& x) { x.options["node-labels"] = "role=van"; });
   EXPECT_TRUE(book->plan().lacks_labels());

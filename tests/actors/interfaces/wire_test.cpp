@@ -84,8 +84,8 @@ TEST_F(WireTest, HelloOfANewerNodeIsReadAsFarAsItIsKnown) {
 
 TEST_F(WireTest, HelloOfAReleasedNodeIsRead) {
   hello sent;
-  sent.protocol = 14;
-  sent.oldest = 10;
+  sent.protocol = 15;
+  sent.oldest = 14;
   sent.contents = "3 tasks";
   sent.member = 7;
   sent.roster = {{"b", "b:7000"}};

@@ -98,6 +98,8 @@ TEST_F(SchedulerControlTest, RateGoesOnAfterARestart) {
 // -- what runs, and what clients change ----------------------------------------
 
 TEST_F(SchedulerControlTest, GateThatClosesCancelsOnlyWhatAskedForIt) {
+  set_gate("g", true);
+  set_gate("h", true);
   auto pool = offer("noop", 10);
   auto asks = submit("asks", [](task_spec& x) {
     x.required_gates = {"g"};

@@ -121,13 +121,13 @@ const std::vector<generated_field>& generated_fields() {
 // They do not decide when or where a queued task starts, or act only through a generated field.
 constexpr std::string_view irrelevant_fields =
   " id name description tags assigned_to context timeout origin created_at keep_snapshot workflow further"
-  " relative_times imported_at past_attempts parent_task rollback_of has_step_extensions task_generation resumed_from"
+  " relative_times imported_at past_attempts parent_task rollback_of task_generation resumed_from"
   " earlier_children retry_of retried_by retry_ancestors kept_since compensating_task compensates compensated_by"
-  " on_each_node on_exhausted held_task accepts_step_reports skipped_undos unreached_steps"
-  " several_signals accepts_step_keys running_steps cancel_discards retry_obstacle"
+  " on_each_node on_exhausted held_task skipped_undos unreached_steps"
+  " several_signals running_steps cancel_discards retry_obstacle"
   " undo_owed kept_for_workflow later_changes restores_automatically precedes_restores"
   " records_paths cause_of_undo has_restored_keys latest_undo workflow_ancestor works_for_ancestor"
-  " submit_signal keep_locks has_kept_locks unsettled accepts_settlement may_owe signal_successor"
+  " submit_signal keep_locks has_kept_locks unsettled may_owe signal_successor"
   " unfit_signal restarts_children outdated_attempt uncounted_attempts dropped_by home_of_schedule"
   " checks_gates cancel_requested_at"
   " replaced_by first_replaced key_version earlier_failures ";

@@ -64,7 +64,7 @@ TEST_F(TaskPinsTest, NothingElsePins) {
 }
 
 TEST_F(TaskPinsTest, AnEarlierFormatPinsNothing) {
-  use_format(oldest_served_format);
+  use_format(versions_format - 1);
   write({pinning(run("charge"))});
   hand_back(1, "released");
   EXPECT_EQ(pin_of(), "");

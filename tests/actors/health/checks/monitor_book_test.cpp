@@ -1,6 +1,5 @@
 #include "actors/health/checks/monitor_book.hpp"
 
-#include "actors/health/checks/newer_checks.hpp"
 #include "actors/health/checks/resource_suffix.hpp"
 #include "actors/state/values/format.hpp"
 
