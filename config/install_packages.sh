@@ -28,7 +28,7 @@ readonly node_version=26
 # In these lists, `a|b` is the first of the two that is installed or that apt offers.
 readonly build_tools=(libc6-dev ninja-build ccache pkg-config curl dpkg-dev)
 readonly libraries=(libcaf-dev 'libboost-json-dev|libboost-json1.81-dev' libspdlog-dev libcli11-dev libcurl4-openssl-dev
-  libssl-dev libsodium-dev libsqlite3-dev 'libtcmalloc-minimal4t64|libtcmalloc-minimal4' libhowardhinnant-date-dev
+  libssl-dev libsodium-dev libsqlite3-dev 'libtcmalloc-minimal4t64|libtcmalloc-minimal4'
   liblua5.4-dev liblz4-dev libzstd-dev zlib1g-dev libc-ares-dev libcsv-dev libutfcpp-dev)
 # tzdata-legacy has time zone names such as US/Eastern and Asia/Calcutta, which used to be in tzdata.
 readonly build_packages=("${build_tools[@]}" "${libraries[@]}" librocksdb-dev tzdata 'tzdata-legacy|tzdata')

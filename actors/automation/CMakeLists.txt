@@ -29,4 +29,4 @@ overwatch_library(actors_automation
     node_records.cpp
     schedule_keeper_nodes.cpp
   LINK overwatch::actors_seams overwatch::actors_state overwatch::actors_interfaces overwatch::actors_events
-       overwatch::messages overwatch::config dep::date)
+       overwatch::messages overwatch::config)

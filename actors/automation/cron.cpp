@@ -3,8 +3,7 @@
 #include "config/text/strings.hpp"
 #include "messages/error_code.hpp"
 
-#include <date/date.h>
-
+#include <chrono>
 #include <algorithm>
 #include <cctype>
 #include <string>
@@ -27,13 +26,14 @@ int next_bit(uint64_t mask, int from) {
 bool has_bit(uint64_t mask, unsigned bit) { return (mask >> bit & 1) != 0; }
 
 unsigned days_in_month(int year, unsigned month) {
-  auto last = date::year_month_day_last{date::year{year}, date::month_day_last{date::month{month}}};
+  auto last =
+    std::chrono::year_month_day_last{std::chrono::year{year}, std::chrono::month_day_last{std::chrono::month{month}}};
   return static_cast<unsigned>(last.day());
 }
 
 seconds first_second_of(int year, unsigned month, unsigned day) {
-  auto ymd = date::year_month_day{date::year{year}, date::month{month}, date::day{day}};
-  return seconds{date::sys_days{ymd}.time_since_epoch()};
+  auto ymd = std::chrono::year_month_day{std::chrono::year{year}, std::chrono::month{month}, std::chrono::day{day}};
+  return seconds{std::chrono::sys_days{ymd}.time_since_epoch()};
 }
 
 // -- parsing -------------------------------------------------------------------
@@ -210,7 +210,8 @@ caf::expected<cron_schedule> cron_schedule::parse(std::string_view text) {
 
 uint32_t cron_schedule::days_of(int year, unsigned month) const {
   auto length = days_in_month(year, month);
-  auto first = date::weekday{date::sys_days{date::year{year} / static_cast<int>(month) / 1}}.c_encoding();
+  auto first =
+    std::chrono::weekday{std::chrono::sys_days{std::chrono::year{year} / static_cast<int>(month) / 1}}.c_encoding();
   uint32_t result = 0;
   for (unsigned day = 1; day <= length; ++day) {
     auto weekday = (first + day - 1) % 7;
@@ -253,8 +254,8 @@ std::optional<seconds> cron_schedule::next_time_of_day(seconds from) const {
 }
 
 std::optional<seconds> cron_schedule::next_wall(seconds from, seconds end) const {
-  auto start = date::floor<date::days>(from);
-  auto ymd = date::year_month_day{date::sys_days{start}};
+  auto start = std::chrono::floor<std::chrono::days>(from);
+  auto ymd = std::chrono::year_month_day{std::chrono::sys_days{start}};
   auto year = static_cast<int>(ymd.year());
   auto month = static_cast<unsigned>(ymd.month());
   auto day = static_cast<int>(static_cast<unsigned>(ymd.day()));
@@ -279,7 +280,7 @@ std::optional<seconds> cron_schedule::next_wall(seconds from, seconds end) const
 std::optional<timestamp> cron_schedule::next(timestamp after, const time_zone& zone) const {
   if (months_ == 0) // @reboot
     return std::nullopt;
-  auto from = date::floor<seconds>(after.time_since_epoch()) + seconds{1};
+  auto from = std::chrono::floor<seconds>(after.time_since_epoch()) + seconds{1};
   auto last = from + horizon;
   while (from < last) {
     auto period = zone.at(from);

@@ -1,7 +1,6 @@
 #include "actors/automation/open_hours.hpp"
 
-#include <date/date.h>
-
+#include <chrono>
 #include <algorithm>
 
 namespace overwatch {
@@ -22,18 +21,18 @@ minutes length_of(const time_window& x) {
 }
 
 /// `days` are those since 1970, of the wall clock.
-bool begins_on(const time_window& x, date::days days) {
-  auto monday_based = (date::weekday{date::sys_days{days}}.c_encoding() + 6) % 7;
+bool begins_on(const time_window& x, std::chrono::days days) {
+  auto monday_based = (std::chrono::weekday{std::chrono::sys_days{days}}.c_encoding() + 6) % 7;
   return (x.days >> monday_based & 1) != 0;
 }
 
 bool covers(const time_window& x, seconds wall) {
-  auto began_on = [&](date::days day) {
+  auto began_on = [&](std::chrono::days day) {
     auto since = wall - day - minutes{x.from};
     return begins_on(x, day) && since >= seconds{0} && since < length_of(x);
   };
-  auto today = date::floor<date::days>(wall);
-  return began_on(today) || began_on(today - date::days{1});
+  auto today = std::chrono::floor<std::chrono::days>(wall);
+  return began_on(today) || began_on(today - std::chrono::days{1});
 }
 
 bool open_at(const std::vector<time_window>& windows, const time_zone& zone, seconds utc) {
@@ -44,7 +43,8 @@ bool open_at(const std::vector<time_window>& windows, const time_zone& zone, sec
 /// Adds where windows begin and end in wall time [from, to).
 void add_edges(const std::vector<time_window>& windows, seconds from, seconds to, seconds offset,
                std::vector<seconds>& edges) {
-  for (auto day = date::floor<date::days>(from) - date::days{1}; day < to; day += date::days{1})
+  for (auto day = std::chrono::floor<std::chrono::days>(from) - std::chrono::days{1}; day < to;
+       day += std::chrono::days{1})
     for (const auto& x : windows) {
       if (!begins_on(x, day))
         continue;
@@ -58,11 +58,11 @@ void add_edges(const std::vector<time_window>& windows, seconds from, seconds to
 } // namespace
 
 bool is_open(const std::vector<time_window>& windows, const time_zone& zone, timestamp now) {
-  return open_at(windows, zone, date::floor<seconds>(now.time_since_epoch()));
+  return open_at(windows, zone, std::chrono::floor<seconds>(now.time_since_epoch()));
 }
 
 std::optional<timestamp> next_change(const std::vector<time_window>& windows, const time_zone& zone, timestamp now) {
-  auto start = date::floor<seconds>(now.time_since_epoch());
+  auto start = std::chrono::floor<seconds>(now.time_since_epoch());
   std::vector<seconds> edges;
   for (auto from = start; from < start + search_horizon;) {
     auto period = zone.at(from);

@@ -4,11 +4,8 @@
 
 #include <caf/expected.hpp>
 
+#include <chrono>
 #include <string>
-
-namespace date {
-class time_zone;
-} // namespace date
 
 namespace overwatch {
 
@@ -20,8 +17,7 @@ struct zone_period {
   std::chrono::seconds offset{0};
 };
 
-/// A time zone of the machine's database (IANA names). The database is read once, when the first zone is looked up; it
-/// knows the changes of daylight saving until 2037, after that the zone stays as it is then.
+/// A time zone of the machine's database (IANA names). The database is read once, when the first zone is looked up.
 class time_zone {
 public:
   /// `invalid` for an unknown name, with the ones that are like it.
@@ -30,9 +26,9 @@ public:
   zone_period at(std::chrono::seconds utc) const;
 
 private:
-  explicit time_zone(const date::time_zone* zone) : zone_{zone} {}
+  explicit time_zone(const std::chrono::time_zone* zone) : zone_{zone} {}
 
-  const date::time_zone* zone_; // lives as long as the process
+  const std::chrono::time_zone* zone_; // lives as long as the process
 };
 
 } // namespace overwatch

@@ -75,8 +75,6 @@ overwatch_find_package(CLI11 libcli11-dev)
 # Memory that one thread takes and another gives back, as messages do, costs glibc's allocator a tenth of all submits.
 find_library(ALLOCATOR NAMES libtcmalloc_minimal.so.4)
 overwatch_find(json boost/json.hpp boost_json "libboost-json-dev or libboost-json1.81-dev")
-overwatch_find(date date/tz.h date-tz libhowardhinnant-date-dev)
-target_compile_definitions(dep_date INTERFACE USE_OS_TZDB=1 ONLY_C_LOCALE=1 HAS_STRING_VIEW=1) # as Debian built it
 overwatch_find(cares ares.h cares libc-ares-dev)
 overwatch_find(sodium sodium.h sodium libsodium-dev)
 overwatch_find(sqlite sqlite3.h sqlite3 libsqlite3-dev)

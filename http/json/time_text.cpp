@@ -2,7 +2,7 @@
 
 #include "config/text/iso_time.hpp"
 
-#include <date/date.h>
+#include <chrono>
 
 namespace overwatch::http {
 
@@ -16,9 +16,9 @@ void put_digits(char* at, uint64_t number, int digits) {
 } // namespace
 
 void append_time(std::string& out, timestamp time) {
-  auto midnight = date::floor<date::days>(time);
-  date::year_month_day day{midnight};
-  auto clock = date::make_time(time - midnight);
+  auto midnight = std::chrono::floor<std::chrono::days>(time);
+  std::chrono::year_month_day day{midnight};
+  auto clock = std::chrono::hh_mm_ss{time - midnight};
   char text[] = "0000-00-00T00:00:00.000000Z";
   put_digits(text, static_cast<uint64_t>(static_cast<int>(day.year())), 4);
   put_digits(text + 5, static_cast<unsigned>(day.month()), 2);

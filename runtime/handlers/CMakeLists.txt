@@ -3,4 +3,3 @@ overwatch_library(handlers LOOPS
     json_text.cpp
     output_lines.cpp
   LINK overwatch::messages overwatch::text dep::json)
-target_link_libraries(overwatch_handlers PRIVATE dep::date)

@@ -1,7 +1,7 @@
 #include "runtime/handlers/json_text.hpp"
 
-#include <date/date.h>
-
+#include <chrono>
+#include <format>
 #include <charconv>
 #include <cmath>
 
@@ -68,7 +68,7 @@ double rounded(double x, int digits) {
   return std::isfinite(result) ? result : 0.0;
 }
 
-std::string iso_time(timestamp time) { return date::format("%FT%TZ", time); }
+std::string iso_time(timestamp time) { return std::format("{:%FT%TZ}", time); }
 
 std::string parse_payload(std::string_view text, boost::json::object& payload) {
   payload.clear();

@@ -7,4 +7,4 @@ overwatch_library(importers
     crontab/crontab_names.cpp crontab/crontab_shell.cpp crontab/crontab_times.cpp
     kuma/kuma_checks.cpp kuma/kuma_command.cpp kuma/kuma_database.cpp kuma/kuma_import.cpp kuma/kuma_receivers.cpp
   LINK overwatch::cli_client overwatch::system)
-target_link_libraries(overwatch_importers PRIVATE dep::date dep::sqlite OpenSSL::Crypto)
+target_link_libraries(overwatch_importers PRIVATE dep::sqlite OpenSSL::Crypto)

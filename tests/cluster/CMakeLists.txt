@@ -158,6 +158,11 @@ add_test(NAME cluster.worker_versions
   COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/worker_versions_test.py $<TARGET_FILE:overwatch>)
 set_tests_properties(cluster.worker_versions PROPERTIES LABELS release TIMEOUT 600)
 
+# The binary reads the machine's time zones. The release check runs it on the packaged one.
+add_test(NAME cluster.time_zones
+  COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/time_zones_test.py $<TARGET_FILE:overwatch>)
+set_tests_properties(cluster.time_zones PROPERTIES LABELS default TIMEOUT 120)
+
 # Durable steps in named commands, the command line and MCP.
 add_test(NAME cluster.command_steps
   COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/command_steps_test.py $<TARGET_FILE:overwatch>)

@@ -160,7 +160,7 @@ part_missing() {
   inside root rm /usr/bin/apt-get
   ! output=$(in_tree user cmake -B .build/plain 2>&1) || fail "CMake succeeded without the libraries"
   (($(grep -c '^CMake Error' <<<"$output") == 1)) || fail "CMake did not report exactly one error: $output"
-  for name in CAF spdlog fmt CURL OpenSSL CLI11 boost_json date-tz cares sodium sqlite3 zstd zlib libcsv utfcpp lua raft \
+  for name in CAF spdlog fmt CURL OpenSSL CLI11 boost_json cares sodium sqlite3 zstd zlib libcsv utfcpp lua raft \
     CivetWeb rocksdb; do
     [[ $output == *"$name"* ]] || fail "CMake did not name $name: $output"
   done

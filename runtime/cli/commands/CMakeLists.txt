@@ -32,7 +32,7 @@ overwatch_library(cli_commands
     definitions/change_rounds.cpp definitions/concurrent_client.cpp
   LINK overwatch::cli_views overwatch::cli_client overwatch::init_system overwatch::security overwatch::system
        overwatch::vehicles overwatch::importers)
-target_link_libraries(overwatch_cli_commands PRIVATE dep::date dep::sqlite OpenSSL::Crypto)
+target_link_libraries(overwatch_cli_commands PRIVATE dep::sqlite OpenSSL::Crypto)
 
 # Each unit compiles CLI11 again, so these units take a quarter more files than those of other libraries.
 if(CMAKE_UNITY_BUILD_BATCH_SIZE)

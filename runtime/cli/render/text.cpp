@@ -3,8 +3,8 @@
 #include "config/text/encoding.hpp"
 #include "runtime/cli/render/local_time.hpp"
 
-#include <date/date.h>
-
+#include <chrono>
+#include <format>
 #include <array>
 #include <cmath>
 #include <cstdio>
@@ -159,7 +159,7 @@ std::string format_count(uint64_t count) {
   return result;
 }
 
-std::string format_time(timestamp time) { return date::format("%FT%TZ", time); }
+std::string format_time(timestamp time) { return std::format("{:%FT%TZ}", time); }
 
 std::string short_time(std::string_view api_time) {
   const auto time = parse_api_time(api_time);

@@ -1,5 +1,6 @@
 #include "runtime/importers/crontab/crontab_machine.hpp"
 
+#include "config/text/time_zones.hpp"
 #include "config/fs/durable_files.hpp"
 #include "config/settings/cluster_nodes.hpp"
 #include "config/settings/env_file.hpp"
@@ -11,8 +12,6 @@
 #include "runtime/cli/client/service_url.hpp"
 #include "runtime/cli/render/text.hpp"
 #include "runtime/platform/system/process_launch.hpp"
-
-#include <date/tz.h>
 
 #include <fcntl.h>
 #include <pwd.h>
@@ -120,13 +119,7 @@ std::string account_name(uid_t user) {
   return entry != nullptr ? entry->pw_name : std::to_string(user);
 }
 
-bool is_time_zone_name(const std::string& name) {
-  try {
-    return date::locate_zone(name) != nullptr;
-  } catch (const std::exception&) {
-    return false;
-  }
-}
+bool is_time_zone_name(const std::string& name) { return find_time_zone(name) != nullptr; }
 
 std::string machine_time_zone() {
   if (::access("/etc/localtime", F_OK) != 0)

@@ -42,4 +42,4 @@ overwatch_library(backup LOOPS
     verify.cpp
     wanted_paths.cpp
   LINK overwatch::actors_state overwatch::fs overwatch::handlers overwatch::system
-       overwatch::snapshots overwatch::storage overwatch::config dep::date dep::json dep::sodium dep::sqlite dep::zstd)
+       overwatch::snapshots overwatch::storage overwatch::config dep::json dep::sodium dep::sqlite dep::zstd)

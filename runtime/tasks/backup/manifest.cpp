@@ -3,7 +3,8 @@
 #include "messages/codec.hpp"
 #include "runtime/tasks/backup/failure.hpp"
 
-#include <date/date.h>
+#include <chrono>
+#include <format>
 
 namespace overwatch::backup {
 
@@ -72,7 +73,7 @@ manifest manifest_from(std::string_view bytes, const std::string& id, const vaul
 
 std::string new_backup_id(timestamp time) {
   auto random = random_bytes(random_part_bytes);
-  return date::format("%Y%m%dT%H%M%SZ-", date::floor<milliseconds>(time)) +
+  return std::format("{:%Y%m%dT%H%M%SZ}-", std::chrono::floor<milliseconds>(time)) +
          to_hex(reinterpret_cast<const uint8_t*>(random.data()), random.size());
 }
 

@@ -1,7 +1,6 @@
 #include "runtime/tasks/backup/retention.hpp"
 
-#include <date/date.h>
-
+#include <chrono>
 #include <algorithm>
 #include <numeric>
 
@@ -10,16 +9,16 @@ namespace overwatch::backup {
 namespace {
 
 // Each period has a number: its first day. Weeks begin on Mondays.
-int64_t day_of(timestamp time) { return date::floor<date::days>(time).time_since_epoch().count(); }
+int64_t day_of(timestamp time) { return std::chrono::floor<std::chrono::days>(time).time_since_epoch().count(); }
 
 int64_t week_of(timestamp time) {
-  auto day = date::floor<date::days>(time);
-  return day_of(day - (date::weekday{day} - date::Monday));
+  auto day = std::chrono::floor<std::chrono::days>(time);
+  return day_of(day - (std::chrono::weekday{day} - std::chrono::Monday));
 }
 
 int64_t month_of(timestamp time) {
-  date::year_month_day day{date::floor<date::days>(time)};
-  return day_of(date::sys_days{day.year() / day.month() / 1});
+  std::chrono::year_month_day day{std::chrono::floor<std::chrono::days>(time)};
+  return day_of(std::chrono::sys_days{day.year() / day.month() / 1});
 }
 
 } // namespace

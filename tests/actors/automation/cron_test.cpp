@@ -1,10 +1,11 @@
 #include "actors/automation/cron.hpp"
 #include "messages/error_code.hpp"
 
-#include <date/date.h>
 #include <gtest/gtest.h>
 #include <rapidcheck.h>
 
+#include <chrono>
+#include <format>
 #include <set>
 #include <sstream>
 
@@ -36,13 +37,13 @@ time_zone zone(const std::string& name) { return *time_zone::find(name); }
 
 timestamp utc(const std::string& text) {
   std::istringstream in{text};
-  date::sys_seconds result;
+  std::chrono::sys_seconds result;
   in >> std::chrono::parse("%F %T", result);
   EXPECT_FALSE(in.fail()) << text;
   return result;
 }
 
-std::string show(timestamp x) { return date::format("%F %T", date::floor<seconds>(x)); }
+std::string show(timestamp x) { return std::format("{:%F %T}", std::chrono::floor<seconds>(x)); }
 
 /// Wall times of the slots that follow `after`, which is in UTC.
 std::vector<std::string> wall_times(const std::string& text, const std::string& zone_name, const std::string& after,
@@ -51,7 +52,7 @@ std::vector<std::string> wall_times(const std::string& text, const std::string& 
   auto schedule = cron(text);
   std::vector<std::string> result;
   for (auto slot = schedule.next(utc(after), in); slot && result.size() < count; slot = schedule.next(*slot, in))
-    result.push_back(show(*slot + in.at(date::floor<seconds>(slot->time_since_epoch())).offset));
+    result.push_back(show(*slot + in.at(std::chrono::floor<seconds>(slot->time_since_epoch())).offset));
   return result;
 }
 
@@ -284,10 +285,11 @@ struct random_cron {
   }
 
   bool matches(seconds wall) const {
-    auto days = date::floor<date::days>(wall);
-    auto ymd = date::year_month_day{date::sys_days{days}};
+    auto days = std::chrono::floor<std::chrono::days>(wall);
+    auto ymd = std::chrono::year_month_day{std::chrono::sys_days{days}};
     auto by_day = day.values.count(static_cast<int>(static_cast<unsigned>(ymd.day()))) > 0;
-    auto by_weekday = weekday.values.count(static_cast<int>(date::weekday{date::sys_days{days}}.c_encoding())) > 0;
+    auto by_weekday =
+      weekday.values.count(static_cast<int>(std::chrono::weekday{std::chrono::sys_days{days}}.c_encoding())) > 0;
     auto one_of = day.text[0] != '*' && weekday.text[0] != '*';
     auto minute_of_day = static_cast<int>((wall - days) / 1min);
     return minute.values.count(minute_of_day % 60) && hour.values.count(minute_of_day / 60) &&
@@ -301,7 +303,7 @@ std::vector<timestamp> by_minutes(const random_cron& x, const time_zone& in, tim
   std::vector<timestamp> result;
   std::set<seconds> shown;
   auto wall_at = [&](timestamp t) {
-    auto whole = date::floor<seconds>(t.time_since_epoch());
+    auto whole = std::chrono::floor<seconds>(t.time_since_epoch());
     return whole + in.at(whole).offset;
   };
   for (auto t = from - 4h; t < from; t += 1min)
@@ -361,7 +363,7 @@ TEST(CronTest, NextIsLaterAndMonotone) {
     RC_ASSERT(*next_a > a);
     RC_ASSERT(*next_a <= *next_b);
     RC_ASSERT(*next_a == *next_b || *next_a <= b);
-    auto second_of = date::floor<seconds>(next_a->time_since_epoch()).count() % 60;
+    auto second_of = std::chrono::floor<seconds>(next_a->time_since_epoch()).count() % 60;
     RC_ASSERT(second.values.count(static_cast<int>(second_of)) > 0 || x.fixed()); // fixed: the end of a jump
   }));
 }

@@ -27,6 +27,12 @@ TEST(TimeZoneTest, OffsetsHoldBetweenChanges) {
   EXPECT_EQ(berlin.at(summer.end).offset, 1h);
 }
 
+TEST(TimeZoneTest, DaylightSavingContinuesAfter2037) {
+  const auto berlin = *time_zone::find("Europe/Berlin");
+  EXPECT_EQ(berlin.at(std::chrono::sys_days{2039y / 7 / 1}.time_since_epoch()).offset, 2h);
+  EXPECT_EQ(berlin.at(std::chrono::sys_days{2040y / 1 / 1}.time_since_epoch()).offset, 1h);
+}
+
 TEST(TimeZoneTest, OffsetsMayBePartsOfAnHour) {
   EXPECT_EQ((*time_zone::find("Asia/Kathmandu")).at(1'774'746'000s).offset, 5h + 45min);
   EXPECT_EQ((*time_zone::find("Australia/Lord_Howe")).at(1'767'225'600s).offset, 11h);

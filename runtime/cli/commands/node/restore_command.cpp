@@ -8,8 +8,9 @@
 #include "messages/restore_pause.hpp"
 
 #include <boost/json.hpp>
-#include <date/date.h>
 
+#include <chrono>
+#include <format>
 #include <filesystem>
 #include <memory>
 #include <ostream>
@@ -32,7 +33,9 @@ struct restore_options {
 };
 
 // In UTC, as scripts know it.
-std::string json_time(timestamp time) { return date::format("%F %T", date::floor<std::chrono::seconds>(time)); }
+std::string json_time(timestamp time) {
+  return std::format("{:%F %T}", std::chrono::floor<std::chrono::seconds>(time));
+}
 
 json::object to_json(const node_backup& x) {
   return {{"backup", x.id},           {"time", json_time(x.time)}, {"node", x.node},      {"bytes", x.bytes},

@@ -9,8 +9,9 @@
 #include "runtime/cli/render/text.hpp"
 
 #include <boost/json.hpp>
-#include <date/date.h>
 
+#include <chrono>
+#include <format>
 #include <charconv>
 #include <memory>
 #include <ostream>
@@ -112,7 +113,7 @@ exit_code recover_store_offline(const command_context& context, const store_comm
   std::vector<std::string> times;
   times.reserve(x.newest_changes.size());
   for (const auto time : x.newest_changes)
-    times.push_back(date::format("%FT%TZ", time));
+    times.push_back(std::format("{:%FT%TZ}", time));
   boost::json::array lost;
   for (const auto& one : x.lost_commands)
     lost.push_back(boost::json::object{
