@@ -2,6 +2,7 @@
 
 #include "actors/health/checks/unconfirmed_failures.hpp"
 #include "config/fs/durable_files.hpp"
+#include "config/fs/stoppable_wait.hpp"
 #include "config/fs/thread_name.hpp"
 #include "config/log/log.hpp"
 #include "runtime/monitoring/monitors/known_mounts.hpp"
@@ -35,27 +36,14 @@ check_memory::check_memory(const settings& config)
   if (std::ifstream in{file_, std::ios::binary};
       in && !failures->restore(std::string{std::istreambuf_iterator<char>{in}, {}}, current_look_time()))
     log_line(severity::warning, "monitor", "ignored the damaged counts of failed checks", {{"file", file_}});
-  saver_ = std::thread{[this] {
-    name_this_thread("check-memory");
-    keep_saving();
-  }};
+  saver_ = std::jthread{[this](const std::stop_token& stop) { keep_saving(stop); }};
 }
 
-check_memory::~check_memory() {
-  {
-    const std::lock_guard lock{mutex_};
-    is_stopping_ = true;
-  }
-  wake_.notify_one();
-  saver_.join();
-  save();
-}
-
-void check_memory::keep_saving() {
+void check_memory::keep_saving(const std::stop_token& stop) {
+  name_this_thread("check-memory");
   uint64_t saved_revision = 0;
   auto saved_at = std::chrono::steady_clock::now();
-  std::unique_lock lock{mutex_};
-  while (!wake_.wait_for(lock, check_save_interval, [this] { return is_stopping_; })) {
+  while (wait_unless_stopped(stop, std::chrono::steady_clock::now() + check_save_interval)) {
     const auto revision = failures->revision();
     const auto time = std::chrono::steady_clock::now();
     if (revision == saved_revision && time - saved_at < check_refresh_interval)
@@ -64,6 +52,7 @@ void check_memory::keep_saving() {
     saved_at = time;
     save();
   }
+  save();
 }
 
 void check_memory::save() {

@@ -2,9 +2,7 @@
 
 #include "config/settings/settings.hpp"
 
-#include <condition_variable>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <thread>
 
@@ -18,12 +16,11 @@ class own_certificates;
 } // namespace monitors
 
 /// What the checks of one node remember across reloads and restarts. Its thread saves the unconfirmed failures in the
-/// data directory within a second of a change, and the destructor saves them once more.
+/// data directory within a second of a change, and once more when it is destroyed.
 class check_memory {
 public:
   /// Loads what an earlier process saved.
   explicit check_memory(const settings& config);
-  ~check_memory();
   check_memory(const check_memory&) = delete;
   check_memory& operator=(const check_memory&) = delete;
 
@@ -32,15 +29,12 @@ public:
   const std::shared_ptr<monitors::own_certificates> certificates;
 
 private:
-  void keep_saving();
+  void keep_saving(const std::stop_token& stop);
   void save();
 
   const std::string file_;
-  std::mutex mutex_;
-  std::condition_variable wake_;
-  bool is_stopping_ = false;
   bool has_failed_ = false; // the last attempt to save
-  std::thread saver_;
+  std::jthread saver_;
 };
 
 } // namespace overwatch

@@ -1,5 +1,6 @@
 #include "runtime/store_upkeep.hpp"
 
+#include "config/fs/stoppable_wait.hpp"
 #include "config/fs/thread_name.hpp"
 #include "config/log/log.hpp"
 #include "runtime/output_budget.hpp"
@@ -26,28 +27,18 @@ constexpr uint64_t notable_bytes = 1ULL << 20;
 } // namespace
 
 store_upkeep::store_upkeep(rocks_store& db, const store_upkeep_options& options)
-  : db_{db}, options_{options}, thread_{[this] {
-      name_this_thread("store-upkeep");
-      run();
-    }} {}
+  : db_{db}, options_{options}, thread_{[this](const std::stop_token& stop) { run(stop); }} {}
 
-store_upkeep::~store_upkeep() {
-  {
-    const std::lock_guard lock{mutex_};
-    stopping_ = true;
-  }
-  stop_requested_.notify_one();
-  thread_.join();
-}
-
-void store_upkeep::run() {
+void store_upkeep::run(const std::stop_token& stop) {
+  name_this_thread("store-upkeep");
+  stop_ = [stop] { return stop.stop_requested(); };
   using clock = std::chrono::steady_clock;
   clock::time_point next_round;
   auto was_low = false;
   auto next_check = clock::now() + upkeep_interval;
   for (auto is_sweeping = false;;) {
     const auto wake = is_sweeping ? std::min(next_check, clock::now() + sweep_interval) : next_check;
-    if (std::unique_lock lock{mutex_}; stop_requested_.wait_until(lock, wake, stop_))
+    if (!wait_unless_stopped(stop, wake))
       return;
     is_sweeping = db_.sweep().step(stop_);
     const auto began = clock::now();

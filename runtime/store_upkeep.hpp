@@ -1,11 +1,8 @@
 #pragma once
 
-#include <atomic>
 #include <chrono>
-#include <condition_variable>
 #include <cstdint>
 #include <functional>
-#include <mutex>
 #include <optional>
 #include <thread>
 
@@ -24,18 +21,13 @@ struct store_upkeep_options {
 /// start and no leader exists.
 class store_upkeep {
 public:
-  /// Starts the thread. `db` must outlive this object.
+  /// Starts the thread. `db` must outlive this object. The destructor waits until the file that is being rewritten is
+  /// complete.
   store_upkeep(rocks_store& db, const store_upkeep_options& options);
-  store_upkeep(const store_upkeep&) = delete;
   store_upkeep(store_upkeep&&) = delete;
-  store_upkeep& operator=(const store_upkeep&) = delete;
-  store_upkeep& operator=(store_upkeep&&) = delete;
-
-  /// Waits until the file that is being rewritten is complete.
-  ~store_upkeep();
 
 private:
-  void run();
+  void run(const std::stop_token& stop);
   void enforce_budget();
   bool has_compaction_failed(); // since the previous call
   bool free_space();            // returns whether the store has shrunk
@@ -46,11 +38,8 @@ private:
   std::optional<uint64_t> measured_at_; // `written_bytes` when the output was last measured
   uint64_t failed_compactions_ = 0;
   bool lacks_room_ = false; // for compactions, in the previous round
-  std::mutex mutex_;
-  std::condition_variable stop_requested_;
-  std::atomic<bool> stopping_{false};
-  std::function<bool()> stop_ = [this] { return stopping_.load(); };
-  std::thread thread_;
+  std::function<bool()> stop_;
+  std::jthread thread_;
 };
 
 } // namespace overwatch

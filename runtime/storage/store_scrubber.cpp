@@ -1,6 +1,7 @@
 #include "runtime/storage/store_scrubber.hpp"
 
 #include "config/fs/durable_files.hpp"
+#include "config/fs/stoppable_wait.hpp"
 #include "config/fs/thread_name.hpp"
 #include "runtime/storage/backup_directory.hpp"
 #include "runtime/storage/data_directory.hpp"
@@ -36,32 +37,18 @@ std::set<std::string> live_tables(rocks_store& db) {
 store_scrubber::store_scrubber(rocks_store& db, store_scrubber_options options)
   : db_{db}, options_{std::move(options)}, record_path_{std::filesystem::path{db.directory().path()} /
                                                         "node.checks.damage"},
-    damaged_file_{content_of(record_path_).value_or("")}, thread_{[this] {
-      name_this_thread("store-scrubber");
-      run();
-    }} {}
-
-store_scrubber::~store_scrubber() {
-  {
-    const std::lock_guard lock{mutex_};
-    is_stopping_ = true;
-  }
-  stop_requested_.notify_one();
-  thread_.join();
-}
+    damaged_file_{content_of(record_path_).value_or("")}, thread_{
+                                                            [this](std::stop_token stop) { run(std::move(stop)); }} {}
 
 std::string store_scrubber::damaged_file() const {
   const std::lock_guard lock{mutex_};
   return damaged_file_;
 }
 
-bool store_scrubber::pause_until(scrub_clock::time_point end) {
-  std::unique_lock lock{mutex_};
-  return stop_requested_.wait_until(lock, end, [this] { return is_stopping_; });
-}
-
-void store_scrubber::run() {
-  for (scrub_clock::duration pause = options_.shortest_pause; !pause_until(scrub_clock::now() + pause);) {
+void store_scrubber::run(std::stop_token stop) {
+  name_this_thread("store-scrubber");
+  stop_ = std::move(stop);
+  for (scrub_clock::duration pause = options_.shortest_pause; wait_unless_stopped(stop_, scrub_clock::now() + pause);) {
     const auto began = scrub_clock::now();
     scrub();
     pause = std::clamp<scrub_clock::duration>(options_.pause_factor * (scrub_clock::now() - began),
@@ -72,11 +59,11 @@ void store_scrubber::run() {
 // One damaged file is enough, because the remedy replaces the whole store.
 void store_scrubber::scrub() {
   const auto known = damaged_file();
-  if (!known.empty() && (check(known) || pause_until({})))
+  if (!known.empty() && (check(known) || stop_.stop_requested()))
     return;
   record({});
   for (const auto& file : live_tables(db_))
-    if (pause_until({}) || check(file))
+    if (stop_.stop_requested() || check(file))
       return;
 }
 
@@ -88,13 +75,13 @@ bool store_scrubber::check(const std::string& file) {
     unknown ? 0.0 : static_cast<double>(bytes) / static_cast<double>(options_.bytes_per_second)};
   const auto began = scrub_clock::now();
   const auto pace = [&](double share) {
-    pause_until(began + std::chrono::duration_cast<scrub_clock::duration>(duration * share));
+    wait_unless_stopped(stop_, began + std::chrono::duration_cast<scrub_clock::duration>(duration * share));
   };
-  const backup_watch watch{[this] { return pause_until({}); }, pace};
+  const backup_watch watch{[this] { return stop_.stop_requested(); }, pace};
   const auto status = check_table_blocks(*make_watched_files(watch, bytes), path);
   pace(1);
   // A compaction may have deleted the file meanwhile.
-  if (status.ok() || pause_until({}) || !live_tables(db_).contains(file))
+  if (status.ok() || stop_.stop_requested() || !live_tables(db_).contains(file))
     return false;
   if (damaged_file() != file)
     options_.on_damage(file, status.ToString());

@@ -1,7 +1,6 @@
 #pragma once
 
 #include <chrono>
-#include <condition_variable>
 #include <cstdint>
 #include <functional>
 #include <mutex>
@@ -29,30 +28,24 @@ class store_scrubber {
 public:
   /// Starts the thread. `db` must outlive this object.
   store_scrubber(rocks_store& db, store_scrubber_options options);
-  ~store_scrubber();
-  store_scrubber(const store_scrubber&) = delete;
   store_scrubber(store_scrubber&&) = delete;
-  store_scrubber& operator=(const store_scrubber&) = delete;
-  store_scrubber& operator=(store_scrubber&&) = delete;
 
   /// A damaged file relative to the data directory, or an empty string. Thread-safe; it does not wait for the disk.
   std::string damaged_file() const;
 
 private:
-  void run();
+  void run(std::stop_token stop);
   void scrub();
   bool check(const std::string& file); // returns whether it is damaged
   void record(const std::string& file);
-  bool pause_until(std::chrono::steady_clock::time_point end); // returns whether to stop
 
   rocks_store& db_;
   const store_scrubber_options options_;
   const std::string record_path_;
-  mutable std::mutex mutex_; // guards the next two
+  mutable std::mutex mutex_; // guards the next one
   std::string damaged_file_;
-  bool is_stopping_ = false;
-  std::condition_variable stop_requested_;
-  std::thread thread_;
+  std::stop_token stop_; // only for the thread
+  std::jthread thread_;
 };
 
 } // namespace overwatch

@@ -39,16 +39,7 @@ lateness_meter::duration lateness_meter::overdue() const {
   return delay > resolution ? delay : duration{0};
 }
 
-stall_detector::stall_detector() : thread_{[this] { run(); }} {}
-
-stall_detector::~stall_detector() {
-  {
-    const std::lock_guard lock{mutex_};
-    is_stopping_ = true;
-  }
-  changed_.notify_one();
-  thread_.join();
-}
+stall_detector::stall_detector() : thread_{[this](const std::stop_token& stop) { run(stop); }} {}
 
 void stall_detector::set_active(bool is_active) {
   const std::lock_guard lock{mutex_};
@@ -64,11 +55,11 @@ void stall_detector::arm() {
   meter_->expect_timer(*due_);
 }
 
-void stall_detector::run() {
+void stall_detector::run(const std::stop_token& stop) {
   name_this_thread("monitor-stalls");
-  for (std::unique_lock lock{mutex_};;) {
-    changed_.wait(lock, [this] { return is_stopping_ || due_; });
-    if (is_stopping_ || changed_.wait_until(lock, *due_, [this] { return is_stopping_; }))
+  for (std::unique_lock lock{mutex_}; changed_.wait(lock, stop, [this] { return due_.has_value(); });) {
+    changed_.wait_until(lock, stop, *due_, [] { return false; });
+    if (stop.stop_requested())
       return;
     meter_->note_timer();
     due_.reset();

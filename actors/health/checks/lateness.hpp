@@ -43,7 +43,6 @@ private:
 class stall_detector {
 public:
   stall_detector();
-  ~stall_detector();
   stall_detector(const stall_detector&) = delete;
   stall_detector& operator=(const stall_detector&) = delete;
 
@@ -54,15 +53,14 @@ public:
 
 private:
   void arm();
-  void run();
+  void run(const std::stop_token& stop);
 
   const std::shared_ptr<lateness_meter> meter_ = std::make_shared<lateness_meter>(std::chrono::steady_clock::now);
   std::mutex mutex_;
-  std::condition_variable changed_;
+  std::condition_variable_any changed_;
   std::optional<lateness_meter::time_point> due_;
   bool is_active_ = false;
-  bool is_stopping_ = false;
-  std::thread thread_;
+  std::jthread thread_;
 };
 
 /// Runs another probe, and withholds the failures and latencies of a check during which the node was late for a fifth

@@ -18,19 +18,14 @@ service_watch::service_watch(bridge& gateway, milliseconds interval,
                              std::function<void(std::vector<service_status>)> tell)
   : gateway_{gateway}, interval_{interval}, tell_{std::move(tell)} {}
 
-service_watch::~service_watch() { stop(); }
-
 void service_watch::want(bool x) {
   {
     std::lock_guard lock{mutex_};
-    if (stopping_ || wanted_ == x)
+    if (has_stopped_ || wanted_ == x)
       return;
     wanted_ = x;
     if (!thread_.joinable())
-      thread_ = std::thread{[this] {
-        name_this_thread("heady-services");
-        run();
-      }};
+      thread_ = std::jthread{[this](const std::stop_token& stop) { run(stop); }};
   }
   changed_.notify_all();
 }
@@ -46,28 +41,24 @@ void service_watch::hurry() {
 void service_watch::stop() {
   {
     std::lock_guard lock{mutex_};
-    stopping_ = true;
+    has_stopped_ = true;
   }
-  changed_.notify_all();
-  if (thread_.joinable())
-    thread_.join();
+  thread_ = {};
 }
 
-void service_watch::run() {
+void service_watch::run(const std::stop_token& stop) {
+  name_this_thread("heady-services");
   std::vector<service_status> known;
   std::unique_lock lock{mutex_};
-  while (!stopping_) {
-    changed_.wait(lock, [this] { return stopping_ || wanted_; });
-    if (stopping_)
-      return;
+  while (changed_.wait(lock, stop, [this] { return wanted_; }) && !stop.stop_requested()) {
     hurried_ = false;
     lock.unlock();
     if (auto found = find_services(gateway_, services_timeout))
       known = std::move(*found);
     tell_(known);
     lock.lock();
-    changed_.wait_for(lock, shortest_pause, [this] { return stopping_; });
-    changed_.wait_for(lock, interval_, [this] { return stopping_ || !wanted_ || hurried_; });
+    changed_.wait_for(lock, stop, shortest_pause, [] { return false; });
+    changed_.wait_for(lock, stop, interval_, [this] { return !wanted_ || hurried_; });
   }
 }
 

@@ -16,7 +16,6 @@ class service_watch {
 public:
   /// `tell` gets them after each look, also when nothing could be found out; it must not block.
   service_watch(bridge& gateway, milliseconds interval, std::function<void(std::vector<service_status>)> tell);
-  ~service_watch(); ///< stops
 
   /// The first look is at once.
   void want(bool x);
@@ -27,17 +26,17 @@ public:
   void stop();
 
 private:
-  void run();
+  void run(const std::stop_token& stop);
 
   bridge& gateway_;
   const milliseconds interval_;
   const std::function<void(std::vector<service_status>)> tell_;
   std::mutex mutex_; // of what follows
-  std::condition_variable changed_;
+  std::condition_variable_any changed_;
   bool wanted_ = false;
   bool hurried_ = false;
-  bool stopping_ = false;
-  std::thread thread_;
+  bool has_stopped_ = false;
+  std::jthread thread_;
 };
 
 } // namespace overwatch::http::heady

@@ -9,24 +9,9 @@ namespace overwatch::http::heady {
 machine_watch::machine_watch(heady_options options, std::function<std::optional<watch_terms>()> ask)
   : options_{std::move(options)}, ask_{std::move(ask)} {}
 
-machine_watch::~machine_watch() { stop(); }
-
 void machine_watch::start() {
   if (options_.look && !thread_.joinable())
-    thread_ = std::thread{[this] {
-      name_this_thread("heady-metrics");
-      run();
-    }};
-}
-
-void machine_watch::stop() {
-  {
-    std::lock_guard lock{mutex_};
-    stopping_ = true;
-  }
-  changed_.notify_all();
-  if (thread_.joinable())
-    thread_.join();
+    thread_ = std::jthread{[this](const std::stop_token& stop) { run(stop); }};
 }
 
 void machine_watch::listen(listener x) { listeners_.push_back(std::move(x)); }
@@ -39,11 +24,12 @@ void machine_watch::hurry() {
   changed_.notify_all();
 }
 
-void machine_watch::run() {
+void machine_watch::run(const std::stop_token& stop) {
+  name_this_thread("heady-metrics");
   std::optional<watch_terms> before;
   auto terms = usual_terms(options_.interval);
   std::unique_lock lock{mutex_};
-  while (!stopping_) {
+  while (!stop.stop_requested()) {
     hurried_ = false;
     lock.unlock();
     if (auto asked = ask_()) {
@@ -57,7 +43,7 @@ void machine_watch::run() {
     if (terms.running)
       keep(options_.look());
     lock.lock();
-    changed_.wait_for(lock, terms.interval, [this] { return stopping_ || hurried_; });
+    changed_.wait_for(lock, stop, terms.interval, [this] { return hurried_; });
   }
 }
 

@@ -42,11 +42,10 @@ public:
 
   /// `ask` tells the terms before each look; nothing: they are as before.
   machine_watch(heady_options options, std::function<std::optional<watch_terms>()> ask);
-  ~machine_watch(); ///< stops
 
   /// Does nothing when there is no way to look.
   void start();
-  void stop();
+  void stop() { thread_ = {}; }
 
   /// Before `start`.
   void listen(listener x);
@@ -62,18 +61,17 @@ public:
   size_t count() const;
 
 private:
-  void run();
+  void run(const std::stop_token& stop);
   void keep(const machine_sample& x);
 
   const heady_options options_;
   const std::function<std::optional<watch_terms>()> ask_;
   std::vector<listener> listeners_;
   mutable std::mutex mutex_; // of what follows
-  std::condition_variable changed_;
+  std::condition_variable_any changed_;
   std::deque<machine_sample> samples_;
-  bool stopping_ = false;
   bool hurried_ = false;
-  std::thread thread_;
+  std::jthread thread_;
 };
 
 } // namespace overwatch::http::heady
