@@ -1,6 +1,7 @@
 #include "runtime/node.hpp"
 
 #include "actors/cluster/identity.hpp"
+#include "actors/state/documents/live_settings.hpp"
 #include "actors/state/documents/log_level_setting.hpp"
 #include "config/settings/checks.hpp"
 #include "config/settings/cluster_nodes.hpp"
@@ -70,12 +71,12 @@ namespace {
 // Live settings as the configuration has them.
 std::map<std::string, std::string> make_gateway_settings(const settings& config) {
   std::map<std::string, std::string> x{
-    {"max_concurrent_tasks", std::to_string(config.tasks.max_concurrent_tasks)},
-    {"generation_interval", std::to_string(config.tasks.generation_interval.count())},
-    {"retention", std::to_string(config.tasks.retention.count())},
+    {max_concurrent_setting.key(), max_concurrent_setting.encode(config.tasks.max_concurrent_tasks)},
+    {generation_setting.key(), generation_setting.encode(config.tasks.generation_interval)},
+    {retention_setting.key(), retention_setting.encode(config.tasks.retention)},
     {std::string{log_level_setting}, config.log.level}};
   for (const auto& [task_type, slots] : config.tasks.slots)
-    x["slots." + task_type] = std::to_string(slots);
+    x[slots_setting.key(task_type)] = slots_setting.encode(slots);
   return x;
 }
 

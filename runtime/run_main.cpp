@@ -1,6 +1,7 @@
 #include "runtime/main.hpp"
 
 #include "actors/cluster/refounding.hpp"
+#include "actors/state/documents/live_settings.hpp"
 #include "actors/state/documents/receiver_document.hpp"
 #include "actors/health/checks/expected_nodes.hpp"
 #include "runtime/cli/client/cli.hpp"
@@ -41,7 +42,7 @@ caf::expected<node_backup> restore_backup(const std::string& from, std::optional
     auto commands = forget_expected_nodes(documents, time);
     for (auto& x : pause_restored_receivers(documents, time))
       commands.push_back(std::move(x));
-    commands.emplace_back(setting_command{"dispatch", "stopped"});
+    commands.emplace_back(setting_command{dispatch_setting, dispatch_stopped});
     commands.emplace_back(setting_command{restore_pause_setting, "1"});
     return commands;
   };

@@ -1,5 +1,6 @@
 #include "actors/automation/generator.hpp"
 
+#include "actors/state/documents/live_settings.hpp"
 #include "actors/automation/document_log.hpp"
 #include "actors/events/all_stats.hpp"
 #include "actors/seams/actor_list.hpp"
@@ -26,7 +27,6 @@ constexpr auto judge_timeout = std::chrono::seconds{60}; // chunks end long befo
 constexpr auto stats_timeout = std::chrono::seconds{5};
 constexpr auto event_delay = std::chrono::seconds{1};
 constexpr auto census_patience = std::chrono::seconds{5}; // for the servers to report to a new leader
-constexpr std::string_view interval_setting = "generation_interval";
 
 } // namespace
 
@@ -243,8 +243,7 @@ void generator_state::start_worker() {
 // place. A proposal of the generator before this one may still be on its way, and must be in that state.
 void generator_state::load() {
   auto take_settings = [this](const auto& settings) {
-    if (auto i = settings.find(std::string{interval_setting}); i != settings.end() && !i->second.empty())
-      interval_ = std::chrono::seconds{std::stoll(i->second)};
+    interval_ = generation_setting.in(settings).value_or(interval_);
     declare_types(declared_types(settings));
     for (const auto& [key, value] : settings)
       schedules_->set_setting(key, value);
@@ -320,7 +319,7 @@ void generator_state::applied(const applied_entry& entry) {
   if (entry.partition == control_partition) { // the others have copies of its settings
     for (const auto& [key, value] : entry.settings) {
       schedules_->set_setting(key, value);
-      if (key == interval_setting && value.empty())
+      if (key == generation_setting.name && value.empty())
         set_interval(options_.interval);
       const auto type = declared_type(key);
       if (type && value.empty()) {

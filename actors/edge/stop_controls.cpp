@@ -1,5 +1,6 @@
 #include "actors/edge/stop_controls.hpp"
 
+#include "actors/state/documents/live_settings.hpp"
 #include "actors/state/documents/cancel_setting.hpp"
 #include "actors/state/documents/drain_setting.hpp"
 #include "actors/state/documents/edge_documents.hpp"
@@ -11,14 +12,8 @@
 
 namespace overwatch {
 
-namespace {
-
-constexpr const char* stopped_dispatch_setting = "dispatch";
-
-} // namespace
-
 bool stop_controls::set(const std::string& key, const std::string& value) {
-  if (key != stopped_dispatch_setting && key != cancel_running_setting && !paused_type(key) && !drained_node(key) &&
+  if (key != dispatch_setting && key != cancel_running_setting && !paused_type(key) && !drained_node(key) &&
       !removed_edge(key) && !tenant_of_setting(key))
     return false;
   if (value.empty())
@@ -34,7 +29,7 @@ bool stop_controls::set_all(const std::map<std::string, std::string>& settings) 
 }
 
 void stop_controls::add_to(edge_charter& charter, const std::string& node) const {
-  charter.held = settings_.contains(stopped_dispatch_setting);
+  charter.held = settings_.contains(dispatch_setting);
   charter.cancels = charter.held && settings_.contains(cancel_running_setting);
   for (auto i = settings_.lower_bound(std::string{paused_types_setting}); i != settings_.end(); ++i) {
     auto task_type = paused_type(i->first);

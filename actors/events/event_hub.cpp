@@ -1,5 +1,6 @@
 #include "actors/events/event_hub.hpp"
 
+#include "actors/state/documents/live_settings.hpp"
 #include "actors/events/alert_events.hpp"
 #include "actors/events/task_events.hpp"
 #include "actors/state/documents/stored_gate.hpp"
@@ -82,10 +83,10 @@ void event_hub_state::add(const applied_entry& entry) {
     tell(std::move(x));
   }
   for (const auto& [key, value] : entry.settings) {
-    if (key != "dispatch" || !controls)
+    if (key != dispatch_setting || !controls)
       continue;
     event x;
-    x.kind = value == "stopped" ? event_kind::dispatch_stopped : event_kind::dispatch_resumed;
+    x.kind = value == dispatch_stopped ? event_kind::dispatch_stopped : event_kind::dispatch_resumed;
     tell(std::move(x));
   }
   if (number == 0)

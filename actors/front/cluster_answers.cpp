@@ -135,9 +135,8 @@ answer<cluster_status> cluster_answers::remove(remove_node_request x) {
 }
 
 answer<cluster_status> cluster_answers::drain(drain_node_request x) {
-  // When the rest goes back to the queue, in seconds since 1970; 0: never.
-  auto end = std::chrono::duration_cast<std::chrono::seconds>(gateway_.options.clock().time_since_epoch()) + x.limit;
-  auto value = !x.drain ? std::string{} : x.limit.count() > 0 ? std::to_string(end.count()) : std::string{"0"};
+  const auto end = x.limit.count() > 0 ? gateway_.options.clock() + x.limit : timestamp{};
+  const auto value = x.drain ? drain_end.encode(end) : std::string{};
   const auto group = co_await gateway_.read(gateway_.links.replica, group_request{});
   const auto edge = edge_document_name(edge_node_prefix, x.node);
   const auto page = co_await gateway_.ask(gateway_.links.replica, documents_request{document_kind::edge, edge, {}, 1});

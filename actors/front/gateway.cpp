@@ -1,5 +1,6 @@
 #include "actors/front/gateway.hpp"
 
+#include "actors/state/documents/live_settings.hpp"
 #include "actors/front/actor_probe.hpp"
 #include "actors/front/gateway_requests.hpp"
 #include "actors/front/request_handlers.hpp"
@@ -26,7 +27,7 @@ void gateway_state::connect(gateway_links links) {
   context.links = std::move(links);
   if (const auto& configured = context.links.configured) {
     context.options.settings = *configured;
-    context.options.max_concurrent_tasks = static_cast<uint32_t>(std::stoul(configured->at("max_concurrent_tasks")));
+    context.options.max_concurrent_tasks = max_concurrent_setting.in(*configured).value();
   }
   if (other_journal) // it keeps its listeners for good
     context.self->send(context.links.journal, caf::subscribe_atom::value,

@@ -1,5 +1,6 @@
 #include "actors/front/node_answers.hpp"
 
+#include "actors/state/documents/live_settings.hpp"
 #include "actors/events/all_stats.hpp"
 #include "actors/events/metrics.hpp"
 #include "actors/events/runnable_metrics.hpp"
@@ -80,10 +81,9 @@ answer<pools_reply> node_answers::attached_pools() {
 answer<pools_reply> node_answers::pools() {
   const auto scheduler = co_await gateway_.ask(gateway_.links.scheduler, scheduler_status_request{});
   gateway_.learn_types(scheduler.settings);
-  const auto setting = scheduler.settings.find("max_concurrent_tasks");
   pools_reply reply;
-  reply.max_concurrent_tasks = setting == scheduler.settings.end() ? gateway_.options.max_concurrent_tasks
-                                                                   : static_cast<uint32_t>(std::stoul(setting->second));
+  reply.max_concurrent_tasks =
+    max_concurrent_setting.in(scheduler.settings).value_or(gateway_.options.max_concurrent_tasks);
   reply.pools = co_await gather(gateway_.links.pools, pools_request{});
   reply.pools.append_range((co_await attached_pools()).pools);
   auto without = gateway_.types;

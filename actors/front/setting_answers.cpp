@@ -1,5 +1,6 @@
 #include "actors/front/setting_answers.hpp"
 
+#include "actors/state/documents/live_settings.hpp"
 #include "actors/front/gateway_requests.hpp"
 #include "actors/seams/notification.hpp"
 #include "actors/state/documents/access_setting.hpp"
@@ -34,7 +35,7 @@ constexpr size_t max_task_types = 10'000;
 answer<dispatch_reply> setting_answers::dispatch(dispatch_request x) {
   const auto before = co_await gateway_.ask(gateway_.links.scheduler, scheduler_status_request{});
   const auto changed = before.dispatching != x.run;
-  std::vector<command> commands{setting_command{"dispatch", x.run ? "" : "stopped"}};
+  std::vector<command> commands{setting_command{dispatch_setting, x.run ? "" : dispatch_stopped}};
   if (before.settings.contains(restore_pause_setting))
     commands.emplace_back(setting_command{restore_pause_setting, ""});
   if (const auto cancels = !x.run && x.cancel_running;
@@ -58,10 +59,10 @@ failure setting_answers::check(const std::string& key, const std::string& value)
       return {};
     return {ec::invalid, '/' + key, "\"" + value.substr(0, 64) + "\" is not one of trace, debug, info, warning, error"};
   }
-  static constexpr rule rules[] = {{"max_concurrent_tasks", 1, 1'000'000},
-                                   {"generation_interval", 0, 31'536'000},
-                                   {"retention", 0, 3'153'600'000},
-                                   {"slots.", 1, 1'000'000},
+  static constexpr rule rules[] = {{max_concurrent_setting.name, 1, 1'000'000},
+                                   {generation_setting.name, 0, 31'536'000},
+                                   {retention_setting.name, 0, 3'153'600'000},
+                                   {slots_setting.name, 1, 1'000'000},
                                    {task_types_setting, 1, 1},
                                    {paused_types_setting, 1, 1}};
   for (const auto& rule : rules) {
@@ -69,7 +70,7 @@ failure setting_answers::check(const std::string& key, const std::string& value)
     if (is_prefix ? key.compare(0, rule.key.size(), rule.key) != 0 : key != rule.key)
       continue;
     auto type = key.substr(std::min(key.size(), rule.key.size()));
-    if (rule.key == "slots." && gateway_.types.count(type) == 0)
+    if (rule.key == slots_setting.name && gateway_.types.count(type) == 0)
       return {ec::not_found, '/' + key, "there is no task type " + type};
     if (rule.key == paused_types_setting && !value.empty() && gateway_.types.count(type) == 0)
       return {ec::not_found, '/' + key, "there is no task type " + type.substr(0, 64)};
@@ -100,10 +101,10 @@ failure setting_answers::check(const std::string& key, const std::string& value)
 settings_reply setting_answers::in_force(const scheduler_status& status) const {
   settings_reply reply{gateway_.options.settings};
   for (const auto& [key, value] : status.settings)
-    if (key != "dispatch" && key != cancel_running_setting && key != format_setting && key != access_setting &&
+    if (key != dispatch_setting && key != cancel_running_setting && key != format_setting && key != access_setting &&
         !gate_of_setting(key) && !removed_edge(key) && !tenant_of_setting(key) && !is_rename_setting(key) &&
         !restoring_node(key) && !awaited_class(key) && !is_exclusion_setting(key) &&
-        !key.starts_with(stall_setting_prefix))
+        !key.starts_with(stalled_since.name))
       reply.values[key] = value;
   return reply;
 }
@@ -141,12 +142,10 @@ answer<settings_reply> setting_answers::settings(settings_request x) {
   }
   if (std::ranges::any_of(x.set, [](const auto& one) { return is_live_configuration(one.first); }))
     ++proposed_;
-  if (auto interval = x.set.find("generation_interval"); interval != x.set.end()) {
-    auto configured = gateway_.options.settings.find(interval->first);
-    auto cleared = interval->second.empty() && configured != gateway_.options.settings.end();
-    const auto& text = cleared ? configured->second : interval->second;
+  if (x.set.contains(generation_setting.key())) {
+    const auto configured = generation_setting.in(gateway_.options.settings).value_or({});
     gateway_.self->send(gateway_.links.generator, caf::update_atom::value,
-                        static_cast<uint32_t>(text.empty() ? 0 : std::stoul(text)));
+                        static_cast<uint32_t>(generation_setting.in(x.set).value_or(configured).count()));
   }
   if (commands.empty()) {
     co_await gateway_.when_current();

@@ -14,7 +14,7 @@ void blocking_classes::expect(const role_report& x, time_point now, timestamp wa
     type_deadlines_[task_type] = now + patience();
   for (const auto& [key, value] : x.settings)
     if (const auto id = awaited_class(key)) {
-      const auto left = std::chrono::ceil<milliseconds>(timestamp{milliseconds{std::stoll(value)}} - wall_time);
+      const auto left = std::chrono::ceil<milliseconds>(awaited_until.decode(value) - wall_time);
       recorded_[*id] = now + std::clamp(left, adopt_timeout_, patience());
       unrecorded_.insert(*id);
     }
@@ -117,8 +117,8 @@ void blocking_classes::record_deadlines(command_batch& entry, time_point now, ti
       if (recorded_.erase(id) > 0)
         entry.commands.emplace_back(setting_command{awaited_class_setting(id), {}});
     } else if (std::exchange(recorded_[id], deadline) != deadline) {
-      const auto end = std::chrono::ceil<milliseconds>(wall_time.time_since_epoch() + (deadline - now));
-      entry.commands.emplace_back(setting_command{awaited_class_setting(id), std::to_string(end.count())});
+      const auto end = std::chrono::ceil<milliseconds>(wall_time + (deadline - now));
+      entry.commands.emplace_back(setting_command{awaited_class_setting(id), awaited_until.encode(end)});
     }
   }
 }

@@ -1,5 +1,6 @@
 #include "actors/scheduling/scheduler.hpp"
 
+#include "actors/state/documents/live_settings.hpp"
 #include "actors/scheduling/child_survey.hpp"
 #include "actors/state/documents/rename_setting.hpp"
 #include "actors/state/documents/restore_setting.hpp"
@@ -46,8 +47,6 @@ constexpr size_t max_early = 1'000; // requests that wait for a newer format
 // Due timers stay in their window while this many are waiting for a log entry. Retention alone does not reach it.
 constexpr size_t max_background_backlog = 12'000;
 
-constexpr std::string_view slots_prefix = "slots."; // of settings; a task type follows
-
 // Where descendants of a task that has ended still run. If it has waited for some, they have just run on its own node.
 std::set<std::string> nodes_with_descendants(const task_change& ended, const attempts& running) {
   std::set<std::string> result;
@@ -57,14 +56,6 @@ std::set<std::string> nodes_with_descendants(const task_change& ended, const att
     if (const auto* x = running.find(id); served_member_of(*x->spec).value_or(ancestor_member{}).task == ended.spec->id)
       result.insert(x->state.node);
   return result;
-}
-
-std::string slots_setting(const std::string& task_type) { return std::string{slots_prefix} + task_type; }
-
-/// Of the setting that drains a node: when what still runs there goes back to the queue; none: never.
-std::optional<timestamp> drain_end(const std::string& setting) {
-  auto seconds = std::stoll(setting);
-  return seconds > 0 ? std::optional{timestamp{std::chrono::seconds{seconds}}} : std::nullopt;
 }
 
 /// Whether the outcome is what the log says of the attempt. Only the newest attempt is known: of an older one, no.
@@ -418,14 +409,14 @@ void scheduler_state::use_setting(const std::string& key, const std::string& val
     settings_.erase(key);
   else
     settings_[key] = value;
-  if (key == "max_concurrent_tasks") {
-    fleet_.set_limit(value.empty() ? 0 : static_cast<uint32_t>(std::stoul(value)));
+  if (key == max_concurrent_setting.name) {
+    fleet_.set_limit(max_concurrent_setting.in(settings_).value_or(0));
     if (has_loaded() && options_.partition == control_partition) // nodes keep to it as well
       for (const auto& [who, pool] : fleet_.pools())
         lead_->talk.tell(*pool);
-  } else if (key.compare(0, slots_prefix.size(), slots_prefix) == 0) {
+  } else if (const auto resized = setting_suffix(key, slots_setting.name)) {
     if (lead_)
-      for (const auto* pool : fleet_.pools_of(key.substr(slots_prefix.size())))
+      for (const auto* pool : fleet_.pools_of(*resized))
         resize(*pool);
   } else if (key == format_setting) {
     format_ = format_of(settings_);
@@ -450,8 +441,10 @@ void scheduler_state::use_setting(const std::string& key, const std::string& val
   } else if (auto node = drained_node(key)) {
     if (value.empty())
       fleet_.end_drain(*node);
+    else if (const auto end = drain_end.decode(value); end > timestamp{})
+      fleet_.drain(*node, end);
     else
-      fleet_.drain(*node, drain_end(value));
+      fleet_.drain(*node, std::nullopt);
   }
 }
 
@@ -459,15 +452,10 @@ void scheduler_state::use_setting(const std::string& key, const std::string& val
 void scheduler_state::resize(const fleet::pool& pool) {
   if (options_.partition != control_partition || pool.name != pool.task_type)
     return;
-  auto setting = settings_.find(slots_setting(pool.task_type));
-  auto slots = setting != settings_.end() ? std::stoul(setting->second) : 0;
-  self_->send(pool.handle, caf::update_atom::value, static_cast<uint32_t>(slots));
+  self_->send(pool.handle, caf::update_atom::value, slots_setting.in(settings_, pool.task_type).value_or(0));
 }
 
-bool scheduler_state::is_stopped() const {
-  auto dispatch = settings_.find("dispatch");
-  return dispatch != settings_.end() && dispatch->second == "stopped";
-}
+bool scheduler_state::is_stopped() const { return settings_.contains(dispatch_setting); }
 
 standstill scheduler_state::still() const {
   if (leaving_)
@@ -794,8 +782,7 @@ retention_terms scheduler_state::terms_of_retention() {
     return result;
   result.may_remove = true;
   result.clock = lead_->times.clock();
-  if (auto keep = settings_.find("retention"); keep != settings_.end())
-    result.keep = std::chrono::seconds{std::stoull(keep->second)};
+  result.keep = retention_setting.in(settings_);
   return result;
 }
 
@@ -849,7 +836,7 @@ void scheduler_state::offer(const pool_offer& x, const pool_actor& pool, const s
   auto& known = *fleet_.find(who);
   if (fresh) {
     self_->monitor(pool);
-    if (settings_.count(slots_setting(x.task_type)) > 0)
+    if (slots_setting.in(settings_, x.task_type))
       resize(known);
   }
   if (!fleet_.update(known, x))

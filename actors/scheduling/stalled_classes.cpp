@@ -40,9 +40,9 @@ const ready_key* oldest_that_needs_worker(const tenant_lanes& queue) {
 } // namespace
 
 stalled_classes::stalled_classes(const fleet& nodes, partition_id partition, const settings& stored)
-  : nodes_{&nodes}, prefix_{std::string{stall_setting_prefix} + std::to_string(partition) + '.'} {
+  : nodes_{&nodes}, prefix_{stalled_since.key(std::to_string(partition) + '.')} {
   for (const auto& [name, value] : settings_with_prefix(stored, prefix_))
-    stalls_.emplace(name, stall{timestamp{milliseconds{std::stoll(value)}}});
+    stalls_.emplace(name, stall{stalled_since.decode(value)});
 }
 
 void stalled_classes::follow_fleet() {
@@ -91,7 +91,7 @@ std::vector<setting_command> stalled_classes::changes_to(const settings& stored,
     if (!stalls_.contains(name))
       result.push_back({name, {}});
   for (const auto& [name, x] : stalls_) {
-    auto value = std::to_string(std::chrono::floor<milliseconds>(x.since.time_since_epoch()).count());
+    auto value = stalled_since.encode(x.since);
     const auto old = stored.find(name);
     if (old != stored.end() ? old->second != value : !x.missing_since && now - x.since >= recorded_after)
       result.push_back({name, std::move(value)});

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "actors/state/values/number_setting.hpp"
 #include "actors/state/values/setting_suffix.hpp"
 
 #include <optional>
@@ -8,9 +9,10 @@
 
 namespace overwatch {
 
-/// That a node is drained is a setting: `drain.<node>` = when the rest goes back to the queue, in seconds since 1970,
-/// or 0 for never.
+/// That a node is drained is a setting: `drain.<node>` = when the rest goes back to the queue, or `timestamp{}` for
+/// never.
 inline constexpr std::string_view drain_prefix = "drain.";
+inline constexpr number_setting<timestamp, std::chrono::seconds> drain_end{drain_prefix};
 
 inline std::string drain_setting(std::string_view node) { return std::string{drain_prefix}.append(node); }
 

@@ -1,12 +1,12 @@
 #pragma once
 
 #include <cstdint>
-#include <string_view>
+#include "actors/state/values/number_setting.hpp"
 
 namespace overwatch {
 
 /// `stalled.<partition>.<class>.<task type>` is set while runnable tasks of that constraint class have no worker. Its
-/// value is the start of that time, in milliseconds since 1970. Only the partition's next leader reads it.
-inline constexpr std::string_view stall_setting_prefix = "stalled.";
+/// value is the start of that time. Only the partition's next leader reads it.
+inline constexpr number_setting<timestamp, milliseconds> stalled_since{"stalled."};
 
 } // namespace overwatch

@@ -42,7 +42,7 @@ protected:
 
   bool has_stall_setting() {
     const auto all = ask<scheduler_status>(links.scheduler, scheduler_status_request{}).settings;
-    return std::ranges::any_of(all, [](const auto& x) { return x.first.starts_with(stall_setting_prefix); });
+    return std::ranges::any_of(all, [](const auto& x) { return x.first.starts_with(stalled_since.name); });
   }
 };
 
@@ -88,7 +88,7 @@ TEST_F(StalledClassesTest, ANewLeaderContinuesAStallUntilAWorkerFits) {
   stalls_after(3min);
   EXPECT_TRUE(has_stall_setting());
   for (const auto& [name, value] : ask<settings_reply>(gateway_handle, settings_request{}).values)
-    EXPECT_FALSE(name.starts_with(stall_setting_prefix));
+    EXPECT_FALSE(name.starts_with(stalled_since.name));
   crash(memory_store::survival::none);
   start();
   EXPECT_THAT(stalls_after(1min), ElementsAre(Pair("old", 4)));
