@@ -285,23 +285,204 @@ std::map<std::string, mcp_server_settings> make_mcp_servers(const settings& conf
   return servers;
 }
 
+/// The actors and ports of a server, from its opened store to its exit.
+///
+/// Invariant: nothing is written and no other node is greeted before `listen` has succeeded. So a node that cannot
+/// serve leaves its data as they are, also for the previous release.
+class server_node {
+public:
+  server_node(const load_result& loaded, const handler_registry& own, caf::actor_system& actors,
+              const node_parts& parts, unused_mark& unused, node_setup options)
+    : config_{loaded.values}, actors_{actors}, parts_{parts}, unused_{unused}, options_{std::move(options)},
+      configured_{loaded, [this](const reread_settings& x) { reload(x); }} {
+    add_handlers(own);
+    start_router();
+  }
+
+  /// Call them in this order. `start` and `serve` need the success of what precedes them, and `stop` does not.
+  failure listen();
+  failure start();
+  void serve(const node_signals& signals, supervised_node& init, bool daemon);
+  void stop(supervised_node& init);
+
+  /// Ends what keeps the actor system waiting.
+  void close() {
+    tools_.reset();
+    server_.reset();
+  }
+
+private:
+  void add_handlers(const handler_registry& own);
+  void start_router();
+  failure listen_for_edge_nodes();
+  void reload(const reread_settings& x);
+
+  const settings& config_; // as at the start
+  caf::actor_system& actors_;
+  const node_parts& parts_;
+  unused_mark& unused_;
+  node_setup options_;
+  exchangeable_handlers exchangeable_;
+  handler_registry handlers_;
+  gateway_actor front_;
+  std::shared_ptr<node_services> services_;
+  std::atomic<std::shared_ptr<const shown_configuration>> shown_;
+  const std::shared_ptr<local_accounts> accounts_ =
+    std::make_shared<local_accounts>(config_, local_accounts::identity{::geteuid(), ::getegid()});
+  root_actor top_;
+  std::unique_ptr<http_server> server_;
+  caf::actor edge_port_;
+  std::unique_ptr<mcp::tool_servers> tools_;
+  configuration configured_;
+};
+
+void server_node::add_handlers(const handler_registry& own) {
+  exchangeable_.add_to(handlers_, make_handlers(config_, parts_));
+  keep_machine_reports(handlers_, options_.node);
+  if (!config_.vehicles.empty()) // else workers may serve the type, or other nodes
+    obd2::add_diagnostic_handler(handlers_, {options_.node, config_.vehicles, parts_.adapters});
+  for (const auto& [task_type, entry] : own.entries())
+    handlers_.add(task_type, entry.run, entry.options);
+}
+
+void server_node::start_router() {
+  if (config_.caf.port > 0) {
+    connector_options dialling;
+    dialling.tls = has_certificate(config_);
+    options_.connector = actors_.spawn(caf_connector, dialling);
+    options_.announce = [&actors = actors_](const membership_actor& membership) { announce(actors, membership); };
+  }
+  options_.gateway = make_gateway_options(config_, handlers_);
+  router_options routing;
+  routing.node = options_.node;
+  routing.request_timeout = milliseconds{config_.http.request_timeout} * 19 / 20; // between HTTP's and the gateway's
+  routing.max_in_flight = in_flight_limit(config_);
+  routing.seed = random_seed();
+  if (unused_.is_set())
+    routing.on_change = [&unused = unused_, own = actors_.node()](const auto& sender) {
+      unused.note_change(sender, own);
+    };
+  options_.start_router(actors_, routing);
+  front_ = options_.front();
+  services_ = make_gateway_services(actors_, front_, config_.http.request_timeout);
+  options_.watcher->services = make_probe_services(actors_, front_, config_.http.request_timeout);
+  configure_roles(options_, config_, handlers_, services_, parts_);
+}
+
+failure server_node::listen() {
+  auto serving = make_http_options(config_, *options_.watcher->probes, options_.access);
+  shown_ = make_shown_configuration(config_, parts_, options_.gateway.task_types);
+  serving.configuration = [this] { return shown_.load(); };
+  serving.store_bytes = [this] { return parts_.db.used_bytes(); };
+  serving.door.accounts = accounts_;
+  auto started = http_server::start(actors_, front_, std::move(serving));
+  if (!started)
+    return describe(started.error());
+  server_ = std::move(*started);
+  if (config_.caf.port > 0)
+    if (auto error = look_at_caf_port(config_))
+      return describe(error);
+  return config_.edge.port > 0 ? listen_for_edge_nodes() : failure{};
+}
+
+failure server_node::listen_for_edge_nodes() {
+  auto listener = http::listen_on(config_.edge.address, config_.edge.port);
+  if (!listener)
+    return {ec::conflict,
+            {},
+            "cannot listen for edge nodes on " + cluster_node{{}, config_.edge.address, config_.edge.port}.address() +
+              ": the port may be in use, or the address is not this machine's; choose another with --edge"};
+  options_.edge_host = {options_.node, edge_address(config_), make_edge_crypto(), {}, {}};
+  options_.edge_host->links.port = edge_port_ = start_edge_port(actors_, std::move(listener->socket));
+  options_.edge_host->links.output_limit = options_.gateway.output_limit;
+  return {};
+}
+
+failure server_node::start() {
+  const auto& directory = config_.node.data_dir;
+  parts_.db.raise_format(); // if the disk is full, the first write does it
+  if (config_.caf.port > 0)
+    options_.membership->contents(); // so that the first handshake has it
+  parts_.receivers->set_api_port(server_->port());
+  unused_.set_http_sender(server_->sender());
+  options_.events.unread->put(take_rule_events(directory, options_.identity.cluster));
+  options_.outcomes->put(take_outcomes(directory, options_.identity.cluster));
+  options_.series = open_series(parts_.db, {random_seed(), directory + "/node.series",
+                                            [](const std::string& x) { log_line(severity::warning, "series", x); }});
+  top_ = start_root(actors_, options_);
+  if (config_.caf.port > 0)
+    if (auto port = publish_front(front_, config_); !port)
+      return describe(port.error());
+  return {};
+}
+
 // Until it shall end.
-void serve(const node_signals& signals, configuration& config, supervised_node& init,
-           const std::function<void()>& reloaded) {
-  if (signals.can_reread() && config.can_reread())
-    config.offer();
-  for (int received = 0;;)
-    if (signals.wait(received) == node_signals::wish::end) {
-      log_line(severity::info, "node", "stopping: waiting for the node's own tasks; unfinished ones are requeued",
-               {{"signal", received}});
-      return;
-    } else if (config.can_reread()) {
-      init.reloading();
-      const auto& note = config.reread();
-      if (note.problems.empty())
-        reloaded();
-      init.reloaded(describe(note));
-    }
+void server_node::serve(const node_signals& signals, supervised_node& init, bool daemon) {
+  tools_ = std::make_unique<mcp::tool_servers>(actors_, front_, make_mcp_servers(config_, server_->port()));
+  auto encrypted = !config_.http.certificate.empty() && !is_loopback(config_.http.address).value_or(false);
+  auto address =
+    (encrypted ? "https://" : "http://") + cluster_node{{}, config_.http.address, server_->port()}.address();
+  log_line(severity::info, "node", "listening",
+           {{"http", address}, {"data_dir", config_.node.data_dir}, {"pid", ::getpid()}});
+  start_internal_workers(actors_, front_, config_);
+  run_reboot_schedules(actors_, front_, config_);
+  silent_workers_options silent;
+  silent.max_lost = config_.tasks.max_lost;
+  watch_silent_workers(actors_, front_, silent);
+  if (daemon)
+    log_line(severity::info, "node", "running in the background");
+  const store_upkeep upkeep{parts_.db,
+                            {options_.journal.min_free_bytes, uint64_t{config_.tasks.output_budget_mb} << 20,
+                             [files = parts_.files] { files->remove_leftovers(); }}};
+  init.watch(look_at_node(actors_, front_, address));
+  if (signals.can_reread() && configured_.can_reread())
+    configured_.offer();
+  int received = 0;
+  while (signals.wait(received) != node_signals::wish::end) {
+    if (!configured_.can_reread())
+      continue;
+    init.reloading();
+    const auto& note = configured_.reread();
+    if (note.problems.empty())
+      retry_deliveries_after_reload(actors_, front_);
+    init.reloaded(describe(note));
+  }
+  log_line(severity::info, "node", "stopping: waiting for the node's own tasks; unfinished ones are requeued",
+           {{"signal", received}});
+}
+
+void server_node::reload(const reread_settings& x) {
+  accounts_->confine_users_of(x.values);
+  exchangeable_.exchange(make_handlers(x.values, parts_));
+  shown_ = make_shown_configuration(x.values, parts_, options_.gateway.task_types);
+  options_.limit_is_default = x.limit_is_default;
+  configure_roles(options_, x.values, handlers_, services_, parts_);
+  caf::anon_send(top_, make_new_setup(options_, x));
+}
+
+void server_node::stop(supervised_node& init) {
+  if (top_) {
+    stop_root(actors_, top_, configured_.current(), init, [&] {
+      wait_for_workers(actors_, top_, configured_.current().node.drain_timeout);
+      server_->end_keep_alive();
+    });
+    const auto cluster = read_identity(parts_.db).value_or(options_.identity).cluster;
+    save_outcomes(config_.node.data_dir, cluster, options_.outcomes->take_all());
+    save_rule_events(config_.node.data_dir, cluster, options_.events.unread->take());
+  }
+  // The timeouts of its past requests hold a handle for seconds.
+  caf::anon_send_exit(options_.connector, caf::exit_reason::user_shutdown);
+  const auto own_gateway = options_.first_gateway;
+  options_ = {}; // it holds actors that end with their last handle
+  services_.reset();
+  init.let_go();
+  parts_.adapters->close();
+  if (server_)
+    server_->stop();
+  withdraw_membership(actors_);
+  caf::anon_send_exit(edge_port_, caf::exit_reason::user_shutdown);
+  caf::anon_send_exit(front_, caf::exit_reason::user_shutdown);
+  caf::anon_send_exit(own_gateway, caf::exit_reason::user_shutdown);
 }
 
 } // namespace
@@ -323,7 +504,6 @@ int run_node(const load_result& loaded, bool daemon, const handler_registry& own
   const auto scrubber = start_scrubber(**db);
   store_contents contents{**db};
   unused_mark unused{config.node.data_dir};
-  const auto unread = std::make_shared<unread_events_slot>();
   auto system = std::make_unique<system_config>(config);
   caf::actor_system actors{*system};
   const node_parts parts{**db,
@@ -337,139 +517,22 @@ int run_node(const load_result& loaded, bool daemon, const handler_registry& own
     return fail_start(describe(refusal));
   auto options = make_fixed_setup(config, own, parts);
   options.identity = *identity;
-  options.events.unread = unread;
+  options.events.unread = std::make_shared<unread_events_slot>();
   options.outcomes = std::make_shared<kept_outcomes_slot>();
   options.membership.emplace().store_problem = [&scrubber] { return describe_damage(*scrubber); };
   options.membership->contents = [&contents] { return contents.describe(); };
   options.limit_is_default = has_default_limit(loaded);
-  exchangeable_handlers exchangeable;
-  handler_registry handlers;
-  exchangeable.add_to(handlers, make_handlers(config, parts));
-  keep_machine_reports(handlers, options.node);
-  if (!config.vehicles.empty()) // else workers may serve the type, or other nodes
-    obd2::add_diagnostic_handler(handlers, {options.node, config.vehicles, parts.adapters});
-  for (const auto& [task_type, entry] : own.entries())
-    handlers.add(task_type, entry.run, entry.options);
-  if (config.caf.port > 0) {
-    connector_options dialling;
-    dialling.tls = has_certificate(config);
-    options.connector = actors.spawn(caf_connector, dialling);
-    options.announce = [&actors](const membership_actor& membership) { announce(actors, membership); };
-  }
-  options.gateway = make_gateway_options(config, handlers);
-  router_options routing;
-  routing.node = options.node;
-  routing.request_timeout = milliseconds{config.http.request_timeout} * 19 / 20; // between HTTP's and the gateway's
-  routing.max_in_flight = in_flight_limit(config);
-  routing.seed = random_seed();
-  if (unused.is_set())
-    routing.on_change = [&unused, own = actors.node()](const auto& sender) { unused.note_change(sender, own); };
-  options.start_router(actors, routing);
-  const auto public_front = options.front();
-  const auto own_gateway = options.first_gateway;
-  auto services = make_gateway_services(actors, public_front, config.http.request_timeout);
-  options.watcher->services = make_probe_services(actors, public_front, config.http.request_timeout);
-  configure_roles(options, config, handlers, services, parts);
-  auto serving = make_http_options(config, *options.watcher->probes, options.access);
-  const auto task_types = options.gateway.task_types;
-  std::atomic shown{make_shown_configuration(config, parts, task_types)};
-  serving.configuration = [&shown] { return shown.load(); };
-  serving.store_bytes = [&db] { return (*db)->used_bytes(); };
-  const auto accounts = std::make_shared<local_accounts>(config, local_accounts::identity{::geteuid(), ::getegid()});
-  serving.door.accounts = accounts;
-  root_actor top;
-  std::unique_ptr<http_server> server;
-  failure fault;
-  if (auto started = http_server::start(actors, public_front, std::move(serving)))
-    server = std::move(*started);
-  else
-    fault = describe(started.error());
-  if (!fault && config.caf.port > 0)
-    if (auto error = look_at_caf_port(config))
-      fault = describe(error);
-  caf::actor edge_port;
-  if (!fault && config.edge.port > 0) {
-    if (auto listener = http::listen_on(config.edge.address, config.edge.port)) {
-      options.edge_host = {options.node, edge_address(config), make_edge_crypto(), {}, {}};
-      options.edge_host->links.port = edge_port = start_edge_port(actors, std::move(listener->socket));
-      options.edge_host->links.output_limit = options.gateway.output_limit;
-    } else {
-      fault = {ec::conflict,
-               {},
-               "cannot listen for edge nodes on " + cluster_node{{}, config.edge.address, config.edge.port}.address() +
-                 ": the port may be in use, or the address is not this machine's; choose another with --edge"};
-    }
-  }
-  std::unique_ptr<mcp::tool_servers> tools;
-  configuration configured{loaded, [&](const reread_settings& x) {
-                             accounts->confine_users_of(x.values);
-                             exchangeable.exchange(make_handlers(x.values, parts));
-                             shown = make_shown_configuration(x.values, parts, task_types);
-                             options.limit_is_default = x.limit_is_default;
-                             configure_roles(options, x.values, handlers, services, parts);
-                             caf::anon_send(top, make_new_setup(options, x));
-                           }};
-  // Only now: a node that cannot serve leaves its data as they are, also for the version before. Other nodes come last.
-  if (!fault) {
-    (*db)->raise_format(); // if the disk is full, the first write does it
-    if (config.caf.port > 0)
-      contents.describe(); // so that the first handshake has it
-    parts.receivers->set_api_port(server->port());
-    unused.set_http_sender(server->sender());
-    unread->put(take_rule_events(config.node.data_dir, identity->cluster));
-    options.outcomes->put(take_outcomes(config.node.data_dir, identity->cluster));
-    options.series = open_series(**db, {random_seed(), config.node.data_dir + "/node.series",
-                                        [](const std::string& x) { log_line(severity::warning, "series", x); }});
-    top = start_root(actors, options);
-    if (config.caf.port > 0)
-      if (auto port = publish_front(public_front, config); !port)
-        fault = describe(port.error());
-  }
-  if (!fault) {
-    tools = std::make_unique<mcp::tool_servers>(actors, public_front, make_mcp_servers(config, server->port()));
-    auto encrypted = !config.http.certificate.empty() && !is_loopback(config.http.address).value_or(false);
-    auto address =
-      (encrypted ? "https://" : "http://") + cluster_node{{}, config.http.address, server->port()}.address();
-    log_line(severity::info, "node", "listening",
-             {{"http", address}, {"data_dir", config.node.data_dir}, {"pid", ::getpid()}});
-    start_internal_workers(actors, public_front, config);
-    run_reboot_schedules(actors, public_front, config);
-    silent_workers_options silent;
-    silent.max_lost = config.tasks.max_lost;
-    watch_silent_workers(actors, public_front, silent);
-    if (daemon)
-      log_line(severity::info, "node", "running in the background");
-    const store_upkeep upkeep{**db,
-                              {options.journal.min_free_bytes, uint64_t{config.tasks.output_budget_mb} << 20,
-                               [files = parts.files] { files->remove_leftovers(); }}};
-    init.watch(look_at_node(actors, public_front, address));
-    serve(signals, configured, init, [&] { retry_deliveries_after_reload(actors, public_front); });
-  }
-  if (top) {
-    stop_root(actors, top, configured.current(), init, [&] {
-      wait_for_workers(actors, top, configured.current().node.drain_timeout);
-      server->end_keep_alive();
-    });
-    const auto cluster = read_identity(**db).value_or(*identity).cluster;
-    save_outcomes(config.node.data_dir, cluster, options.outcomes->take_all());
-    save_rule_events(config.node.data_dir, cluster, unread->take());
-  }
-  // The timeouts of its past requests hold a handle for seconds.
-  caf::anon_send_exit(options.connector, caf::exit_reason::user_shutdown);
-  options = {}; // it holds actors that end with their last handle
-  services.reset();
-  init.let_go();
-  parts.adapters->close();
-  if (server)
-    server->stop();
-  withdraw_membership(actors);
-  caf::anon_send_exit(edge_port, caf::exit_reason::user_shutdown);
-  caf::anon_send_exit(public_front, caf::exit_reason::user_shutdown);
-  caf::anon_send_exit(own_gateway, caf::exit_reason::user_shutdown);
-  auto status = fault ? fail_start(fault) : 0;
+
+  server_node node{loaded, own, actors, parts, unused, std::move(options)};
+  auto fault = node.listen();
+  if (!fault)
+    fault = node.start();
+  if (!fault)
+    node.serve(signals, init, daemon);
+  node.stop(init);
+  const auto status = fault ? fail_start(fault) : 0;
   leave_for_sure(status);
-  tools.reset();
-  server.reset();
+  node.close();
   actors.await_all_actors_done();
   stop_logging();
   return status;

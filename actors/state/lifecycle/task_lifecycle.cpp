@@ -273,104 +273,121 @@ command_result task_lifecycle::run(const finish_command& x, task_entry& task, ap
   auto& state = task.state;
   if (state.status != task_status::running || state.fence != x.fence)
     return refused(x.id, wrong_status(x.id, state.status, "only the latest attempt can report an outcome"));
-  const auto handed_back = hand_back_of(x.requeue, x.message);
-  if (context_.format >= step_keys_format && handed_back == hand_back::unstarted && state.started_at)
-    admission_.return_rates(*task.spec, *state.started_at);
-  if (context_.format >= overload_format && handed_back == hand_back::unstarted &&
-      task.spec->task_type == "user_task") {
-    auto& further = tasks_.edit_spec(task).further;
-    further.set(uncounted_attempts, further.get(uncounted_attempts).value_or(0) + 1);
-  }
-  if (x.started_at) {
-    state.started_at = x.started_at;
-    state.execution = x.execution;
-  }
-  state.usage = x.usage;
-  pins_.end_attempt(task);
-  auto goes_on = x.requeue && !state.cancel_requested;
-  auto suspends = goes_on && handed_back == hand_back::suspension;
-  std::optional<suspension> wait;
-  if (suspends) {
-    const auto deliveries = steps_.deliveries();
-    wait = start_over(task) ? suspension{} : steps_.suspension_of(x.id, x.fence.attempt);
-    forget_failures(task, deliveries);
-    if (wait && wait->keeps_locks && task.spec->further.get(has_lost_keys)) // its replay suspends with all of its locks
-      wait.reset();
-  }
+  account_attempt(task, x);
+  const auto goes_on = x.requeue && !state.cancel_requested;
+  const auto suspends = goes_on && hand_back_of(x.requeue, x.message) == hand_back::suspension;
+  auto wait = suspends ? take_suspension(task) : std::nullopt;
   const auto holds = should_hold(task, x);
   if ((holds || suspends) && task.spec->further.get(outdated_attempt) == x.fence.attempt)
     wait = suspension{};
-  if (wait)
-    remember_attempt(task, task_status::pending, {}, x.log_lines);
-  else if (holds)
-    remember_attempt(task, task_status::pending, {x.kind, x.message}, x.log_lines);
-  else
-    remember_attempt(task, status_after(x, state.cancel_requested), {x.kind, x.message}, x.log_lines);
+  const auto next = wait || holds ? task_status::pending : status_after(x, state.cancel_requested);
+  remember_attempt(task, next, wait ? task_error{} : task_error{x.kind, x.message}, x.log_lines);
   settle_rollback(task, x, out);
-  const auto keeps = context_.format >= settlement_format && (keeps_locks(*task.spec) || (wait && wait->keeps_locks));
-  if (keeps && context_.format >= lock_order_format && !task.spec->further.get(has_kept_locks))
-    for (const auto& id : steps_.open_children(x.id)) // they may now pass the tasks that wait for its locks
-      if (const auto* child = tasks_.lookup(id); child != nullptr && !locks_of(*child->spec).empty())
-        admission_.recheck(*child);
-  if (keeps)
-    admission_.begin_keeping(task);
-  admission_.release(task, out);
-  if (!keeps)
-    admission_.end_keeping(task);
+  release_limits(task, keeps_locks(*task.spec) || (wait && wait->keeps_locks), out);
   if (wait) {
     state.percent = x.percent;
     state.message = x.progress;
     suspend(task, *wait, out);
-    return accepted(x.id, state.status);
-  }
-  if (goes_on) {
-    const auto keeps_position = (context_.format >= turns_format && !suspends) ||
-                                (context_.format >= ordering_format && has_ordered_name(*task.spec));
-    if (!keeps_position)
-      admission_.forget_arrival(task);
-    admission_.admit_and_report(task, task_status::running, out);
-    return accepted(x.id, state.status);
-  }
-  if (!is_driven(state)) { // else its progress comes from the Raft log
-    state.percent = x.percent;
-    state.message = x.progress;
-  }
-  if (x.kind == violation::none)
-    state.percent = 100;
-  if (x.result) {
-    task.result = x.result;
-    tasks_.touch(task);
-  }
-  if (x.kind == violation::none) {
-    state.error = {};
-    state.lost_in_a_row = 0;
-    if (x.result)
-      keys_.store_result(*task.spec, *x.result);
-    end(task, task_status::completed, out);
-    return accepted(x.id, state.status);
-  }
-  state.error = {x.kind, x.message};
-  context_.totals.count_violation(x.kind);
-  if (x.kind == violation::lost)
-    ++state.lost_in_a_row;
-  else
-    ++state.failures;
-  if (state.cancel_requested) {
-    end(task, task_status::cancelled, out);
-  } else if (holds) {
-    hold(task, out);
-  } else if (!x.retry_at) {
-    end(task, task_status::failed, out);
+  } else if (goes_on) {
+    requeue(task, suspends, out);
   } else {
-    ++context_.totals.retries;
-    tasks_.set_status(task, task_status::retrying);
-    admission_.begin_backoff(task, x.kind == violation::lost);
-    state.due = x.retry_at;
-    tasks_.touch_and_report(change_kind::retrying, task, task_status::running, out);
-    if (*x.retry_at <= context_.now())
-      admission_.admit_and_report(task, task_status::retrying, out);
+    store_outcome(task, x);
+    if (x.kind == violation::none)
+      end(task, task_status::completed, out);
+    else
+      follow_failure(task, x, holds, out);
   }
   return accepted(x.id, state.status);
+}
+
+// What the attempt has used. One that no handler has begun does not count.
+void task_lifecycle::account_attempt(task_entry& x, const finish_command& how) {
+  auto& state = x.state;
+  const auto is_unstarted = hand_back_of(how.requeue, how.message) == hand_back::unstarted;
+  if (context_.format >= step_keys_format && is_unstarted && state.started_at)
+    admission_.return_rates(*x.spec, *state.started_at);
+  if (context_.format >= overload_format && is_unstarted && x.spec->task_type == "user_task") {
+    auto& further = tasks_.edit_spec(x).further;
+    further.set(uncounted_attempts, further.get(uncounted_attempts).value_or(0) + 1);
+  }
+  if (how.started_at) {
+    state.started_at = how.started_at;
+    state.execution = how.execution;
+  }
+  state.usage = how.usage;
+  pins_.end_attempt(x);
+}
+
+// What an attempt that has suspended itself waits for. Nothing: it is requeued like one that was interrupted.
+std::optional<suspension> task_lifecycle::take_suspension(task_entry& x) {
+  const auto deliveries = steps_.deliveries();
+  auto wait = start_over(x) ? suspension{} : steps_.suspension_of(x.spec->id, x.state.fence.attempt);
+  forget_failures(x, deliveries);
+  if (wait && wait->keeps_locks && x.spec->further.get(has_lost_keys)) // its replay suspends with all of its locks
+    wait.reset();
+  return wait;
+}
+
+void task_lifecycle::release_limits(task_entry& x, bool keeps_its_locks, applied_entry& out) {
+  const auto keeps = keeps_its_locks && context_.format >= settlement_format;
+  if (keeps && context_.format >= lock_order_format && !x.spec->further.get(has_kept_locks))
+    for (const auto& id : steps_.open_children(x.spec->id)) // they may now pass the tasks that wait for its locks
+      if (const auto* child = tasks_.lookup(id); child != nullptr && !locks_of(*child->spec).empty())
+        admission_.recheck(*child);
+  if (keeps)
+    admission_.begin_keeping(x);
+  admission_.release(x, out);
+  if (!keeps)
+    admission_.end_keeping(x);
+}
+
+void task_lifecycle::requeue(task_entry& x, bool has_suspended, applied_entry& out) {
+  const auto keeps_position = (context_.format >= turns_format && !has_suspended) ||
+                              (context_.format >= ordering_format && has_ordered_name(*x.spec));
+  if (!keeps_position)
+    admission_.forget_arrival(x);
+  admission_.admit_and_report(x, task_status::running, out);
+}
+
+void task_lifecycle::store_outcome(task_entry& x, const finish_command& how) {
+  auto& state = x.state;
+  if (!is_driven(state)) { // else its progress comes from the Raft log
+    state.percent = how.percent;
+    state.message = how.progress;
+  }
+  if (how.result) {
+    x.result = how.result;
+    tasks_.touch(x);
+  }
+  if (how.kind != violation::none) {
+    state.error = {how.kind, how.message};
+    context_.totals.count_violation(how.kind);
+    ++(how.kind == violation::lost ? state.lost_in_a_row : state.failures);
+    return;
+  }
+  state.percent = 100;
+  state.error = {};
+  state.lost_in_a_row = 0;
+  if (how.result)
+    keys_.store_result(*x.spec, *how.result);
+}
+
+void task_lifecycle::follow_failure(task_entry& x, const finish_command& how, bool holds, applied_entry& out) {
+  if (x.state.cancel_requested) {
+    end(x, task_status::cancelled, out);
+  } else if (holds) {
+    hold(x, out);
+  } else if (!how.retry_at) {
+    end(x, task_status::failed, out);
+  } else {
+    ++context_.totals.retries;
+    tasks_.set_status(x, task_status::retrying);
+    admission_.begin_backoff(x, how.kind == violation::lost);
+    x.state.due = how.retry_at;
+    tasks_.touch_and_report(change_kind::retrying, x, task_status::running, out);
+    if (*how.retry_at <= context_.now())
+      admission_.admit_and_report(x, task_status::retrying, out);
+  }
 }
 
 bool task_lifecycle::start_over(task_entry& x) {

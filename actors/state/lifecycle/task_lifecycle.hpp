@@ -120,6 +120,12 @@ private:
   void wait_for_holder(const task_id& holder, task_spec& x);
   bool may_continue(const task_entry& replaced, const task_spec& next);
   void return_key(const task_spec& x);
+  void account_attempt(task_entry& x, const finish_command& how);
+  std::optional<suspension> take_suspension(task_entry& x);
+  void release_limits(task_entry& x, bool keeps_its_locks, applied_entry& out);
+  void requeue(task_entry& x, bool has_suspended, applied_entry& out);
+  void store_outcome(task_entry& x, const finish_command& how);
+  void follow_failure(task_entry& x, const finish_command& how, bool holds, applied_entry& out);
   void end(task_entry& x, task_status status, applied_entry& out);
   void cancel_driven(task_entry& x, applied_entry& out);
   void suspend(task_entry& x, const suspension& wait, applied_entry& out);
