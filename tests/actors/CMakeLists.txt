@@ -193,6 +193,7 @@ overwatch_test(actors
     scheduling/edge_scheduling_test.cpp
     execution/custody_test.cpp
     front/overload_test.cpp
+    front/answer_test.cpp
     state/key_marks_test.cpp
     state/lock_effects_test.cpp
     state/lock_keepers_test.cpp
