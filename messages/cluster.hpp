@@ -1,5 +1,6 @@
 #pragma once
 
+#include "messages/resender.hpp"
 #include "messages/error_code.hpp"
 #include "messages/inspect_std.hpp"
 #include "messages/task_id.hpp"
@@ -100,6 +101,7 @@ typename Inspector::result_type inspect(Inspector& f, cluster_status& x) {
 
 /// Lets a node join, or one that was removed come back. Its replicas become voters once they have caught up.
 struct add_node_request {
+  static constexpr auto resent_by = resender::router;
   std::string node;
   std::string address; ///< host:port
 };
@@ -110,6 +112,7 @@ typename Inspector::result_type inspect(Inspector& f, add_node_request& x) {
 
 /// Takes a node out for good: its replicas are removed, and it is refused until it is added again.
 struct remove_node_request {
+  static constexpr auto resent_by = resender::router;
   std::string node;
 };
 template <class Inspector>
@@ -129,6 +132,7 @@ typename Inspector::result_type inspect(Inspector& f, transfer_request& x) {
 
 /// Moves the work of a node to others, or lets it take work again.
 struct drain_node_request {
+  static constexpr auto resent_by = resender::router;
   std::string node;
   bool drain = true;
   std::chrono::seconds limit{0}; ///< then what still runs there goes back to the queue; 0: it may run on

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "messages/resender.hpp"
 #include "messages/error_code.hpp"
 #include "messages/requests.hpp"
 #include "messages/task.hpp"
@@ -29,6 +30,7 @@ typename Inspector::result_type inspect(Inspector& f, imported_task& x) {
 /// Each task is accepted or refused by itself; answered when all that were accepted are durable. Nothing is told of
 /// what had ended: no event, and no rule that waits for one.
 struct import_request {
+  static constexpr auto resent_by = resender::client;
   std::vector<imported_task> tasks; ///< 1 to `max_imported_tasks`, all with ids
 };
 template <class Inspector>

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "messages/resender.hpp"
 #include "messages/envelope.hpp"
 #include "messages/task.hpp"
 
@@ -32,6 +33,7 @@ inline constexpr size_t max_paused_tenants = 1'000;
 /// accepted. The key need not be in use. It is idempotent, and has taken effect in all partitions when the reply
 /// arrives. Fails with `too_large` if `max_paused_tenants` others are paused.
 struct pause_tenant_request {
+  static constexpr auto resent_by = resender::router;
   std::string fairness_key; ///< 1 to 256 bytes
   bool paused = true;       ///< false: resumes it
 };

@@ -45,12 +45,18 @@ bool is_read(const Request&) {
 }
 inline bool is_read(const settings_request& x) { return x.set.empty(); }
 
+template <class Request>
+constexpr bool is_resent_by(resender who) {
+  if constexpr (requires { Request::resent_by; })
+    return Request::resent_by == who || Request::resent_by == resender::both;
+  else
+    return false;
+}
+
 /// Whether a client may send the request again after it got no response.
 template <class Request>
 bool is_idempotent(const Request& x) {
-  return is_read(x) ||
-         is_any_of<Request, import_request, cancel_request, write_steps_request, heartbeat_request, finish_request,
-                   leave_request, unpin_request, retire_version_request, drain_worker_request>;
+  return is_read(x) || is_resent_by<Request>(resender::client);
 }
 inline bool is_idempotent(const signal_request& x) { return !x.message_id.empty(); }
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "messages/resender.hpp"
 #include "messages/consistency.hpp"
 #include "messages/envelope.hpp"
 #include "messages/error_code.hpp"
@@ -84,6 +85,7 @@ struct wait_request {
 /// Ends a task in any unfinished status. Answers with the task: `cancelled`, or still `running` with
 /// `cancel_requested` while its handler stops. `conflict` when it has ended otherwise.
 struct cancel_request {
+  static constexpr auto resent_by = resender::client;
   task_id id;
   std::string reason;
 };

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "messages/resender.hpp"
 #include "messages/access.hpp"
 #include "messages/inspect_std.hpp"
 #include "messages/requests.hpp"
@@ -252,6 +253,7 @@ Inspector::result_type inspect(Inspector& f, step_write& x) {
 ///
 /// `conflict`: the attempt has ended. `invalid` and `too_large` name the step; steps before it may be stored.
 struct write_steps_request {
+  static constexpr auto resent_by = resender::both;
   task_id id;
   fencing_token fence;
   std::vector<step_write> steps{}; ///< 1 to 1,000
@@ -302,6 +304,7 @@ Inspector::result_type inspect(Inspector& f, step_page& x) {
 /// the `message_id` of an earlier one is not stored again. Without an id, every request is a new signal.
 /// A task that failed or was cancelled passes the signal to its newest retry. `conflict`: the task ended without it.
 struct signal_request {
+  static constexpr auto resent_by = resender::router; ///< a client too, if it has a `message_id`
   task_id id;
   std::string name{};       ///< 1 to 256 bytes
   std::string data{};       ///< JSON as text, at most 1 MiB; may be empty

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "messages/resender.hpp"
 #include "messages/access.hpp"
 #include "messages/error_code.hpp"
 #include "messages/inspect_std.hpp"
@@ -238,6 +239,7 @@ typename Inspector::result_type inspect(Inspector& f, attempt_beat& x) {
 /// Extends the lease of the worker and of the attempts that it names. An attempt that is not named for as long as a
 /// lease is lost.
 struct heartbeat_request {
+  static constexpr auto resent_by = resender::client;
   std::string worker;
   std::vector<attempt_beat> attempts; ///< at most 10,000
 };
@@ -274,6 +276,7 @@ typename Inspector::result_type inspect(Inspector& f, finished_attempt& x) {
 /// Ends attempts. Answered when the fate of all is known. Send it again when there is no answer, also after a new
 /// registration: an outcome counts once.
 struct finish_request {
+  static constexpr auto resent_by = resender::client;
   std::string worker;
   std::vector<finished_attempt> attempts; ///< at most 10,000
 };
@@ -371,6 +374,7 @@ typename Inspector::result_type inspect(Inspector& f, sync_reply& x) {
 
 /// The worker takes nothing new. What it claimed may finish under the same rules; then it is forgotten.
 struct leave_request {
+  static constexpr auto resent_by = resender::client;
   std::string worker;
 };
 template <class Inspector>

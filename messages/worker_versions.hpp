@@ -1,5 +1,6 @@
 #pragma once
 
+#include "messages/resender.hpp"
 #include "messages/consistency.hpp"
 #include "messages/envelope.hpp"
 #include "messages/inspect_std.hpp"
@@ -29,6 +30,7 @@ inline constexpr size_t max_worker_exclusions = 1'000;
 /// Lets any worker run an unfinished task. The reply is the task. It is idempotent, but the next attempt that stores a
 /// step may pin the task again. Fails with `conflict` if the task has ended and has no pin.
 struct unpin_request {
+  static constexpr auto resent_by = resender::both;
   task_id id;
 };
 template <class Inspector>
@@ -72,6 +74,7 @@ Inspector::result_type inspect(Inspector& f, worker_versions_reply& x) {
 /// types its workers then get only the tasks that are pinned to it. Repeating the request adds types and removes none.
 /// Fails with `not_found` if the version has no attached worker and is not retired.
 struct retire_version_request {
+  static constexpr auto resent_by = resender::both;
   std::string version;
   bool retired = true; ///< false: restores it for all types
 };
@@ -92,6 +95,7 @@ Inspector::result_type inspect(Inspector& f, retire_version_reply& x) {
 /// The attached workers with this name get no new attempts, also after they restart. Running attempts finish. Fails
 /// with `not_found` if no attached worker has the name and it is not drained.
 struct drain_worker_request {
+  static constexpr auto resent_by = resender::both;
   std::string name;
   bool drained = true; ///< false: resumes them
 };

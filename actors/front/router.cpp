@@ -17,18 +17,11 @@ using effect = router_state::effect;
 
 template <class Request>
 effect effect_of(const Request&) {
-  return only_reads<Request>::value ? effect::none : effect::once;
+  if (only_reads<Request>::value)
+    return effect::none;
+  return is_resent_by<Request>(resender::router) ? effect::repeatable : effect::once;
 }
 effect effect_of(const settings_request& x) { return x.set.empty() ? effect::none : effect::once; }
-effect effect_of(const write_steps_request&) { return effect::repeatable; }
-effect effect_of(const signal_request&) { return effect::repeatable; }
-effect effect_of(const pause_tenant_request&) { return effect::repeatable; }
-effect effect_of(const unpin_request&) { return effect::repeatable; }
-effect effect_of(const retire_version_request&) { return effect::repeatable; }
-effect effect_of(const drain_worker_request&) { return effect::repeatable; }
-effect effect_of(const add_node_request&) { return effect::repeatable; }
-effect effect_of(const remove_node_request&) { return effect::repeatable; }
-effect effect_of(const drain_node_request&) { return effect::repeatable; }
 
 } // namespace
 
