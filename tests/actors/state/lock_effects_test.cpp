@@ -128,7 +128,7 @@ private:
     const auto kind = task.spec.further.get(rollback_of) || state.cancel_requested ? below(4) : below(10);
     const auto duration = 1ms * below(8'000);
     note(id, "ends its attempt in way " + std::to_string(kind));
-    task.holds_names = kind == 1 || kind == 2 || keeps_locks(task.spec);
+    task.holds_names = kind == 1 || kind == 2 || state.cancel_requested || keeps_locks(task.spec);
     if (kind == 0) {
       complete(id);
     } else if (kind <= 2) {
