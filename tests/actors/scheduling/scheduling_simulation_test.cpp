@@ -678,6 +678,8 @@ protected:
     const auto& id = task.spec.id;
     if (patched.contains(id)) // it may have had another priority
       return;
+    if (task.arrival < task.spec.created_at) // a replacement is younger than the position that it has taken over
+      may_be_late.insert(id);
     for (const auto& name : task.spec.resources.exclusive) {
       const auto lock = "exclusive:" + name;
       auto& youngest = values[{name, task.spec.importance, task.spec.further.get(task_rank).value_or(0)}];
