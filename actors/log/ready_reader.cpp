@@ -1,7 +1,6 @@
 #include "actors/log/ready_reader.hpp"
 
 #include "actors/state/tasks/ready_index.hpp"
-#include "actors/state/values/lock_fields.hpp"
 #include "actors/state/values/task_codec.hpp"
 
 #include <algorithm>
@@ -73,7 +72,7 @@ runnable_page read_runnable(const store_reader& db, partition_id partition) {
     task_spec spec;
     task_state state;
     if (oldest && read_task(db, partition, oldest->id, spec, state, nullptr))
-      page.types.push_back({task_type, count, arrival_of(spec, state).value_or(spec.created_at), 0, queues});
+      page.types.push_back({task_type, count, state.queued_at.value_or(spec.created_at), 0, queues});
   }
   return page;
 }

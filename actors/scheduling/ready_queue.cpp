@@ -3,7 +3,6 @@
 #include "actors/state/values/constraint_class.hpp"
 #include "actors/state/documents/gate_setting.hpp"
 #include "actors/state/tasks/ready_index.hpp"
-#include "actors/state/values/lock_fields.hpp"
 #include "actors/state/values/shared_limit.hpp"
 #include "messages/heady_task.hpp"
 #include "messages/task_rank.hpp"
@@ -51,7 +50,7 @@ resource_demand demand_of(const task_spec& x) {
 }
 
 ready_key ready_key_of(const task_spec& spec, const task_state& state) {
-  const auto queued = arrival_of(spec, state).value_or(spec.created_at);
+  const auto queued = state.queued_at.value_or(spec.created_at);
   const auto place = arrival_in_order(state.order);
   const auto arrival = place >= first_arrival ? place : static_cast<uint64_t>(queued.time_since_epoch().count());
   auto demand = demand_of(spec);

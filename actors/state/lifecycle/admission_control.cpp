@@ -106,7 +106,7 @@ void admission_control::join_limits(task_entry& x, bool resumes) {
 void admission_control::join_queues(const task_entry& x, bool resumes) {
   const auto& spec = *x.spec;
   if (!spec.further.get(resumes_locks))
-    queues_.join(spec, *arrival_of(spec, x.state) - context_.clock().offset, resumes);
+    queues_.join(spec, kept_arrival_of(spec).value_or(*x.state.queued_at) - context_.clock().offset, resumes);
   else
     queues_.join(
       spec, limit_turn::of_retry(context_.format >= kept_arrival_format ? spec.importance : priority::critical), true);
@@ -123,6 +123,13 @@ uint64_t admission_control::next_place() {
     return former_place;
   auto& last = context_.totals.last_order;
   return last = std::max(last + 1, arrival_at(context_.steady_now()));
+}
+
+// With which the task would return from a gate; nothing if it has yet to arrive.
+std::optional<uint64_t> admission_control::place_so_far(const task_entry& x) const {
+  if (const auto kept = kept_arrival_of(*x.spec))
+    return arrival_at(*kept - context_.clock().offset);
+  return x.state.order != 0 ? std::optional{arrival_in_order(x.state.order)} : std::nullopt;
 }
 
 admission_control::queue_standing admission_control::standing_of(const task_entry& x) {
@@ -297,8 +304,8 @@ void admission_control::park(task_entry& x, wait_reason reason, applied_entry& o
     if (context_.format >= gate_order_format) {
       // A task that an earlier format has parked at a gate keeps its rank, by which its keys are found.
       if (!x.spec->further.get(gate_place) && wait_of(x.state).cause != wait_cause::gate && !has_older_number(x.state))
-        tasks_.edit_spec(x).further.set(gate_place,
-                                        x.state.order != 0 ? arrival_in_order(x.state.order) : next_place());
+        tasks_.edit_spec(x).further.set(
+          gate_place, place_so_far(x).or_else([this] { return std::optional{next_place()}; }).value());
     } else if (context_.format >= turns_format && !x.state.queued_at && !wait_of(x.state).parks() &&
                x.created_in != context_.totals.applied)
       tasks_.edit_spec(x).further.set(reached_gate_at, context_.now());
@@ -370,8 +377,7 @@ wait_reason admission_control::blocked_by_backlog(const task_entry& x) {
   if (!place && wait_of(x.state).cause == wait_cause::gate) // it is older than all that are counted
     return {};
   if (!place)
-    place = x.state.order != 0 ? arrival_in_order(x.state.order)
-                               : std::max(context_.totals.last_order + 1, arrival_at(context_.steady_now()));
+    place = place_so_far(x).value_or(std::max(context_.totals.last_order + 1, arrival_at(context_.steady_now())));
   for (const auto& gate : spec.required_gates) {
     wait_reason reason{wait_cause::gate, gate};
     if (!gates_.contains(gate) && parked_.has(reason.text()) && gate_backlogs_.has_line_of(gate, spec) &&

@@ -102,8 +102,8 @@ public:
   /// True if no other task can have the task's exclusive names. Always false before `kept_arrival_format`.
   bool holds_users_names(const task_entry& x) const;
 
-  /// Makes `next` a retry whose backoff ends now, with the arrival of a task that has ended. Returns its initial state.
-  task_state hand_over(const task_entry& ended, task_spec& next) const;
+  /// Makes `next` a retry whose backoff ends now, with the arrival of a task that has ended.
+  void hand_over(const task_entry& ended, task_spec& next) const;
 
   /// The running attempt loses its concurrency keys; see `has_lost_keys`. It is idempotent.
   void free_keys(task_entry& x, applied_entry& out);
@@ -148,6 +148,7 @@ private:
   std::vector<std::string> scopes_of_finished(const task_entry& x) const;
   void release_scopes(const std::vector<std::string>& scopes, applied_entry& out);
   uint64_t next_place();
+  std::optional<uint64_t> place_so_far(const task_entry& x) const;
   void update_order(task_entry& x, queue_standing before);
   void renumber_gated(applied_entry& out);
   change_kind offer(task_entry& x);

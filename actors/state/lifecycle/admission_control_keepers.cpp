@@ -6,7 +6,6 @@
 #include "messages/codec.hpp"
 #include "messages/exclusive_names.hpp"
 #include "messages/steps.hpp"
-#include "messages/task_rank.hpp"
 
 #include <algorithm>
 #include <ranges>
@@ -107,11 +106,8 @@ void admission_control::end_keeping(task_entry& x) {
   fields.take(has_kept_locks);
   fields.take(resumes_locks);
   fields.take(precedes_all_until);
-  // Each wake-up has given it a new position, although no other task has had its locks.
-  if (const auto arrival = fields.get(kept_arrival); arrival && keeps_all && x.state.status == task_status::running) {
+  if (keeps_all && fields.get(kept_arrival) && x.state.status == task_status::running) // it is that of its wake-up
     fields.take(gate_place);
-    x.state.order = ranked_order(fields.get(task_rank).value_or(0), arrival_at(*arrival - context_.clock().offset));
-  }
 }
 
 bool admission_control::holds_users_names(const task_entry& x) const {
@@ -153,14 +149,11 @@ void admission_control::forget_arrival(task_entry& x) {
   x.state.queued_at.reset();
 }
 
-task_state admission_control::hand_over(const task_entry& ended, task_spec& next) const {
-  const auto arrival = ended.spec->further.get(kept_arrival).or_else([&] { return ended.state.queued_at; });
-  next.further.set(kept_arrival, arrival.value_or(context_.now()));
+void admission_control::hand_over(const task_entry& ended, task_spec& next) const {
+  next.further.set(kept_arrival,
+                   ended.spec->further.get(kept_arrival).value_or(ended.state.queued_at.value_or(context_.now())));
   next.further.set(resumes_locks, true);
   next.further.set(precedes_all_until, context_.steady_now() + retry_precedence);
-  task_state result;
-  result.order = arrival_at(arrival.value_or(context_.now()) - context_.clock().offset);
-  return result;
 }
 
 // -- backoffs ------------------------------------------------------------------
@@ -177,6 +170,7 @@ void admission_control::begin_backoff(task_entry& x, bool was_lost) {
     return;
   if (keeps_names && context_.format >= kept_arrival_format) {
     keep_arrival(x);
+    x.state.order = 0; // it passes no unrelated task in the wait for a slot
     x.state.queued_at.reset();
   } else {
     forget_arrival(x);

@@ -535,14 +535,15 @@ std::optional<std::pair<task_id, task_status>> task_lifecycle::take_ended() {
   return std::pair{being_settled_.id, being_settled_.status};
 }
 
-void task_lifecycle::add_rollback_task(const task_entry& owner, const submission& x, applied_entry& out) {
-  if (being_settled_.id != owner.spec->id || !being_settled_.held_names || x.spec->scheduled_at) {
-    add_task(x, true, out);
-    return;
+// A completed task owes only cleanups, which revert nothing.
+void task_lifecycle::add_rollback_task(const task_entry& owner, submission x, applied_entry& out) {
+  if (being_settled_.id == owner.spec->id && being_settled_.held_names &&
+      being_settled_.status != task_status::completed && !x.spec->scheduled_at) {
+    auto spec = std::make_shared<task_spec>(*x.spec);
+    admission_.hand_over(owner, *spec);
+    x.spec = std::move(spec);
   }
-  auto spec = std::make_shared<task_spec>(*x.spec);
-  auto initial = admission_.hand_over(owner, *spec);
-  insert_task({std::move(spec), x.payload}, 0, out, std::move(initial));
+  add_task(x, true, out);
 }
 
 // -- rollback -----------------------------------------------------------------

@@ -70,9 +70,9 @@ public:
   /// Adds a task that takes the unique key of one that has just ended. It waits for `admit_successor`.
   command_result add_successor(const task_spec& ended, task_spec spec, std::string payload, applied_entry& out);
 
-  /// Adds a rollback task. If its owner's end is being settled, the owner has held its exclusive names until then, and
-  /// the task can start at once, it comes before the other tasks of those names.
-  void add_rollback_task(const task_entry& owner, const submission& x, applied_entry& out);
+  /// Adds a rollback task. If its owner's end is being settled, the owner has held its exclusive names until then and
+  /// has not completed, and the task can start at once, it comes before the other tasks of those names.
+  void add_rollback_task(const task_entry& owner, submission x, applied_entry& out);
 
   /// Changes the start time of a task that still waits for it. Nothing: it starts now.
   void reschedule(task_entry& x, std::optional<timestamp> due, applied_entry& out);

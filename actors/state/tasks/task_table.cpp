@@ -76,7 +76,8 @@ uint64_t parked_rank(const task_spec& spec, const task_state& state) {
     return rank_at_gate(spec.importance, *place);
   if (spec.importance == priority::critical)
     return 0;
-  const auto arrival = arrival_of(spec, state).or_else([&] { return spec.further.get(reached_gate_at); });
+  const auto arrival = kept_arrival_of(spec).or_else(
+    [&] { return state.queued_at ? state.queued_at : spec.further.get(reached_gate_at); });
   auto since = arrival.value_or(spec.created_at).time_since_epoch().count();
   return static_cast<uint64_t>(std::max<int64_t>(0, since)) + static_cast<uint64_t>(spec.importance) * rank_step;
 }

@@ -11,8 +11,9 @@
 /// `messages/exclusive_names.hpp` for the fields that attempts see.
 namespace overwatch {
 
-/// The `queued_at` with which the task arrived, if it has kept its names since an attempt. `queued_at` itself begins
-/// anew after a backoff, so that no latency includes one. A rollback task can inherit the field.
+/// The `queued_at` with which the task arrived, if it has kept its names since an attempt. It is the task's position at
+/// its limits, its gates and its paused tenant. The wait for a slot goes by `queued_at`, which begins anew after a
+/// backoff. A rollback task can inherit the field.
 inline constexpr further_field<timestamp> kept_arrival{250};
 
 /// Beside `resumes_locks`, in `partition_context::steady_now`. Until then the retry precedes all priorities at its
@@ -29,10 +30,9 @@ inline constexpr further_field<std::vector<std::string>> borrowed_names{252};
 /// Of a running task whose handler has ignored its stop: the attempt no longer holds its concurrency keys.
 inline constexpr further_field<bool> has_lost_keys{253};
 
-/// The time by which the task takes its position among others. While it keeps its locks, it has no position to defend.
-inline std::optional<timestamp> arrival_of(const task_spec& spec, const task_state& state) {
-  const auto kept = spec.further.get(kept_arrival);
-  return kept && !spec.further.get(has_kept_locks) ? kept : state.queued_at;
+/// Nothing while the task keeps its locks, because it has no position to defend then.
+inline std::optional<timestamp> kept_arrival_of(const task_spec& x) {
+  return x.further.get(has_kept_locks) ? std::nullopt : x.further.get(kept_arrival);
 }
 
 } // namespace overwatch

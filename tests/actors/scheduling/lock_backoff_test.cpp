@@ -80,7 +80,7 @@ TEST_F(LockBackoffTest, RetryWithoutASlotHoldsUpNoUrgentTaskForLong) {
   EXPECT_THAT(run_all(pool), ElementsAre("bergen"));
 }
 
-TEST_F(LockBackoffTest, RetryPrecedesTheYoungerTasksOfItsTenant) {
+TEST_F(LockBackoffTest, RetryPassesNoUnrelatedTaskInTheWaitForASlot) {
   fail_first_write();
   for (const auto* name : {"slow", "later"})
     submit(name, [](task_spec& x) {
@@ -89,7 +89,7 @@ TEST_F(LockBackoffTest, RetryPrecedesTheYoungerTasksOfItsTenant) {
       waits_for_gate("deploy")(x);
     });
   wait(6s);
-  EXPECT_THAT(run_all(writer), ElementsAre("slow", "oslo", "later"));
+  EXPECT_THAT(run_all(writer), ElementsAre("slow", "later", "oslo"));
 }
 
 TEST_F(LockBackoffTest, NamesAreKeptThroughARestart) {

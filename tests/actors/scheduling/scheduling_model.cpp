@@ -54,8 +54,8 @@ bool arrived_before(const scheduling_model::task& x, const scheduling_model::tas
   const auto has_same_limits = modelled_keys(x.spec) == modelled_keys(y.spec) &&
                                rate_keys(x.spec) == rate_keys(y.spec) && x.spec.on_closed_gate == y.spec.on_closed_gate;
   return (has_same_limits || !can_be_parked(x.spec)) && !is_retry_with_names(y) &&
-         x.spec.fairness_key == y.spec.fairness_key && !x.moved && !y.moved && x.arrival && y.arrival &&
-         *x.arrival < *y.arrival;
+         x.spec.fairness_key == y.spec.fairness_key && !x.moved && !y.moved && x.state.queued_at && y.state.queued_at &&
+         *x.state.queued_at < *y.state.queued_at;
 }
 
 bool is_modelled_lock(const std::pair<const std::string, uint32_t>& key) {
@@ -215,13 +215,13 @@ double scheduling_model::risen_priority(const task& x) const {
   const auto own = static_cast<double>(x.spec.importance);
   if (x.spec.importance == priority::critical || ageing_step.count() == 0)
     return own;
-  auto oldest = x.arrival.value_or(now);
+  auto oldest = x.state.queued_at.value_or(now);
   for (const auto& [id, other] : tasks)
     if (other.state.status == task_status::queued &&
         (other.state.waits_for.empty() || (is_retry_with_names(x) && has_same_limit(other.spec, x.spec))) &&
         other.spec.importance == x.spec.importance && has_same_class(other.spec, x.spec) &&
         other.spec.further.get(task_rank).value_or(0) == x.spec.further.get(task_rank).value_or(0))
-      oldest = std::min(oldest, other.arrival.value_or(now));
+      oldest = std::min(oldest, other.state.queued_at.value_or(now));
   const auto steps = std::chrono::duration<double>{now - oldest} / ageing_step;
   return std::max(own - steps, static_cast<double>(priority::high));
 }

@@ -276,6 +276,15 @@ TEST_F(LockKeepersTest, UndoOfAHolderComesBeforeTheNextTaskOfAnyPriority) {
   }
 }
 
+TEST_F(LockKeepersTest, CleanupOfACompletedTaskJoinsTheBack) {
+  begin_first_of_two();
+  auto cleanup = StepsTest::run("write", {}, "defer");
+  cleanup.deferred = true;
+  write(id_of(1), cleanup);
+  end(id_of(1));
+  EXPECT_THAT(run_all(), ElementsAre("task 2", "Roll back task 1"));
+}
+
 TEST_F(LockKeepersTest, UndoOfATaskThatHadGivenUpItsNamesJoinsTheBack) {
   begin_first_of_two();
   write(id_of(1), StepsTest::run("write", "1", "revert"));
