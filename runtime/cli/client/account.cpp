@@ -1,7 +1,5 @@
 #include "runtime/cli/client/account.hpp"
 
-#include "config/text/percent.hpp"
-
 #include <boost/json.hpp>
 #include <pwd.h>
 #include <unistd.h>
@@ -23,19 +21,19 @@ std::string login_name() {
 
 } // namespace
 
-void add_account_options(CLI::App* command, account& place, bool reason_needed) {
-  command->add_option("--reason", place.reason, "Reason to record in the history")
-    ->type_name("TEXT")
-    ->required(reason_needed);
-  command->add_option("--by", place.by, "Name to record in the history [your login name]")->type_name("WHO");
+void add_author_flag(body_flags& flags, const char* meaning) {
+  flags.text("--by", "by", std::string{meaning} + " [your login name]", "WHO");
+  flags.then([](boost::json::object& body) { body = signed_body(std::move(body)); });
 }
 
-std::string query_of(const account& who) { return "?by=" + percent_encode(who.by.empty() ? login_name() : who.by); }
+void add_account_flags(body_flags& flags, bool reason_needed) {
+  flags.text("--reason", "reason", "Reason to record in the history")->required(reason_needed);
+  add_author_flag(flags);
+}
 
-boost::json::object body_of(const account& who) {
-  boost::json::object body{{"by", who.by.empty() ? login_name() : who.by}};
-  if (!who.reason.empty())
-    body["reason"] = who.reason;
+boost::json::object signed_body(boost::json::object body) {
+  if (!body.contains("by"))
+    body["by"] = login_name();
   return body;
 }
 

@@ -1,23 +1,20 @@
 #pragma once
 
-#include <CLI/CLI.hpp>
-#include <boost/json/value.hpp>
-#include <string>
+#include "runtime/cli/client/body_flags.hpp"
 
 /// Who does something and why, for changes that people answer for.
 namespace overwatch::cli {
 
-struct account {
-  std::string reason;
-  std::string by; ///< empty: whoever runs this program
-};
+/// Adds `--by`. Without it, the field has the login name of whoever runs this program.
+void add_author_flag(body_flags& flags, const char* meaning = "Name to record in the history");
 
-void add_account_options(CLI::App* command, account& place, bool reason_needed);
+/// Adds `--reason` and `--by`.
+void add_account_flags(body_flags& flags, bool reason_needed);
 
-/// A body with `by`, and `reason` when there is one.
-boost::json::object body_of(const account& who);
+/// `body` with the login name as `by`, unless it has that field.
+boost::json::object signed_body(boost::json::object body = {});
 
 /// `?by=WHO`, for requests that have no body.
-std::string query_of(const account& who);
+inline std::string author_query() { return '?' + query_text(signed_body()); }
 
 } // namespace overwatch::cli

@@ -57,12 +57,12 @@ std::string time_text(const std::string& text, const char* flag) {
   return std::move(*time);
 }
 
-boost::json::value priority_value(const std::string& text) {
+boost::json::value priority_value(const std::string& text, const char* flag) {
   if (const auto named = parse_name<priority>(priority_names, text))
     return boost::json::value(std::string{name_of(*named)});
   if (text.size() == 1 && text[0] >= '0' && static_cast<size_t>(text[0] - '0') < priority_names.size())
     return boost::json::value(std::string{priority_names[static_cast<size_t>(text[0] - '0')]});
-  throw usage_failure("--priority: '" + printable(text) + "' is not one of " + names_of_priorities());
+  throw usage_failure(std::string{flag} + ": '" + printable(text) + "' is not one of " + names_of_priorities());
 }
 
 std::string completable_priorities() {
@@ -77,15 +77,6 @@ std::pair<std::string, std::string> split_setting(const std::string& text, const
   if (equals == std::string::npos || equals == 0 || equals + 1 == text.size())
     throw usage_failure(std::string{flag} + ": '" + printable(text) + "' is not " + form);
   return {text.substr(0, equals), text.substr(equals + 1)};
-}
-
-boost::json::object labels_argument(const std::vector<std::string>& texts) {
-  boost::json::object labels;
-  for (const auto& text : texts) {
-    const auto [name, value] = split_setting(text, "--label", "NAME=VALUE, such as disk=ssd");
-    labels[name] = value;
-  }
-  return labels;
 }
 
 std::string read_source(const std::string& file, const char* flag, size_t limit, std::istream& standard_input) {

@@ -21,7 +21,7 @@ double seconds_of(const std::string& text, const char* flag);
 std::string time_text(const std::string& text, const char* flag);
 
 /// A priority by its name or number, as the API names it.
-boost::json::value priority_value(const std::string& text);
+boost::json::value priority_value(const std::string& text, const char* flag);
 
 /// The priorities in the form that shell completion reads.
 std::string completable_priorities();
@@ -34,9 +34,6 @@ std::vector<std::string> texts_of(const Names& names) {
 
 /// `KEY=VALUE` in two at the last `=`: keys may have one.
 std::pair<std::string, std::string> split_setting(const std::string& text, const char* flag, const char* form);
-
-/// The arguments of `--label`, each `NAME=VALUE`.
-boost::json::object labels_argument(const std::vector<std::string>& texts);
 
 /// All of a file, or of `standard_input` when `file` is `-`; at most `limit` bytes.
 std::string read_source(const std::string& file, const char* flag, size_t limit, std::istream& standard_input);

@@ -56,7 +56,10 @@ void print_warnings(const console& console, const boost::json::value& content, c
 }
 
 void runs(CLI::App* command, command_context& context, std::function<exit_code()> action) {
-  command->callback([&context, action = std::move(action)] { context.action = action; });
+  command->callback([&context, command, action = std::move(action)] {
+    if (command->get_subcommands().empty()) // a group is called after the command in it
+      context.action = action;
+  });
 }
 
 CLI::Validator duration_as_seconds() {
@@ -77,11 +80,7 @@ CLI::App* add_group(CLI::App& app, command_context& context, const char* name, c
                     std::function<exit_code()> action) {
   auto* group = app.add_subcommand(name, meaning);
   group->require_subcommand(0, 1);
-  // Called after that of a command in the group.
-  group->callback([&context, group, action = std::move(action)] {
-    if (group->get_subcommands().empty())
-      context.action = action;
-  });
+  runs(group, context, std::move(action));
   return group;
 }
 

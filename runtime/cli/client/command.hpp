@@ -81,8 +81,8 @@ CLI::Option* add_list_option(CLI::App* command, const std::string& flag, std::ve
 /// For an option that holds a number of seconds: also accepts a duration such as `30s` or `1h30m`.
 CLI::Validator duration_as_seconds();
 
-/// A group of commands, such as `gates`. Named alone it does `action`.
+/// A group of commands, such as `gates`. Named alone it does `action`, or what `runs` gives it.
 CLI::App* add_group(CLI::App& app, command_context& context, const char* name, const char* meaning,
-                    std::function<exit_code()> action);
+                    std::function<exit_code()> action = {});
 
 } // namespace overwatch::cli

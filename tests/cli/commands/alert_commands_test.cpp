@@ -34,7 +34,7 @@ const std::string story = slow_web + R"(,"story":[
 
 TEST(AlertsTest, AreListedAndNoneIsSaid) {
   stub_node node;
-  node.on("GET /alerts?limit=100", {200, R"({"alerts":[)" + slow_web + R"(}],"next":")" + id + R"(","open":1})"});
+  node.on("GET /alerts?", {200, R"({"alerts":[)" + slow_web + R"(}],"next":")" + id + R"(","open":1})"});
   node.on("GET /alerts?limit=100", {200, R"({"alerts":[],"next":null,"open":0})"});
   const auto run = run_command({"alerts", "--url", node.url()});
   EXPECT_EQ(run.code, 0);
@@ -47,7 +47,7 @@ TEST(AlertsTest, AreListedAndNoneIsSaid) {
 
 TEST(AlertsTest, HistoryHasThoseThatAreOver) {
   stub_node node;
-  node.on("GET /alerts?state=open,acknowledged,resolved&limit=5&monitor=web%2A",
+  node.on("GET /alerts?state=open,acknowledged,resolved&monitor=web%2A&limit=5",
           {200, R"({"alerts":[],"next":null,"open":0})"});
   EXPECT_EQ(run_command({"alerts", "history", "--limit", "5", "--monitor", "web*", "--url", node.url()}).out,
             "no alerts\n");
@@ -93,7 +93,7 @@ TEST(AlertsTest, AreFoundByTheFrontOfTheirIds) {
   node.on("POST /alerts/" + id + "/ack", {200, R"({"state":"acknowledged"})"});
   const auto run = run_command({"alerts", "ack", "01a201dd", "--reason", "I look", "--by", "ann", "--url", node.url()});
   EXPECT_EQ(run.out, id + "  acknowledged\n") << run.err;
-  EXPECT_EQ(node.last("POST /alerts").body, R"({"by":"ann","reason":"I look"})");
+  EXPECT_EQ(node.last("POST /alerts").body, R"({"reason":"I look","by":"ann"})");
 }
 
 TEST(AlertsTest, OneRefusalDoesNotKeepTheOthers) {

@@ -52,7 +52,7 @@ TEST(BackupCommandTest, CreateNamesWhatToTakeAndShowsWhatCameOfIt) {
   EXPECT_EQ(run.code, 0) << run.err;
   EXPECT_EQ(asked.at("task_type").as_string(), "data_backup");
   EXPECT_EQ(payload_of(asked), R"({"action":"create","destination":"/mnt/b","sources":[")" + here +
-                                 R"(/site"],"exclude":["*.tmp"],"level":9,"keep":{"daily":7},"sqlite":false})");
+                                 R"(/site"],"exclude":["*.tmp"],"level":9,"sqlite":false,"keep":{"daily":7}})");
   EXPECT_THAT(run.out, HasSubstr("files       3\n"));
   EXPECT_THAT(run.out, HasSubstr("1.0 MiB\n"));
   EXPECT_THAT(run.out, HasSubstr("unreadable  /srv/\\x1b[2J  Permission denied\n"));

@@ -14,7 +14,7 @@ const std::string paused_limit = R"({"name":"rate:mail","kind":"rate","key":"mai
 
 TEST(LimitCommandsTest, ListShowsCountsAndState) {
   stub_node node;
-  node.on("GET /limits?limit=100", {200, R"({"limits":[)" + paused_limit + R"(],"next":"rate:mail"})"});
+  node.on("GET /limits?", {200, R"({"limits":[)" + paused_limit + R"(],"next":"rate:mail"})"});
   const auto result = run_command({"limits", "--url", node.url()});
   EXPECT_THAT(result.out, testing::ContainsRegex("rate:mail +10 in .*override. +120 +2 +paused"));
   EXPECT_THAT(result.err, testing::HasSubstr("--after rate:mail"));

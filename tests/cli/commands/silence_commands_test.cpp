@@ -41,7 +41,8 @@ TEST(SilenceTest, GetANameOrHaveOne) {
   EXPECT_EQ(sent.at("reason").as_string(), "upgrade");
   EXPECT_EQ(std::string{sent.at("ends_at").as_string()}.substr(0, 19), "2026-12-20T12:00:00");
   run_command({"silence", "add", "web", "--starts", "+2h", "--for", "1h", "--reason", "later", "--url", node.url()});
-  EXPECT_THAT(node.last("POST /silences").body, HasSubstr(R"("starts_at":"+7200000ms","ends_at":"+10800000ms")"));
+  EXPECT_THAT(node.last("POST /silences").body,
+              testing::AllOf(HasSubstr(R"("starts_at":"+7200000ms")"), HasSubstr(R"("ends_at":"+10800000ms")")));
   run_command({"silence", "add", "*", "--name", "nightly", "--hours", "sun 02:00-04:00", "--time-zone", "Europe/Berlin",
                "--reason", "window", "--by", "ann", "--url", node.url()});
   EXPECT_EQ(boost::json::parse(node.last("PUT /silences/nightly").body),
@@ -81,7 +82,7 @@ TEST(SilenceTest, ANameThatNoMonitorHasSelectsItsSchedule) {
   node.on("POST /silences", {200, on_sundays});
   EXPECT_EQ(run_command({"silence", "add", "offsite", "--for", "2h", "--reason", "move", "--url", node.url()}).code, 0);
   const auto sent = node.last("POST /silences").body;
-  EXPECT_THAT(sent, HasSubstr(R"("resource_type":"schedule","resource_id":"offsite")"));
+  EXPECT_THAT(sent, HasSubstr(R"("resource_id":"offsite","resource_type":"schedule")"));
   EXPECT_THAT(sent, testing::Not(HasSubstr("monitor")));
 }
 

@@ -3,7 +3,6 @@
 
 #include "messages/gate.hpp"
 #include "runtime/cli/client/account.hpp"
-#include "runtime/cli/client/arguments.hpp"
 #include "runtime/cli/render/json_fields.hpp"
 #include "runtime/cli/render/table.hpp"
 #include "runtime/cli/render/text.hpp"
@@ -149,78 +148,33 @@ exit_code remove_gate(const command_context& context, const std::string& name) {
   return answer(context, reply, [&](const json::value&) { context.console.out << printable(name) << "  deleted\n"; });
 }
 
-struct gate_options {
-  std::string name, kind, description, metric, lasting, time_zone;
-  std::optional<double> above, below, margin;
-  std::vector<std::string> windows;
-  bool open = false;
-  bool closed = false;
-  account who;
-};
-
-json::object definition_of(const gate_options& options) {
-  auto body = body_of(options.who);
-  body["kind"] = options.kind;
-  if (!options.description.empty())
-    body["description"] = options.description;
-  json::object condition;
-  if (!options.metric.empty())
-    condition["metric"] = options.metric;
-  if (options.above)
-    condition["above"] = *options.above;
-  if (options.below)
-    condition["below"] = *options.below;
-  if (options.margin)
-    condition["margin"] = *options.margin;
-  if (!options.lasting.empty())
-    condition["for"] = seconds_of(options.lasting, "--for");
-  if (!condition.empty())
-    body["condition"] = std::move(condition);
-  json::array windows;
-  for (const auto& window : options.windows)
-    windows.push_back(window_value(window, "--window"));
-  if (!windows.empty())
-    body["windows"] = std::move(windows);
-  if (!options.time_zone.empty())
-    body["time_zone"] = options.time_zone;
-  if (options.open || options.closed)
-    body["open"] = options.open;
-  return body;
-}
-
 void add_set_gate_command(CLI::App* gates, command_context& context) {
-  auto options = std::make_shared<gate_options>();
   auto* set = gates->add_subcommand("set", "Create or redefine a gate");
-  set->add_option("NAME", options->name, "Gate name")->required();
-  set->add_option("--kind", options->kind, "What opens and closes the gate")
-    ->required()
-    ->check(CLI::IsMember(texts_of(gate_kind_names)));
-  set->add_option("--description", options->description, "Free-text description")->type_name("TEXT");
-  set
-    ->add_option("--metric", options->metric,
-                 "Health gates: the metric to compare with the threshold, or TYPE/ID/METRIC of a monitored resource")
-    ->check(
-      [](const std::string& name) -> std::string {
-        if (std::count(name.begin(), name.end(), '/') >= 2)
-          return {};
-        return CLI::IsMember(texts_of(health_metric_names))(name);
-      },
-      CLI::IsMember(texts_of(health_metric_names)).get_description());
-  auto* above = set->add_option("--above", options->above, "Close at or above this threshold")->type_name("N");
-  set->add_option("--below", options->below, "Close at or below this threshold")->type_name("N")->excludes(above);
-  set
-    ->add_option("--margin", options->margin,
-                 "Reopen once the metric recovers by more than this; if that is impossible, halfway to 0 (or 100%) "
-                 "[2; with --below on a resource's metric that is no percentage, at most a tenth of the threshold]")
+  const auto name = required_argument(set, "NAME", "Gate name");
+  body_flags gate{set, context};
+  gate.choice("--kind", "kind", "What opens and closes the gate", gate_kind_names)->required();
+  gate.text("--description", "description", "Free-text description");
+  const CLI::Validator is_metric = CLI::IsMember(texts_of(health_metric_names));
+  gate
+    .text("--metric", "condition.metric",
+          "Health gates: the metric to compare with the threshold, or TYPE/ID/METRIC of a monitored resource")
+    ->check([=](const std::string& x) { return std::ranges::count(x, '/') >= 2 ? "" : is_metric(x); },
+            is_metric.get_description());
+  auto* above = gate.number<double>("--above", "condition.above", "Close at or above this threshold")->type_name("N");
+  gate.number<double>("--below", "condition.below", "Close at or below this threshold")
+    ->type_name("N")
+    ->excludes(above);
+  gate
+    .number<double>("--margin", "condition.margin",
+                    "Reopen once the metric recovers by more than this; if that is impossible, halfway to 0 (or 100%) "
+                    "[2; with --below on a resource's metric that is no percentage, at most a tenth of the threshold]")
     ->type_name("N");
-  set->add_option("--for", options->lasting, "Close only after the threshold has been crossed for this long [0s]")
-    ->type_name("DURATION");
-  add_list_option(set, "--window", options->windows, "Window gates: when the gate is open; repeatable",
-                  "[DAYS] FROM-TO");
-  set->add_option("--time-zone", options->time_zone, "Time zone of the windows [UTC]")->type_name("ZONE");
-  auto* open = set->add_flag("--open", options->open, "Manual gates: open the gate");
-  set->add_flag("--closed", options->closed, "Manual gates: close the gate")->excludes(open);
-  add_account_options(set, options->who, false);
+  gate.duration("--for", "condition.for", "Close only after the threshold has been crossed for this long [0s]");
+  gate.list("--window", "windows", "Window gates: when the gate is open; repeatable", "[DAYS] FROM-TO", window_value);
+  gate.text("--time-zone", "time_zone", "Time zone of the windows [UTC]", "ZONE");
+  auto* open = gate.sets("--open", "open", "Manual gates: open the gate");
+  gate.sets("--closed", "open", "Manual gates: close the gate", false)->excludes(open);
+  add_account_flags(gate, false);
   set->footer(
     "Examples:\n"
     "  overwatch gates set deploy --kind manual --closed --reason \"awaiting review\"\n"
@@ -228,25 +182,17 @@ void add_set_gate_command(CLI::App* gates, command_context& context) {
     "  overwatch gates set night --kind window --window \"mon-fri 22:00-06:00\" --window \"sat,sun 00:00-00:00\" \\\n"
     "    --time-zone Europe/Berlin\n"
     "  overwatch gates set four-eyes --kind approval");
-  runs(set, context, [&context, options] { return put_gate(context, options->name, definition_of(*options)); });
+  runs(set, context, [=, &context] { return put_gate(context, *name, gate.read()); });
 }
 
 // `gates open` and `gates close`.
 void add_switch_command(CLI::App* gates, command_context& context, const char* name, const char* meaning, bool open) {
-  struct switch_options {
-    std::string name;
-    account who;
-  };
-  auto options = std::make_shared<switch_options>();
   auto* command = gates->add_subcommand(name, meaning);
-  command->add_option("NAME", options->name, "Gate name; an undeclared gate is created as a manual gate")->required();
-  add_account_options(command, options->who, true);
+  const auto gate = required_argument(command, "NAME", "Gate name; an undeclared gate is created as a manual gate");
+  body_flags change{command, context};
+  add_account_flags(change, true);
   command->footer(std::string{"Example:\n  overwatch gates "} + name + " deploy --reason \"release 7\"");
-  runs(command, context, [&context, options, open] {
-    auto body = body_of(options->who);
-    body["open"] = open;
-    return put_gate(context, options->name, body);
-  });
+  runs(command, context, [=, &context] { return put_gate(context, *gate, change.read({{"open", open}})); });
 }
 
 } // namespace

@@ -3,7 +3,7 @@
 #include "runtime/cli/commands/command_tree.hpp"
 
 #include "messages/rule.hpp"
-#include "runtime/cli/client/arguments.hpp"
+#include "runtime/cli/client/body_flags.hpp"
 #include "runtime/cli/render/field_text.hpp"
 #include "runtime/cli/render/json_fields.hpp"
 #include "runtime/cli/render/table.hpp"
@@ -133,52 +133,19 @@ exit_code remove_rule(const command_context& context, const std::string& name) {
   return answer(context, reply, [&](const json::value&) { context.console.out << printable(name) << "  deleted\n"; });
 }
 
-struct rule_options {
-  std::string name, file, description, condition, make, task_file, holds_for, cooldown, event_of;
-  std::vector<std::string> on;
-  bool disabled = false;
-};
-
-// The file's definition with what the options say.
-json::object definition_of(const rule_options& options, std::istream& in) {
-  json::object body;
-  if (!options.file.empty())
-    body = object_argument(read_text_source(options.file, "--file", max_rule_bytes, in), "--file",
-                           R"(, such as {"condition": "...", "make": "..."})");
-  if (!options.description.empty())
-    body["description"] = options.description;
-  if (!options.condition.empty())
-    body["condition"] = text_argument(options.condition, "--condition", max_chunk_bytes, in);
-  if (!options.make.empty())
-    body["make"] = text_argument(options.make, "--make", max_chunk_bytes, in);
-  if (!options.task_file.empty())
-    body["task"] = object_argument(read_text_source(options.task_file, "--task", max_task_bytes, in), "--task",
-                                   R"(, such as {"name": "check", "task_type": "system_health"})");
-  if (!options.holds_for.empty())
-    body["for"] = seconds_of(options.holds_for, "--for");
-  if (!options.cooldown.empty())
-    body["cooldown"] = seconds_of(options.cooldown, "--cooldown");
-  if (!options.on.empty())
-    body["on"] = to_array(options.on);
-  if (options.disabled)
-    body["enabled"] = false;
-  return body;
-}
-
-exit_code set_rule(const command_context& context, const rule_options& options) {
-  const auto body = definition_of(options, context.console.in);
+exit_code set_rule(const command_context& context, const std::string& name, const json::object& body) {
   if (body.empty())
     throw usage_failure("rules set: pass --file, or an option to change, such as --cooldown 10m");
-  return put_rule(context, options.name, body);
+  return put_rule(context, name, body);
 }
 
 // The exit code is `failed` when a chunk could not be run.
-exit_code test_rule(const command_context& context, const rule_options& options) {
-  const auto body = definition_of(options, context.console.in);
-  if (options.name.empty() && body.empty())
+exit_code test_rule(const command_context& context, const std::string& name, const json::object& body,
+                    const json::object& query) {
+  if (name.empty() && body.empty())
     throw usage_failure("rules test: name a stored rule, or define one with --file, or with --condition and --make");
-  const auto path = (options.name.empty() ? "/rules/test" : rule_path(options.name) + "/test") +
-                    (options.event_of.empty() ? "" : "?task=" + percent_encode(options.event_of));
+  const auto path =
+    (name.empty() ? "/rules" : rule_path(name)) + (query.empty() ? "/test" : "/test?") + query_text(query);
   const auto reply = context.client().request("POST", path, body.empty() ? std::string{} : json_of(body));
   const auto trial = content_of(reply);
   const auto error = text_of(trial, "error");
@@ -201,52 +168,50 @@ exit_code test_rule(const command_context& context, const rule_options& options)
   return error.empty() ? exit_code::good : exit_code::failed;
 }
 
-void add_definition_options(CLI::App* command, rule_options& options) {
-  command
-    ->add_option("--file", options.file, "The rule as JSON, in the format of PUT /rules; other options override it")
-    ->type_name("FILE|-");
-  command->add_option("--description", options.description, "Free-text description")->type_name("TEXT");
-  command->add_option("--condition", options.condition, "Lua expression, or script that returns true or false")
-    ->type_name("TEXT|@FILE|-");
-  auto* make = command->add_option("--make", options.make, "Lua script that returns a task or a list of tasks")
-                 ->type_name("TEXT|@FILE|-");
-  command->add_option("--task", options.task_file, "The task as JSON, instead of --make")
-    ->type_name("FILE|-")
+body_flags add_rule_options(CLI::App* command, const command_context& context) {
+  body_flags rule{command, context};
+  rule.object_file("--file", "", "The rule as JSON, in the format of PUT /rules; other options override it",
+                   max_rule_bytes, R"({"condition": "...", "make": "..."})");
+  rule.text("--description", "description", "Free-text description");
+  rule.source("--condition", "condition", "Lua expression, or script that returns true or false", max_chunk_bytes);
+  auto* make = rule.source("--make", "make", "Lua script that returns a task or a list of tasks", max_chunk_bytes);
+  rule
+    .object_file("--task", "task", "The task as JSON, instead of --make", max_task_bytes,
+                 R"({"name": "check", "task_type": "system_health"})")
     ->excludes(make);
-  command->add_option("--for", options.holds_for, "How long the condition must be true [0s]")->type_name("DURATION");
-  command->add_option("--cooldown", options.cooldown, "Minimum time between firings [0s]")->type_name("DURATION");
-  add_comma_list_option(command, "--on", options.on, "Evaluate the rule only for this kind of event; repeatable")
+  rule.duration("--for", "for", "How long the condition must be true [0s]");
+  rule.duration("--cooldown", "cooldown", "Minimum time between firings [0s]");
+  rule.comma_list("--on", "on", "Evaluate the rule only for this kind of event; repeatable")
     ->check(each_is_member(texts_of(event_kind_names)));
+  return rule;
 }
 
 void add_set_rule_command(CLI::App* rules, command_context& context) {
-  auto options = std::make_shared<rule_options>();
   auto* set = rules->add_subcommand("set", "Create or replace a rule; without --make or --task, update it");
-  set->add_option("NAME", options->name, "Rule name")->required();
-  add_definition_options(set, *options);
-  set->add_flag("--disabled", options->disabled, "Keep the rule disabled until `rules enable`");
+  const auto name = required_argument(set, "NAME", "Rule name");
+  auto rule = add_rule_options(set, context);
+  rule.sets("--disabled", "enabled", "Keep the rule disabled until `rules enable`", false);
   set->footer("Examples:\n"
               "  echo '{\"name\": \"check\", \"task_type\": \"system_health\"}' |\n"
               "    overwatch rules set failures --condition \"stats.failed_last_minute > 10\" --task - --cooldown 10m\n"
               "  overwatch rules set failures --on task_failed \\\n"
               "    --make 'return {name = \"check\", task_type = \"system_health\"}'\n"
               "  overwatch rules set failures --cooldown 1h");
-  runs(set, context, [&context, options] { return set_rule(context, *options); });
+  runs(set, context, [=, &context] { return set_rule(context, *name, rule.read()); });
 }
 
 void add_test_command(CLI::App* rules, command_context& context) {
-  auto options = std::make_shared<rule_options>();
+  auto name = std::make_shared<std::string>();
   auto* test = rules->add_subcommand("test", "Evaluate a rule without creating tasks; exit code 1 if a script fails");
-  test->add_option("NAME", options->name,
+  test->add_option("NAME", *name,
                    "Stored rule to test, with any options as overrides; if omitted, the options define the rule");
-  add_definition_options(test, *options);
-  test
-    ->add_option("--event-of", options->event_of, "Test a rule that has --on with this task's event [the newest event]")
-    ->type_name("ID");
+  const auto rule = add_rule_options(test, context);
+  body_flags query{test, context};
+  query.text("--event-of", "task", "Test a rule that has --on with this task's event [the newest event]", "ID");
   test->footer("Examples:\n"
                "  overwatch rules test failures\n"
                "  overwatch rules test --condition @failures.lua --make @tasks.lua");
-  runs(test, context, [&context, options] { return test_rule(context, *options); });
+  runs(test, context, [=, &context] { return test_rule(context, *name, rule.read(), query.read()); });
 }
 
 } // namespace

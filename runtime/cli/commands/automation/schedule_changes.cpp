@@ -1,6 +1,7 @@
 #include "runtime/cli/commands/automation/schedule_changes.hpp"
 
 #include "config/text/json.hpp"
+#include "messages/fields/tables.hpp"
 #include "messages/front_bytes.hpp"
 #include "runtime/cli/render/json_fields.hpp"
 
@@ -35,16 +36,21 @@ json::object without_aliases(json::object body) {
   return body;
 }
 
+bool is_default_setting(const fields::row& row, const json::value& x) {
+  if (x.is_null() || row.is(fields::trait::shows_null | fields::trait::own_json))
+    return x.is_null();
+  const auto usual = row.access->get(row.usual);
+  if (x.is_bool())
+    return x.get_bool() == (usual.integer != 0);
+  return x == json::value(row.choices.empty() ? usual.text : row.choices.at(static_cast<size_t>(usual.integer)));
+}
+
 // The body that creates `stored`, without defaults, and without the timing if `next` has one.
 json::object settings_to_keep(const json::value& stored, const json::object& next) {
-  const json::object defaults{{"description", ""}, {"cron", nullptr},    {"interval", nullptr},  {"time_zone", "UTC"},
-                              {"missed", "once"},  {"overlap", "skip"},  {"starts_at", nullptr}, {"ends_at", nullptr},
-                              {"paused", false},   {"each_node", false}, {"task", nullptr}};
   json::object body;
-  for (const auto& setting : defaults)
-    if (const auto* value = find_field(stored, std::string{setting.key()});
-        value != nullptr && *value != setting.value())
-      body[setting.key()] = *value;
+  for (const auto& row : fields::schedule_fields().rows)
+    if (const auto* value = find_field(stored, row.name); value != nullptr && !is_default_setting(row, *value))
+      body[row.name] = *value;
   if (next.contains("cron") || next.contains("interval")) {
     body.erase("cron");
     body.erase("interval");

@@ -3,7 +3,6 @@
 #include "runtime/cli/commands/command_tree.hpp"
 
 #include "messages/schedule.hpp"
-#include "runtime/cli/client/arguments.hpp"
 #include "runtime/cli/render/field_text.hpp"
 #include "runtime/cli/render/json_fields.hpp"
 #include "runtime/cli/client/short_ids.hpp"
@@ -221,8 +220,8 @@ exit_code run_schedule(const command_context& context, const std::string& name) 
   return outcome == "refused" ? exit_code::failed : exit_code::good;
 }
 
-exit_code show_slots(const command_context& context, const std::string& name, uint32_t count) {
-  const auto path = schedule_path(name) + "/next?count=" + std::to_string(count);
+exit_code show_slots(const command_context& context, const std::string& name, const json::object& query) {
+  const auto path = schedule_path(name) + "/next?" + query_text(query);
   return answer(context, context.client().request("GET", path), [&](const json::value& content) {
     for (const auto& slot : list_of(content, "slots"))
       context.console.out << printable(short_time(text_of(slot))) << '\n';
@@ -231,147 +230,91 @@ exit_code show_slots(const command_context& context, const std::string& name, ui
   });
 }
 
-struct schedule_options {
-  std::string name, cron, every, time_zone, missed, overlap, starts, ends, description, task_file, task_name;
-  bool paused = false;
-  bool each_node = false;
-  task_options task;
-};
-
-// The file's task with what the options say.
-json::object template_of(const schedule_options& options, std::istream& in) {
-  json::object result;
-  if (!options.task_file.empty())
-    result = object_argument(read_text_source(options.task_file, "--task", max_template_bytes, in), "--task",
-                             R"(, such as {"name": "backup", "task_type": "noop"})");
-  auto given = task_of(options.task, in);
-  given.erase("name");
-  for (auto& field : given)
-    result[field.key()] = std::move(field.value());
-  if (!options.task_name.empty())
-    result["name"] = options.task_name;
-  return result;
-}
-
-json::object body_of(const schedule_options& options, std::istream& in) {
-  json::object body;
-  const auto add = [&](const char* field, const std::string& text) {
-    if (!text.empty())
-      body[field] = text;
-  };
-  add("cron", options.cron);
-  if (!options.every.empty())
-    body["interval"] = seconds_of(options.every, "--every");
-  add("time_zone", options.time_zone);
-  add("missed", options.missed);
-  add("overlap", options.overlap);
-  add("description", options.description);
-  if (!options.starts.empty())
-    body["starts_at"] = time_text(options.starts, "--starts");
-  if (!options.ends.empty())
-    body["ends_at"] = time_text(options.ends, "--ends");
-  if (options.paused)
-    body["paused"] = true;
-  if (options.each_node)
-    body["each_node"] = true;
-  body["task"] = template_of(options, in);
-  return body;
-}
-
 // The default name of the task is the schedule's. It is added last, so that it counts as dropping another name.
-exit_code set_schedule(const command_context& context, const schedule_options& options) {
-  if (options.cron.empty() == options.every.empty())
+exit_code set_schedule(const command_context& context, const std::string& name, json::object body) {
+  if (body.contains("cron") == body.contains("interval"))
     throw usage_failure("schedules set: pass exactly one of --cron and --every");
-  auto body = body_of(options, context.console.in);
   const auto client = context.client();
-  const auto before = client.send("GET", schedule_path(options.name));
+  const auto before = client.send("GET", schedule_path(name));
   const auto stored = before.good() ? content_of(before) : json::value{};
   auto& task = body["task"].get_object();
-  if (const auto* old = find_field(stored, "task"); old != nullptr && text_of(*old, "name") == options.name)
-    task.emplace("name", options.name);
+  if (const auto* old = find_field(stored, "task"); old != nullptr && text_of(*old, "name") == name)
+    task.emplace("name", name);
   const auto dropped = dropped_settings(stored, body);
-  task.emplace("name", options.name);
-  const auto reply = client.request("PUT", schedule_path(options.name), json_of(body));
+  task.emplace("name", name);
+  const auto reply = client.request("PUT", schedule_path(name), json_of(body));
   if (!dropped.empty()) {
-    context.console.err << "warning: `schedules set` replaced " << printable(options.name)
-                        << " and dropped these settings:\n";
+    context.console.err << "warning: `schedules set` replaced " << printable(name) << " and dropped these settings:\n";
     for (const auto& setting : dropped)
       context.console.err << "  " << printable(setting) << '\n';
     context.console.err << "`overwatch schedules update` changes only the settings that you name\n";
   }
-  return answer(context, reply,
-                [&](const json::value& schedule) { print_saved(context.console, options.name, schedule); });
+  return answer(context, reply, [&](const json::value& schedule) { print_saved(context.console, name, schedule); });
 }
 
 // The write is conditional, so that it cannot undo a concurrent change.
-exit_code update_schedule(const command_context& context, const schedule_options& options, const CLI::App& command) {
-  if (!options.cron.empty() && !options.every.empty())
+exit_code update_schedule(const command_context& context, const std::string& name, const body_flags& flags) {
+  auto changes = flags.read();
+  if (changes.contains("cron") && changes.contains("interval"))
     throw usage_failure("schedules update: pass at most one of --cron and --every");
-  auto changes = body_of(options, context.console.in);
   auto& task = changes["task"].get_object();
-  // `task_of` omits one default and supplies another.
-  if (command.count("--max-attempts") > 0) {
-    auto& retry = task["retry"];
-    (retry.is_object() ? retry.get_object() : retry.emplace_object())["max_attempts"] = options.task.max_attempts;
-  }
-  if (!options.task.concurrency_key.empty() && !options.task.concurrency_limit)
-    task["concurrency"].get_object().erase("limit");
+  if (flags.command()->count("--concurrency-key") > flags.command()->count("--concurrency-limit"))
+    object_at(task, "concurrency").erase("limit"); // the stored one stays
   if (changes.size() == 1 && task.empty())
     throw usage_failure("schedules update: name at least one setting, such as --cron");
   const auto client = context.client();
-  auto before = client.request("GET", schedule_path(options.name));
+  auto before = client.request("GET", schedule_path(name));
   const auto condition = "If-Match: " + before.headers["etag"];
-  const auto reply =
-    client.send("PUT", schedule_path(options.name), json_of(updated_schedule(content_of(before), changes)), {},
-                rest_client::json_type, condition.c_str());
+  const auto reply = client.send("PUT", schedule_path(name), json_of(updated_schedule(content_of(before), changes)), {},
+                                 rest_client::json_type, condition.c_str());
   if (!reply.good())
     throw failure_of(reply);
-  return answer(context, reply,
-                [&](const json::value& schedule) { print_saved(context.console, options.name, schedule); });
+  return answer(context, reply, [&](const json::value& schedule) { print_saved(context.console, name, schedule); });
 }
 
-std::shared_ptr<schedule_options> add_schedule_options(CLI::App* set) {
-  auto options = std::make_shared<schedule_options>();
-  set->add_option("NAME", options->name, "Schedule name")->required();
-  set
-    ->add_option("--cron", options->cron, "Five fields (minute hour day month weekday), or six that begin with seconds")
-    ->type_name("FIELDS");
-  set->add_option("--every", options->every, "Interval between runs, at least 1s; replaces --cron")
-    ->type_name("DURATION");
-  set->add_option("--time-zone", options->time_zone, "Time zone of --cron [UTC]")->type_name("ZONE");
-  set->add_option("--missed", options->missed, "Policy for runs missed during downtime [once]")
-    ->check(CLI::IsMember(texts_of(missed_policy_names)));
-  set->add_option("--overlap", options->overlap, "Policy while the previous run is unfinished [skip]")
-    ->check(CLI::IsMember(texts_of(overlap_policy_names)));
-  set->add_option("--starts", options->starts, "Earliest run")->type_name("TIME|+DURATION");
-  set->add_option("--ends", options->ends, "No run at or after this time")->type_name("TIME|+DURATION");
-  set->add_option("--description", options->description, "Description")->type_name("TEXT");
-  set->add_flag("--paused", options->paused, "Pause it");
-  set
-    ->add_option("--task", options->task_file,
-                 "The task as JSON for POST /tasks; the options below override its fields")
-    ->type_name("FILE|-");
-  set->add_option("--task-name", options->task_name, "Name of its tasks [the schedule's]")->type_name("TEXT");
-  auto* each_node = set->add_flag("--each-node", options->each_node,
-                                  "Run on every server and edge node that has the labels of --label");
-  add_task_options(set, options->task);
+body_flags add_schedule_options(CLI::App* command, const command_context& context) {
+  body_flags schedule{command, context};
+  schedule.text("--cron", "cron", "Five fields (minute hour day month weekday), or six that begin with seconds",
+                "FIELDS");
+  schedule.duration("--every", "interval", "Interval between runs, at least 1s; replaces --cron");
+  schedule.text("--time-zone", "time_zone", "Time zone of --cron [UTC]", "ZONE");
+  schedule.choice("--missed", "missed", "Policy for runs missed during downtime [once]", missed_policy_names);
+  schedule.choice("--overlap", "overlap", "Policy while the previous run is unfinished [skip]", overlap_policy_names);
+  schedule.time("--starts", "starts_at", "Earliest run");
+  schedule.time("--ends", "ends_at", "No run at or after this time");
+  schedule.text("--description", "description", "Description");
+  schedule.sets("--paused", "paused", "Pause it");
+  schedule.object_file("--task", "task", "The task as JSON for POST /tasks; the options below override its fields",
+                       max_template_bytes, R"({"name": "backup", "task_type": "noop"})");
+  body_flags task{command, context};
+  task.text("--task-name", "name", "Name of its tasks [the schedule's]");
+  auto* each_node =
+    schedule.sets("--each-node", "each_node", "Run on every server and edge node that has the labels of --label");
+  add_task_options(task);
   each_node->excludes("--node");
-  return options;
+  schedule.then([task](json::object& body) {
+    auto& from_file = object_at(body, "task");
+    for (const auto& [field, value] : task.read())
+      from_file[field] = value;
+  });
+  return schedule;
 }
 
 void add_update_schedule_command(CLI::App* schedules, command_context& context) {
   auto* update = schedules->add_subcommand("update", "Change the named settings of a schedule and keep the others");
-  const auto options = add_schedule_options(update);
+  const auto name = required_argument(update, "NAME", "Schedule name");
+  const auto flags = add_schedule_options(update, context);
   update->footer(
     "The defaults in brackets do not apply. A payload or a list is replaced as a whole. To remove a setting, use\n"
     "`schedules set`.\n\n"
     "Example:\n  overwatch schedules update nightly --cron \"0 4 * * *\"");
-  runs(update, context, [&context, options, update] { return update_schedule(context, *options, *update); });
+  runs(update, context, [=, &context] { return update_schedule(context, *name, flags); });
 }
 
 void add_set_schedule_command(CLI::App* schedules, command_context& context) {
   auto* set = schedules->add_subcommand("set", "Create or replace a schedule");
-  const auto options = add_schedule_options(set);
+  const auto name = required_argument(set, "NAME", "Schedule name");
+  const auto flags = add_schedule_options(set, context);
   set->footer("A run that fails, is missed or overruns raises an alert; --tag no-alert turns that off.\n\n"
               "Examples:\n"
               "  overwatch schedules set nightly --cron \"0 3 * * mon-fri\" --time-zone Europe/Berlin \\\n"
@@ -380,7 +323,7 @@ void add_set_schedule_command(CLI::App* schedules, command_context& context) {
               "  overwatch schedules set checkup --every 1h --each-node --label role=web --type system_health\n"
               "  echo '{\"name\": \"report\", \"task_type\": \"noop\"}' |\n"
               "    overwatch schedules set report --cron \"0 8 1 * *\" --task -");
-  runs(set, context, [&context, options] { return set_schedule(context, *options); });
+  runs(set, context, [=, &context] { return set_schedule(context, *name, flags.read()); });
 }
 
 void add_schedule_nodes_command(CLI::App* schedules, command_context& context) {
@@ -393,18 +336,12 @@ void add_schedule_nodes_command(CLI::App* schedules, command_context& context) {
 }
 
 void add_next_command(CLI::App* schedules, command_context& context) {
-  struct next_options {
-    std::string name;
-    uint32_t count = 10;
-  };
-  auto options = std::make_shared<next_options>();
   auto* next = schedules->add_subcommand("next", "List the next run times");
-  next->add_option("NAME", options->name, "Schedule name")->required();
-  next->add_option("--count", options->count, "Number of run times")
-    ->check(CLI::Range(1U, most_shown_slots))
-    ->capture_default_str();
+  const auto name = required_argument(next, "NAME", "Schedule name");
+  body_flags query{next, context};
+  query.count("--count", "count", "Number of run times", 10, most_shown_slots);
   next->footer("Example:\n  overwatch schedules next nightly --count 3");
-  runs(next, context, [&context, options] { return show_slots(context, options->name, options->count); });
+  runs(next, context, [=, &context] { return show_slots(context, *name, query.read()); });
 }
 
 } // namespace

@@ -1,5 +1,6 @@
 #include "runtime/cli/commands/builtin/machine_task.hpp"
 
+#include "config/text/path_text.hpp"
 #include "config/text/percent.hpp"
 #include "messages/machine_tasks.hpp"
 #include "runtime/cli/commands/tasks/rollout_follower.hpp"
@@ -7,6 +8,7 @@
 #include "runtime/cli/render/text.hpp"
 
 #include <algorithm>
+#include <filesystem>
 #include <ostream>
 #include <utility>
 
@@ -36,12 +38,11 @@ void warn_if_absent(const command_context& context, const std::string& node) {
 exit_code run_on_every_node(const command_context& context, task_run run,
                             const std::function<exit_code(const boost::json::value&)>& exit_code_of) {
   run.node.clear();
-  rollout_options options;
-  options.task = task_of(run);
+  boost::json::object definition{{"all", true}, {"task", task_of(run)}};
   if (!run.exclusive.empty())
-    options.parallel = 1;
+    definition["parallel"] = 1;
   const auto client = context.client();
-  const auto rollout = create_rollout(context.console, client, options);
+  const auto rollout = create_rollout(context.console, client, std::move(definition));
   if (run.detach)
     return print_detached_rollout(context, rollout);
   auto result = follow_rollout(context, client, rollout, on_interrupt::cancel);
@@ -68,6 +69,10 @@ exit_code run_on_every_node(const command_context& context, task_run run,
 void add_on_option(CLI::App* command, std::string& node) {
   command->add_option("--on", node, "Node whose machine is meant, or all for every node [the node that is asked]")
     ->type_name("NODE");
+}
+
+std::string absolute_path_text(const std::string& path, const char* /*flag*/) {
+  return path_to_text(std::filesystem::absolute(path).lexically_normal().string());
 }
 
 std::string asked_node(const rest_client& client) {

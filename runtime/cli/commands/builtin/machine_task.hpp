@@ -12,6 +12,9 @@ namespace overwatch::cli {
 /// Adds `--on NODE|all`.
 void add_on_option(CLI::App* command, std::string& node);
 
+/// A path as the payload of a task has it. It is absolute, because the node works in another directory.
+std::string absolute_path_text(const std::string& path, const char* flag = nullptr);
+
 /// The name of the node that the command talks to. Empty if it does not report one.
 std::string asked_node(const rest_client& client);
 

@@ -1,7 +1,6 @@
 #include "runtime/cli/client/command.hpp"
 #include "runtime/cli/commands/command_tree.hpp"
 
-#include "config/text/path_text.hpp"
 #include "runtime/cli/client/account.hpp"
 #include "runtime/cli/client/arguments.hpp"
 #include "runtime/cli/commands/builtin/machine_task.hpp"
@@ -15,7 +14,6 @@
 
 #include <boost/json.hpp>
 #include <algorithm>
-#include <filesystem>
 #include <memory>
 #include <ostream>
 
@@ -30,36 +28,16 @@ constexpr const char* suppressions_path = "/keys/security%2Fsuppressions"; // on
 constexpr int most_tries = 5; // when somebody else changes the suppressions at the same time
 
 struct scan_options {
-  std::vector<std::string> checks, paths, excludes, baselines;
-  std::string root, fail_on = "high";
-  bool cross = false, update_baseline = false, detach = false;
+  std::string fail_on = "high";
+  bool detach = false;
 };
 
-/// The node works in another directory: what is relative here is made absolute.
-json::array absolute_paths(const std::vector<std::string>& paths) {
-  json::array result;
-  for (const auto& path : paths)
-    result.emplace_back(path_to_text(std::filesystem::absolute(path).lexically_normal().string()));
-  return result;
-}
-
-json::object scan_payload_of(const scan_options& options) {
-  json::object result;
-  if (!options.checks.empty())
-    result["checks"] = to_array(options.checks);
-  if (!options.paths.empty()) // below another root a path is not one of this machine
-    result["paths"] = options.root.empty() ? absolute_paths(options.paths) : to_array(options.paths);
-  if (!options.excludes.empty())
-    result["exclude"] = to_array(options.excludes);
-  if (!options.baselines.empty())
-    result["baseline"] = options.root.empty() ? absolute_paths(options.baselines) : to_array(options.baselines);
-  if (!options.root.empty())
-    result["root"] = absolute_paths({options.root}).front();
-  if (options.cross)
-    result["cross_file_systems"] = true;
-  if (options.update_baseline)
-    result["update_baseline"] = true;
-  return result;
+// Below another root, a path is not one of this machine.
+void make_scanned_paths_absolute(json::object& payload) {
+  for (const auto* field : {"paths", "baseline"})
+    if (auto* paths = payload.if_contains(field); paths != nullptr && !payload.contains("root"))
+      for (auto& path : paths->get_array())
+        path = absolute_path_text(text_of(path));
 }
 
 // `failed` when something at least as severe as `limit` counts.
@@ -80,8 +58,10 @@ exit_code judge(const json::value& task, const std::string& limit) {
   return exit_code::good;
 }
 
-exit_code run_scan(const command_context& context, const scan_options& options, const std::string& on) {
-  task_run run{options.update_baseline ? "New baseline" : "Security scan", "security_scan", scan_payload_of(options),
+exit_code run_scan(const command_context& context, json::object payload, const scan_options& options,
+                   const std::string& on) {
+  make_scanned_paths_absolute(payload);
+  task_run run{payload.contains("update_baseline") ? "New baseline" : "Security scan", "security_scan", payload,
                options.detach};
   run.print_result = [&](const json::value& result) { return print_security(context.console, result); };
   run.node = on;
@@ -120,11 +100,6 @@ exit_code show_last(const command_context& context, std::string node) {
   const auto whole = context.client().request("GET", "/tasks/" + percent_encode(text_of(*newest, "id")));
   return answer(context, whole, [&](const json::value& task) { print_task(context.console, task); });
 }
-
-struct suppression_options {
-  std::string id, until;
-  account who;
-};
 
 struct stored_suppressions {
   json::object all;
@@ -166,9 +141,9 @@ void change_suppressions(const command_context& context, Change change) {
 }
 
 // Seconds since 1970: what the node compares with.
-int64_t end_of(const std::string& duration) {
-  const auto end = now() + std::chrono::duration_cast<timestamp::duration>(
-                             std::chrono::duration<double>(seconds_of(duration, "--for")));
+int64_t end_of(const std::string& duration, const char* flag) {
+  const auto end =
+    now() + std::chrono::duration_cast<timestamp::duration>(std::chrono::duration<double>(seconds_of(duration, flag)));
   return std::chrono::duration_cast<std::chrono::seconds>(end.time_since_epoch()).count();
 }
 
@@ -180,14 +155,12 @@ std::string end_text(const json::value& suppression) {
   return local_time(end) + (end <= now() ? " (expired)" : "");
 }
 
-exit_code suppress(const command_context& context, const suppression_options& options) {
-  auto entry = body_of(options.who);
-  entry["until"] = options.until.empty() ? json::value(nullptr) : json::value(end_of(options.until));
-  change_suppressions(context, [&](json::object& all) { all[options.id] = entry; });
+exit_code suppress(const command_context& context, const std::string& id, const json::object& entry) {
+  change_suppressions(context, [&](json::object& all) { all[id] = entry; });
   if (context.options.json)
-    context.print_raw(json_of(json::object{{options.id, entry}}));
+    context.print_raw(json_of(json::object{{id, entry}}));
   else
-    context.console.out << printable(options.id) << "  suppressed: " << printable(end_text(entry)) << '\n';
+    context.console.out << printable(id) << "  suppressed: " << printable(end_text(entry)) << '\n';
   return exit_code::good;
 }
 
@@ -220,17 +193,17 @@ exit_code list_suppressions(const command_context& context) {
 void add_scan_command(CLI::App* security, command_context& context, const std::shared_ptr<std::string>& on) {
   auto options = std::make_shared<scan_options>();
   auto* scan = security->add_subcommand("scan", "Run a security scan and follow it until it finishes");
-  add_list_option(
-    scan, "--check", options->checks,
+  body_flags payload{scan, context};
+  payload.list(
+    "--check", "checks",
     "Run only this check: accounts, sshd, sudo, kernel, sockets, startup, node, packages, files, baseline, lynis",
     "NAME");
-  add_list_option(scan, "--path", options->paths, "Scan this directory tree instead of all local file systems", "PATH");
-  add_list_option(scan, "--exclude", options->excludes, "Exclude a path, or a pattern such as */node_modules", "PATH");
-  add_list_option(scan, "--baseline", options->baselines,
-                  "Compare this tree with its baseline instead of the configured trees", "PATH");
-  scan->add_option("--root", options->root, "Scan another root directory, such as a chroot or a mounted image")
-    ->type_name("DIRECTORY");
-  scan->add_flag("--cross-file-systems", options->cross, "Also scan local file systems mounted below a path");
+  payload.list("--path", "paths", "Scan this directory tree instead of all local file systems", "PATH");
+  payload.list("--exclude", "exclude", "Exclude a path, or a pattern such as */node_modules", "PATH");
+  payload.list("--baseline", "baseline", "Compare this tree with its baseline instead of the configured trees", "PATH");
+  payload.value("--root", "root", "Scan another root directory, such as a chroot or a mounted image", "DIRECTORY",
+                absolute_path_text);
+  payload.sets("--cross-file-systems", "cross_file_systems", "Also scan local file systems mounted below a path");
   scan->add_option("--fail-on", options->fail_on, "Exit with code 1 if a finding has at least this severity")
     ->check(CLI::IsMember({"high", "medium", "low", "info", "never"}))
     ->capture_default_str();
@@ -240,33 +213,37 @@ void add_scan_command(CLI::App* security, command_context& context, const std::s
                "  overwatch security scan\n"
                "  overwatch security scan --check files --path /srv --exclude '*/node_modules'\n"
                "  overwatch security scan --root /srv --check files --fail-on never");
-  runs(scan, context, [&context, options, on] { return run_scan(context, *options, *on); });
+  runs(scan, context, [=, &context] { return run_scan(context, payload.read(), *options, *on); });
 }
 
 void add_baseline_command(CLI::App* security, command_context& context, const std::shared_ptr<std::string>& on) {
   auto* baseline = security->add_subcommand("baseline", "Manage file integrity baselines");
   baseline->require_subcommand(1);
   auto options = std::make_shared<scan_options>();
-  options->checks = {"baseline"};
-  options->update_baseline = true;
+  auto trees = std::make_shared<std::vector<std::string>>();
   auto* update = baseline->add_subcommand("update", "Record the current contents of directory trees as their baseline");
-  update->add_option("PATH", options->baselines, "Directory trees [security.baseline of the node]");
+  update->add_option("PATH", *trees, "Directory trees [security.baseline of the node]");
   add_on_option(update, *on);
   update->add_flag("--detach", options->detach, "Return as soon as the task is submitted");
   update->footer("Example:\n  overwatch security baseline update /etc /usr/bin");
-  runs(update, context, [&context, options, on] { return run_scan(context, *options, *on); });
+  runs(update, context, [=, &context] {
+    json::object payload{{"checks", to_array({"baseline"})}, {"update_baseline", true}};
+    if (!trees->empty())
+      payload["baseline"] = to_array(*trees);
+    return run_scan(context, std::move(payload), *options, *on);
+  });
 }
 
 void add_suppression_commands(CLI::App* security, command_context& context) {
-  auto options = std::make_shared<suppression_options>();
   auto* add = security->add_subcommand("suppress", "Suppress a finding, temporarily or permanently");
-  add->add_option("FINDING", options->id, "Finding id, or a pattern with * and ?")->required()->type_name("ID");
-  add->add_option("--for", options->until, "Duration of the suppression [permanent]")->type_name("DURATION");
-  add_account_options(add, options->who, true);
+  const auto finding = required_argument(add, "FINDING", "Finding id, or a pattern with * and ?", "ID");
+  body_flags entry{add, context};
+  entry.value("--for", "until", "Duration of the suppression [permanent]", "DURATION", end_of);
+  add_account_flags(entry, true);
   add->footer("Examples:\n"
               "  overwatch security suppress 'listening:tcp 0.0.0.0:22' --reason \"SSH access\"\n"
               "  overwatch security suppress 'vulnerable-package:*' --for 7d --reason \"update on Monday\"");
-  runs(add, context, [&context, options] { return suppress(context, *options); });
+  runs(add, context, [=, &context] { return suppress(context, *finding, entry.read({{"until", nullptr}})); });
 
   auto id = std::make_shared<std::string>();
   auto* remove = security->add_subcommand("unsuppress", "Remove a suppression");

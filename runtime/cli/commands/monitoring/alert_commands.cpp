@@ -4,7 +4,6 @@
 
 #include "messages/alert.hpp"
 #include "runtime/cli/client/account.hpp"
-#include "runtime/cli/client/arguments.hpp"
 #include "runtime/cli/render/json_fields.hpp"
 #include "runtime/cli/client/short_ids.hpp"
 #include "runtime/cli/render/text.hpp"
@@ -22,23 +21,6 @@ namespace {
 
 constexpr uint32_t most_alerts = 1'000; // the node's own limit
 constexpr const char* all_states = "state=open,acknowledged,resolved";
-
-struct alert_filter {
-  std::string monitor, type, resource;
-  uint32_t limit = 100;
-};
-
-std::string alert_query(const alert_filter& filter) {
-  std::string result = "limit=" + std::to_string(filter.limit);
-  const auto add = [&](const char* name, const std::string& value) {
-    if (!value.empty())
-      result += std::string{"&"} + name + "=" + percent_encode(value);
-  };
-  add("monitor", filter.monitor);
-  add("resource_type", filter.type);
-  add("resource_id", filter.resource);
-  return result;
-}
 
 exit_code list_alerts(const command_context& context, const std::string& query, const char* nothing) {
   const auto reply = context.client().request("GET", "/alerts?" + query);
@@ -65,12 +47,8 @@ exit_code show_alert(const command_context& context, const std::string& text) {
 
 // One request per alert; goes on after a refusal, and ends with its code.
 exit_code change_alerts(const command_context& context, const std::vector<std::string>& ids, const char* action,
-                        const account& who, const std::string& lasting) {
-  auto content = body_of(who);
-  if (!lasting.empty())
-    content["for"] = seconds_of(lasting, "--for");
+                        const std::string& body) {
   const auto client = context.client();
-  const auto body = json_of(content);
   auto worst = exit_code::good;
   std::string answers;
   for (const auto& text : ids)
@@ -91,33 +69,26 @@ exit_code change_alerts(const command_context& context, const std::vector<std::s
   return worst;
 }
 
-void add_filter_options(CLI::App* command, alert_filter& place) {
-  command->add_option("--monitor", place.monitor, "Filter by monitor; * is a wildcard")->type_name("NAME");
-  command->add_option("--type", place.type, "Filter by resource type")->type_name("TYPE");
-  command->add_option("--resource", place.resource, "Filter by resource")->type_name("ID");
-  command->add_option("--limit", place.limit, "Maximum number of alerts")
-    ->check(CLI::Range(1U, most_alerts))
-    ->capture_default_str();
+body_flags add_alert_filter(CLI::App* command, const command_context& context) {
+  body_flags filter{command, context};
+  filter.text("--monitor", "monitor", "Filter by monitor; * is a wildcard", "NAME");
+  filter.text("--type", "resource_type", "Filter by resource type", "TYPE");
+  filter.text("--resource", "resource_id", "Filter by resource", "ID");
+  filter.count("--limit", "limit", "Maximum number of alerts", alerts_request{}.limit, most_alerts);
+  return filter;
 }
 
 void add_change_command(CLI::App* alerts, command_context& context, const char* name, const char* meaning,
                         const char* action) {
-  struct change_options {
-    std::vector<std::string> ids;
-    account who;
-    std::string lasting;
-  };
-  auto options = std::make_shared<change_options>();
+  auto ids = std::make_shared<std::vector<std::string>>();
   auto* command = alerts->add_subcommand(name, meaning);
-  command->add_option("ID", options->ids, "Alert ids")->required();
-  add_account_options(command, options->who, false);
+  command->add_option("ID", *ids, "Alert ids")->required();
+  body_flags change{command, context};
+  add_account_flags(change, false);
   if (std::string_view{action} == "resolve")
-    command->add_option("--for", options->lasting, "Raise the alert again after this time if it still fails [24h]")
-      ->type_name("DURATION");
+    change.duration("--for", "for", "Raise the alert again after this time if it still fails [24h]");
   command->footer(std::string{"Example:\n  overwatch alerts "} + name + " 019ab3d2 --reason \"investigating\"");
-  runs(command, context, [&context, options, action] {
-    return change_alerts(context, options->ids, action, options->who, options->lasting);
-  });
+  runs(command, context, [=, &context] { return change_alerts(context, *ids, action, json_of(change.read())); });
 }
 
 } // namespace
@@ -125,16 +96,15 @@ void add_change_command(CLI::App* alerts, command_context& context, const char* 
 void add_alert_commands(CLI::App& app, command_context& context) {
   constexpr const char* none_open = "no open alerts";
   auto* alerts = add_group(app, context, "alerts", "Manage alerts (default: list)",
-                           [&context] { return list_alerts(context, alert_query(alert_filter{}), none_open); });
+                           [&context] { return list_alerts(context, "", none_open); });
   alerts->footer("Examples:\n"
                  "  overwatch alerts\n"
                  "  overwatch alerts show 019ab3d2\n"
                  "  overwatch alerts ack 019ab3d2 --reason \"investigating\"");
-  auto open = std::make_shared<alert_filter>();
   auto* list = alerts->add_subcommand("list", "List unresolved alerts, newest first");
-  add_filter_options(list, *open);
+  const auto open = add_alert_filter(list, context);
   list->footer("Example:\n  overwatch alerts list --monitor \"web*\"");
-  runs(list, context, [&context, open] { return list_alerts(context, alert_query(*open), none_open); });
+  runs(list, context, [&context, open] { return list_alerts(context, query_text(open.read()), none_open); });
 
   auto id = std::make_shared<std::string>();
   auto* show = alerts->add_subcommand("show", "Show an alert, its state at each receiver and its timeline");
@@ -146,12 +116,11 @@ void add_alert_commands(CLI::App& app, command_context& context) {
   add_change_command(alerts, context, "resolve", "Resolve alerts manually, until they get worse or a time has passed",
                      "resolve");
 
-  auto past = std::make_shared<alert_filter>();
   auto* history = alerts->add_subcommand("history", "List alerts including resolved ones, newest first");
-  add_filter_options(history, *past);
+  const auto past = add_alert_filter(history, context);
   history->footer("Example:\n  overwatch alerts history --monitor web --limit 20");
   runs(history, context, [&context, past] {
-    return list_alerts(context, std::string{all_states} + "&" + alert_query(*past), "no alerts");
+    return list_alerts(context, std::string{all_states} + "&" + query_text(past.read()), "no alerts");
   });
 }
 

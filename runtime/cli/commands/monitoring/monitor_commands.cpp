@@ -1,7 +1,7 @@
 #include "runtime/cli/client/command.hpp"
 #include "runtime/cli/commands/command_tree.hpp"
 
-#include "runtime/cli/client/arguments.hpp"
+#include "runtime/cli/client/account.hpp"
 #include "runtime/cli/commands/monitoring/graph_command.hpp"
 #include "runtime/importers/kuma/kuma_command.hpp"
 #include "runtime/cli/render/json_fields.hpp"
@@ -100,7 +100,7 @@ exit_code resume_monitor(const command_context& context, const std::string& name
 }
 
 exit_code remove_monitor(const command_context& context, const std::string& name) {
-  const auto reply = context.client().request("DELETE", monitor_path(name) + query_of(account{}));
+  const auto reply = context.client().request("DELETE", monitor_path(name) + author_query());
   return answer(context, reply, [&](const json::value&) {
     context.console.out << printable(name) << "  removed; its alerts are resolved\n";
   });
@@ -120,23 +120,18 @@ exit_code show_look(const command_context& context, const rest_reply& reply, con
 }
 
 void add_define_command(CLI::App* monitors, command_context& context, bool is_new) {
-  struct put_options {
-    std::string name;
-    monitor_options monitor;
-    account who;
-  };
-  auto options = std::make_shared<put_options>();
   auto* command = is_new ? monitors->add_subcommand("add", "Create or replace a monitor")
                          : monitors->add_subcommand("set", "Change the given fields of a monitor");
-  command->add_option("NAME", options->name, "Monitor name")->required();
-  add_monitor_options(command, options->monitor, is_new);
+  const auto name = required_argument(command, "NAME", "Monitor name");
+  body_flags monitor{command, context};
+  add_monitor_options(monitor, is_new);
   if (is_new) {
-    command->add_flag("--paused", options->monitor.paused, "Create it paused");
+    monitor.sets("--paused", "paused", "Create it paused");
   } else {
-    command->add_flag("--no-repair", options->monitor.no_repair, "Remove the automatic repair");
-    command->add_flag("--no-labels", options->monitor.no_labels, "Stop selecting nodes by label")->excludes("--label");
+    monitor.sets("--no-repair", "repair", "Remove the automatic repair", nullptr);
+    monitor.sets("--no-labels", "node_labels", "Stop selecting nodes by label", nullptr)->excludes("--label");
   }
-  command->add_option("--by", options->who.by, "Author of the change [your login name]")->type_name("WHO");
+  add_author_flag(monitor, "Author of the change");
   command->footer(
     is_new ? "Examples:\n"
              "  overwatch monitors add web --kind service --target http://127.0.0.1:8080/ --every 30s \\\n"
@@ -150,85 +145,69 @@ void add_define_command(CLI::App* monitors, command_context& context, bool is_ne
            : "Examples:\n"
              "  overwatch monitors set web --repair restart-web --repairs-per-hour 3\n"
              "  overwatch monitors set web --warning latency_ms=2000 --hours \"mon-fri 22:00-06:00\"");
-  runs(command, context, [&context, options] {
-    auto body = body_of(options->monitor, context.console.in);
-    if (body.empty())
+  runs(command, context, [=, &context] {
+    const auto body = monitor.read();
+    if (body.size() == 1) // the author
       throw usage_failure("monitors set: pass an option to change, such as --every 30s");
-    for (const auto& field : body_of(options->who))
-      body[field.key()] = field.value();
-    return put_monitor(context, options->name, body);
+    return put_monitor(context, *name, body);
   });
 }
 
 void add_look_command(CLI::App* monitors, command_context& context) {
-  struct test_options {
-    std::string name;
-    monitor_options monitor;
-  };
-  auto options = std::make_shared<test_options>();
   auto* command =
     monitors->add_subcommand("test", "Run a check once without storing it; exits 1 if a resource is not healthy");
-  command->add_option("NAME", options->name, "An existing monitor; options override its fields for this check");
-  add_monitor_options(command, options->monitor, false);
+  body_flags monitor{command, context};
+  monitor.text("NAME", "name", "An existing monitor; options override its fields for this check");
+  add_monitor_options(monitor, false);
   command->footer("Examples:\n"
                   "  overwatch monitors test web\n"
                   "  overwatch monitors test --kind service --target http://127.0.0.1:8080/");
-  runs(command, context, [&context, options] {
-    auto body = body_of(options->monitor, context.console.in);
-    if (options->name.empty() && options->monitor.kind.empty())
+  runs(command, context, [=, &context] {
+    const auto body = monitor.read();
+    if (!body.contains("name") && !body.contains("kind"))
       throw usage_failure("monitors test: name a monitor, or define one with --kind");
-    if (!options->name.empty())
-      body["name"] = options->name;
     const auto reply = context.client().request("POST", "/monitors/test", json_of(body), longest_look);
     return show_look(context, reply, "no resource matches the target");
   });
 }
 
-struct push_options {
-  std::string resource, type, unit, time;
-  std::vector<std::string> values;
-  threshold_options thresholds;
-};
-
-json::array pushed_values(const push_options& options) {
-  json::object common{{"resource_id", options.resource}};
-  if (!options.type.empty())
-    common["resource_type"] = options.type;
-  if (!options.time.empty())
-    common["time"] = time_text(options.time, "--time");
-  const auto thresholds = thresholds_of(options.thresholds);
+// `common` has the fields of every value, and the thresholds.
+json::array pushed_values(json::object common, const std::vector<std::string>& values) {
+  auto thresholds = std::move(object_at(common, "thresholds"));
+  common.erase("thresholds");
   json::array result;
-  for (const auto& text : options.values) {
+  for (const auto& text : values) {
     const auto [metric, number] = metric_value(text, "VALUE");
     auto one = common;
     one["name"] = metric;
     one["value"] = number;
-    if (!options.unit.empty())
-      one["unit"] = options.unit;
     if (const auto* limits = thresholds.if_contains(metric))
-      for (const auto& field : limits->get_object())
-        one[field.key()] = field.value();
+      one.insert(limits->get_object().begin(), limits->get_object().end());
     result.push_back(std::move(one));
   }
-  if (result.empty())
-    result.push_back(std::move(common)); // a sign of life
+  if (result.empty()) { // a sign of life
+    common.erase("unit");
+    result.push_back(std::move(common));
+  }
   return result;
 }
 
 void add_push_command(CLI::App* monitors, command_context& context) {
-  auto options = std::make_shared<push_options>();
+  auto values = std::make_shared<std::vector<std::string>>();
   auto* command = monitors->add_subcommand("push", "Push metric values or a heartbeat");
-  command->add_option("RESOURCE", options->resource, "Resource name; no monitor is required")->required();
-  command->add_option("VALUE", options->values, "Metric values; omit them to send a heartbeat")->type_name("METRIC=N");
-  command->add_option("--type", options->type, "Resource type, such as heartbeat [custom]")->type_name("TEXT");
-  command->add_option("--unit", options->unit, "Unit of the values")->type_name("TEXT");
-  command->add_option("--time", options->time, "Time of the measurement [now]")->type_name("TIME");
-  add_threshold_options(command, options->thresholds);
+  body_flags common{command, context};
+  common.text("RESOURCE", "resource_id", "Resource name; no monitor is required")->required();
+  command->add_option("VALUE", *values, "Metric values; omit them to send a heartbeat")->type_name("METRIC=N");
+  common.text("--type", "resource_type", "Resource type, such as heartbeat [custom]");
+  common.text("--unit", "unit", "Unit of the values");
+  common.time("--time", "time", "Time of the measurement [now]")->type_name("TIME");
+  add_threshold_options(common);
   command->footer("Examples:\n"
                   "  overwatch monitors push orders waiting=12 --warning waiting=100 --critical waiting=1000\n"
                   "  overwatch monitors push backup --type heartbeat");
-  runs(command, context, [&context, options] {
-    const auto reply = context.client().request("POST", "/monitors/values", json_of(pushed_values(*options)));
+  runs(command, context, [=, &context] {
+    const auto reply =
+      context.client().request("POST", "/monitors/values", json_of(pushed_values(common.read(), *values)));
     show_look(context, reply, "accepted");
     return exit_code::good;
   });

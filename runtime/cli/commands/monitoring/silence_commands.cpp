@@ -2,7 +2,6 @@
 #include "runtime/cli/commands/command_tree.hpp"
 
 #include "runtime/cli/client/account.hpp"
-#include "runtime/cli/client/arguments.hpp"
 #include "runtime/cli/render/json_fields.hpp"
 #include "runtime/cli/render/table.hpp"
 #include "runtime/cli/render/text.hpp"
@@ -25,10 +24,12 @@ namespace {
 
 namespace json = boost::json;
 
+constexpr std::array silence_scope_fields{"monitor", "resource_type", "resource_id", "metric", "node"};
+
 // What it holds back: `monitor=web* metric=latency_ms`.
 std::string scope_of_silence(const json::value& silence) {
   std::string result;
-  for (const auto* field : {"monitor", "resource_type", "resource_id", "metric", "node"})
+  for (const auto* field : silence_scope_fields)
     if (const auto pattern = text_of(silence, field); !pattern.empty())
       result += (result.empty() ? "" : " ") + std::string{field} + "=" + pattern;
   return result.empty() ? "everything" : result;
@@ -71,56 +72,28 @@ exit_code list_silences(const command_context& context) {
   });
 }
 
-struct silence_options {
-  std::string monitor, schedule, name, type, resource, metric, node, starts, lasting, until, time_zone;
-  std::vector<std::string> hours, tags;
-  account who;
-};
+void select_schedule(json::object& silence, const std::string& name) {
+  silence["resource_type"] = "schedule";
+  silence["resource_id"] = name;
+}
 
-json::object body_of(const silence_options& options) {
-  auto body = body_of(options.who);
-  const auto add = [&](const char* field, const std::string& text) {
-    if (!text.empty())
-      body[field] = text;
-  };
-  add("monitor", options.monitor);
-  add("resource_type", options.schedule.empty() ? options.type : "schedule");
-  add("resource_id", options.schedule.empty() ? options.resource : options.schedule);
-  add("metric", options.metric);
-  add("node", options.node);
-  add("time_zone", options.time_zone);
-  if (options.monitor.empty() && options.type.empty() && options.resource.empty() && options.metric.empty() &&
-      options.node.empty() && options.schedule.empty())
-    throw usage_failure("silence add: name a monitor or a schedule, or pass a filter; '*' matches all");
-  if (options.lasting.empty() && options.until.empty() && options.hours.empty())
-    throw usage_failure("silence add: --for, --until or --hours is required: a silence cannot be permanent");
-  const auto begin = options.starts.empty() ? std::string{} : time_text(options.starts, "--starts");
-  add("starts_at", begin);
-  if (!options.until.empty())
-    body["ends_at"] = time_text(options.until, "--until");
-  if (!options.lasting.empty()) {
-    const milliseconds lasting{static_cast<int64_t>(seconds_of(options.lasting, "--for") * 1000)};
-    if (const auto start = parse_api_time(begin)) {
-      body["ends_at"] = format_time(*start + lasting);
-    } else if (begin.empty()) {
-      body["ends_at"] = format_time(now() + lasting);
-    } else if (const auto delay = begin.front() == '+' ? parse_duration(begin.substr(1)) : std::nullopt) {
-      body["ends_at"] = '+' + std::to_string((*delay + lasting).count()) + "ms"; // by the node's clock, like the start
-    } else {
-      throw usage_failure("--for: cannot be used with this form of --starts; use --until");
-    }
-  }
-  json::array hours;
-  for (const auto& window : options.hours)
-    hours.push_back(window_value(window, "--hours"));
-  if (!hours.empty())
-    body["hours"] = std::move(hours);
-  return body;
+// `--for` counts from the start.
+void set_end_of_silence(json::object& silence, const std::string& text) {
+  const milliseconds lasting{static_cast<int64_t>(seconds_of(text, "--for") * 1000)};
+  const auto begin = text_of(silence, "starts_at");
+  if (const auto start = parse_api_time(begin))
+    silence["ends_at"] = format_time(*start + lasting);
+  else if (begin.empty())
+    silence["ends_at"] = format_time(now() + lasting);
+  else if (const auto delay = begin.front() == '+' ? parse_duration(begin.substr(1)) : std::nullopt)
+    silence["ends_at"] = '+' + std::to_string((*delay + lasting).count()) + "ms"; // by the node's clock, like the start
+  else
+    throw usage_failure("--for: cannot be used with this form of --starts; use --until");
 }
 
 /// The kinds of the first things that the silence would apply to. Nothing if the node does not report them.
-std::optional<std::set<std::string>> matched_kinds(const command_context& context, const silence_options& options) {
-  const auto reply = context.client().send("PUT", "/silences/draft?dry_run=true", json_of(body_of(options)));
+std::optional<std::set<std::string>> matched_kinds(const command_context& context, const json::object& silence) {
+  const auto reply = context.client().send("PUT", "/silences/draft?dry_run=true", json_of(silence));
   const auto content = reply.good() ? content_of(reply) : json::value{};
   const auto* matches = find_field(content, "matches");
   if (matches == nullptr)
@@ -132,19 +105,19 @@ std::optional<std::set<std::string>> matched_kinds(const command_context& contex
 }
 
 // A name selects what it would for a receiver: a monitor, else a schedule, else a pushed resource without a monitor.
-silence_options with_resolved_name(const command_context& context, const silence_options& given) {
+json::object with_resolved_name(const command_context& context, const json::object& given) {
   using kinds = std::set<std::string>;
-  if (given.monitor.empty() || !given.type.empty() || !given.resource.empty() ||
+  if (!given.contains("monitor") || given.contains("resource_type") || given.contains("resource_id") ||
       matched_kinds(context, given) != kinds{})
     return given;
-  for (const auto& [field, kind] :
-       {std::pair{&silence_options::schedule, "schedule"}, std::pair{&silence_options::resource, "resource"}}) {
-    auto other = given;
-    other.*field = std::exchange(other.monitor, {});
-    if (matched_kinds(context, other) == kinds{kind})
-      return other;
-  }
-  return given;
+  auto resource = given;
+  resource.erase("monitor");
+  resource["resource_id"] = given.at("monitor");
+  auto schedule = resource;
+  schedule["resource_type"] = "schedule";
+  if (matched_kinds(context, schedule) == kinds{"schedule"})
+    return schedule;
+  return matched_kinds(context, resource) == kinds{"resource"} ? resource : given;
 }
 
 /// The monitors and schedules that a receiver with these tags selects now.
@@ -167,18 +140,29 @@ std::vector<alert_source> tagged_sources(const command_context& context, const s
   return result;
 }
 
-exit_code store_silence(const command_context& context, const silence_options& options) {
-  const auto path = options.name.empty() ? "/silences" : "/silences/" + percent_encode(options.name);
-  const auto reply = context.client().request(options.name.empty() ? "POST" : "PUT", path, json_of(body_of(options)));
+exit_code store_silence(const command_context& context, const std::string& name, const json::object& body) {
+  const auto path = name.empty() ? "/silences" : "/silences/" + percent_encode(name);
+  const auto reply = context.client().request(name.empty() ? "POST" : "PUT", path, json_of(body));
   return answer(context, reply, [&](const json::value& silence) {
     context.console.out << printable(text_of(silence, "name")) << "  suppresses notifications for "
                         << printable(scope_of_silence(silence)) << ", " << printable(times_of_silence(silence)) << '\n';
   });
 }
 
-exit_code add_silence(const command_context& context, const silence_options& given) {
+struct silence_options {
+  std::string name, lasting;
+  std::vector<std::string> tags;
+};
+
+exit_code add_silence(const command_context& context, json::object body, const silence_options& given) {
+  if (given.tags.empty() && std::ranges::none_of(silence_scope_fields, [&](auto x) { return body.contains(x); }))
+    throw usage_failure("silence add: name a monitor or a schedule, or pass a filter; '*' matches all");
+  if (!given.lasting.empty())
+    set_end_of_silence(body, given.lasting);
+  if (!body.contains("ends_at") && !body.contains("hours"))
+    throw usage_failure("silence add: --for, --until or --hours is required: a silence cannot be permanent");
   if (given.tags.empty())
-    return store_silence(context, with_resolved_name(context, given));
+    return store_silence(context, given.name, with_resolved_name(context, body));
   const auto sources = tagged_sources(context, given.tags);
   if (sources.empty())
     throw command_failure{exit_code::failed, "--tag: no monitor or schedule has the tag " +
@@ -188,16 +172,19 @@ exit_code add_silence(const command_context& context, const silence_options& giv
       throw usage_failure("--tag: the name " + printable(x.name) +
                           " has a wildcard, so its silence could match others: silence each by name");
   for (const auto& x : sources) {
-    auto one = given;
-    (x.is_schedule ? one.schedule : one.monitor) = x.name;
-    store_silence(context, one);
+    auto one = body;
+    if (x.is_schedule)
+      select_schedule(one, x.name);
+    else
+      one["monitor"] = x.name;
+    store_silence(context, {}, one);
   }
   return exit_code::good;
 }
 
 exit_code remove_silences(const command_context& context, const std::vector<std::string>& names) {
   for (const auto& name : names)
-    answer(context, context.client().request("DELETE", "/silences/" + percent_encode(name) + query_of(account{})),
+    answer(context, context.client().request("DELETE", "/silences/" + percent_encode(name) + author_query()),
            [&](const json::value&) { context.console.out << printable(name) << "  removed: notifications resume\n"; });
   return exit_code::good;
 }
@@ -205,38 +192,32 @@ exit_code remove_silences(const command_context& context, const std::vector<std:
 void add_add_command(CLI::App* silences, command_context& context) {
   auto options = std::make_shared<silence_options>();
   auto* add = silences->add_subcommand("add", "Suppress alert notifications; monitors keep running");
-  auto* named = add
-                  ->add_option("MONITOR", options->monitor,
-                               "Monitor to silence, or a schedule if no monitor matches; * is a wildcard")
-                  ->type_name("PATTERN");
-  auto* schedule =
-    add->add_option("--schedule", options->schedule, "Schedule to silence")->type_name("PATTERN")->excludes(named);
+  body_flags silence{add, context};
+  auto* named = silence.text("MONITOR", "monitor",
+                             "Monitor to silence, or a schedule if no monitor matches; * is a wildcard", "PATTERN");
+  auto* schedule = silence.apply("--schedule", "Schedule to silence", "PATTERN", select_schedule)->excludes(named);
   auto* tags =
     add_list_option(add, "--tag", options->tags,
                     "Add a silence for each monitor and schedule that has this tag now; repeatable", "PATTERN")
       ->excludes(named, schedule);
-  add->add_option("--type", options->type, "Match only this resource type")
-    ->type_name("PATTERN")
-    ->excludes(schedule, tags);
-  add->add_option("--resource", options->resource, "Match only these resources")
-    ->type_name("PATTERN")
-    ->excludes(schedule, tags);
-  add->add_option("--metric", options->metric, "Match only this metric")->type_name("PATTERN");
-  add->add_option("--node", options->node, "Match only alerts from this node")->type_name("PATTERN");
+  silence.text("--type", "resource_type", "Match only this resource type", "PATTERN")->excludes(schedule, tags);
+  silence.text("--resource", "resource_id", "Match only these resources", "PATTERN")->excludes(schedule, tags);
+  silence.text("--metric", "metric", "Match only this metric", "PATTERN");
+  silence.text("--node", "node", "Match only alerts from this node", "PATTERN");
   auto* lasting = add->add_option("--for", options->lasting, "Duration of the silence")->type_name("DURATION");
-  add->add_option("--until", options->until, "End time")->type_name("TIME|+DURATION")->excludes(lasting);
-  add->add_option("--starts", options->starts, "Start time [now]")->type_name("TIME|+DURATION");
-  add_list_option(add, "--hours", options->hours, "Apply only in this recurring window; repeatable", "[DAYS] FROM-TO");
-  add->add_option("--time-zone", options->time_zone, "Time zone of --hours [UTC]")->type_name("ZONE");
+  silence.time("--until", "ends_at", "End time")->excludes(lasting);
+  silence.time("--starts", "starts_at", "Start time [now]");
+  silence.list("--hours", "hours", "Apply only in this recurring window; repeatable", "[DAYS] FROM-TO", window_value);
+  silence.text("--time-zone", "time_zone", "Time zone of --hours [UTC]", "ZONE");
   add->add_option("--name", options->name, "Silence name; replaces an existing silence of that name [generated]")
     ->type_name("NAME")
     ->excludes(tags);
-  add_account_options(add, options->who, true);
+  add_account_flags(silence, true);
   add->footer("Examples:\n"
               "  overwatch silence add web --for 2h --reason \"upgrade\"\n"
               "  overwatch silence add \"*\" --name nightly --hours \"sun 02:00-04:00\" --time-zone Europe/Berlin \\\n"
               "    --reason \"maintenance window\"");
-  runs(add, context, [&context, options] { return add_silence(context, *options); });
+  runs(add, context, [=, &context] { return add_silence(context, silence.read(), *options); });
 }
 
 } // namespace

@@ -6,7 +6,6 @@
 #include "messages/access.hpp"
 #include "runtime/cli/client/access_key.hpp"
 #include "runtime/cli/client/account.hpp"
-#include "runtime/cli/client/arguments.hpp"
 #include "runtime/cli/render/field_text.hpp"
 #include "runtime/cli/render/json_fields.hpp"
 #include "runtime/cli/render/table.hpp"
@@ -68,37 +67,18 @@ exit_code list_access(const command_context& context) {
 
 constexpr uint32_t most_requests_per_minute = 1'000'000; // the node's own limit
 
-struct key_options {
-  std::string name, role, expires, subsystem, fairness_key, by;
-  std::vector<std::string> task_types;
-  std::optional<uint32_t> rate;
-  bool keep = false;
-};
-
-json::object body_of(const key_options& options) {
-  auto body = body_of(account{{}, options.by});
-  body["name"] = options.name;
-  body["role"] = options.role;
-  if (!options.task_types.empty())
-    body["task_types"] = to_array(options.task_types);
-  if (!options.subsystem.empty())
-    body["subsystem"] = options.subsystem;
-  if (!options.fairness_key.empty())
-    body["fairness_key"] = options.fairness_key;
-  if (options.rate)
-    body["requests_per_minute"] = *options.rate;
-  if (!options.expires.empty()) // `90d` is meant as `+90d`
-    body["expires_at"] = time_text((parse_duration(options.expires) ? "+" : "") + options.expires, "--expires");
-  return body;
+// `90d` is meant as `+90d`.
+std::string expiry_text(const std::string& text, const char* flag) {
+  return time_text((parse_duration(text) ? "+" : "") + text, flag);
 }
 
 // The secret alone goes to standard output, so that it can go on into a file or a vault.
-exit_code create_key(const command_context& context, const key_options& options) {
-  if (options.keep)
+exit_code create_key(const command_context& context, const json::object& body, bool keep) {
+  if (keep)
     check_no_own_key();
-  const auto reply = context.client().request("POST", "/access/keys", json_of(body_of(options)));
+  const auto reply = context.client().request("POST", "/access/keys", json_of(body));
   auto& console = context.console;
-  if (options.keep) {
+  if (keep) {
     keep_own_key(text_of(content_of(reply), "secret"));
     console.err << "the access key is saved in " << printable(own_key_file())
                 << ": this user's commands send it automatically\n";
@@ -112,52 +92,50 @@ exit_code create_key(const command_context& context, const key_options& options)
 }
 
 void add_create_key_command(CLI::App* access, command_context& context) {
-  auto options = std::make_shared<key_options>();
+  auto keep = std::make_shared<bool>();
   auto* create =
     access->add_subcommand("create", "Create an access key and print it once; the first key enables authentication");
-  create->add_option("NAME", options->name, "Name of the user or program, as shown in histories")->required();
-  create
-    ->add_option(
-      "--role", options->role,
-      "viewer: read only; worker: claim and finish tasks; operator: manage tasks, gates and similar; admin: everything")
-    ->required()
-    ->check(CLI::IsMember(texts_of(access_role_names)));
-  create->add_option("--expires", options->expires, "Expire after this duration or at this time [never]")
-    ->type_name("DURATION|TIME");
-  add_list_option(create, "--task-type", options->task_types, "Restrict the key to this task type; repeatable", "TYPE");
-  create->add_option("--subsystem", options->subsystem, "Restrict the key to tasks of this subsystem")
-    ->type_name("NAME");
-  create->add_option("--fairness-key", options->fairness_key, "Fairness key for the tasks submitted with this key")
-    ->type_name("TEXT");
-  create->add_option("--rate", options->rate, "Maximum requests per minute [http.rate-limit of the node]")
+  body_flags key{create, context};
+  key.text("NAME", "name", "Name of the user or program, as shown in histories")->required();
+  key
+    .choice(
+      "--role", "role",
+      "viewer: read only; worker: claim and finish tasks; operator: manage tasks, gates and similar; admin: everything",
+      access_role_names)
+    ->required();
+  key.value("--expires", "expires_at", "Expire after this duration or at this time [never]", "DURATION|TIME",
+            expiry_text);
+  key.list("--task-type", "task_types", "Restrict the key to this task type; repeatable", "TYPE");
+  key.text("--subsystem", "subsystem", "Restrict the key to tasks of this subsystem", "NAME");
+  key.text("--fairness-key", "fairness_key", "Fairness key for the tasks submitted with this key");
+  key.number<uint32_t>("--rate", "requests_per_minute", "Maximum requests per minute [http.rate-limit of the node]")
     ->type_name("N")
     ->check(CLI::Range(1U, most_requests_per_minute));
-  create->add_flag("--keep", options->keep, "Save it as your default key instead of printing it");
-  create->add_option("--by", options->by, "Name to record in the history [your login name]")->type_name("WHO");
+  create->add_flag("--keep", *keep, "Save it as your default key instead of printing it");
+  add_author_flag(key);
   create->footer("Examples:\n"
                  "  overwatch access create ann --role admin --keep\n"
                  "  overwatch access create ci --role operator --task-type build --expires 90d > ci.key");
-  runs(create, context, [&context, options] { return create_key(context, *options); });
+  runs(create, context, [=, &context] { return create_key(context, key.read(), *keep); });
 }
 
-exit_code revoke_key(const command_context& context, const std::string& name, const std::string& by) {
-  const auto path = "/access/keys/" + percent_encode(name) + query_of(account{{}, by});
+exit_code revoke_key(const command_context& context, const std::string& name, const json::object& query) {
+  const auto path = "/access/keys/" + percent_encode(name) + '?' + query_text(query);
   return answer(context, context.client().request("DELETE", path),
                 [&](const json::value&) { context.console.out << printable(name) << "  revoked on all nodes\n"; });
 }
 
 void add_revoke_command(CLI::App* access, command_context& context) {
-  auto name = std::make_shared<std::string>();
-  auto by = std::make_shared<std::string>();
   auto* revoke = access->add_subcommand("revoke", "Revoke an access key");
-  revoke->add_option("NAME", *name, "Key name")->required();
-  revoke->add_option("--by", *by, "Name to record in the history [your login name]")->type_name("WHO");
+  const auto name = required_argument(revoke, "NAME", "Key name");
+  body_flags query{revoke, context};
+  add_author_flag(query);
   revoke->footer("Example:\n  overwatch access revoke ci");
-  runs(revoke, context, [&context, name, by] { return revoke_key(context, *name, *by); });
+  runs(revoke, context, [=, &context] { return revoke_key(context, *name, query.read()); });
 }
 
-exit_code show_log(const command_context& context, uint32_t limit) {
-  const auto reply = context.client().request("GET", "/access/log?limit=" + std::to_string(limit));
+exit_code show_log(const command_context& context, const json::object& query) {
+  const auto reply = context.client().request("GET", "/access/log?" + query_text(query));
   return answer(context, reply, [&](const json::value& log) {
     table result{
       {{"TIME", false, true}, {"KEY"}, {"ROLE", false, true, 1}, {"FROM"}, {"STATUS", true, true}, {"REQUEST"}}};
@@ -179,28 +157,23 @@ exit_code show_log(const command_context& context, uint32_t limit) {
 
 void add_log_command(CLI::App* access, command_context& context) {
   constexpr uint32_t most_entries = 10'000; // the node's own limit
-  auto limit = std::make_shared<uint32_t>(100);
   auto* log =
     access->add_subcommand("log", "Show this node's audit log of changes and rejected requests, newest first");
-  log->add_option("--limit", *limit, "Maximum number of entries")
-    ->type_name("N")
-    ->check(CLI::Range(uint32_t{1}, most_entries))
-    ->capture_default_str();
+  body_flags query{log, context};
+  query.count("--limit", "limit", "Maximum number of entries", 100, most_entries)->type_name("N");
   log->footer("Example:\n  overwatch access log --limit 20");
-  runs(log, context, [&context, limit] { return show_log(context, *limit); });
+  runs(log, context, [=, &context] { return show_log(context, query.read()); });
 }
 
 // `access open` and `access close`.
 void add_mode_command(CLI::App* access, command_context& context, const char* name, const char* meaning,
                       access_mode mode) {
-  auto by = std::make_shared<std::string>();
   auto* command = access->add_subcommand(name, meaning);
-  command->add_option("--by", *by, "Name to record in the history [your login name]")->type_name("WHO");
+  body_flags change{command, context};
+  add_author_flag(change);
   command->footer(std::string{"Example:\n  overwatch access "} + name);
-  runs(command, context, [&context, by, mode] {
-    auto body = body_of(account{{}, *by});
-    body["mode"] = name_of(mode);
-    const auto reply = context.client().request("PUT", "/access", json_of(body));
+  runs(command, context, [=, &context] {
+    const auto reply = context.client().request("PUT", "/access", json_of(change.read({{"mode", name_of(mode)}})));
     return answer(context, reply, [&](const json::value& access) { print_mode(context.console, access); });
   });
 }

@@ -1,4 +1,3 @@
-#include "runtime/cli/client/arguments.hpp"
 #include "runtime/cli/client/retry_flags.hpp"
 #include "runtime/cli/commands/command_tree.hpp"
 #include "runtime/cli/commands/tasks/bulk_pages.hpp"
@@ -14,8 +13,6 @@ namespace {
 
 struct bulk_options {
   task_filter_flags filter;
-  retry_flags retry;
-  std::string reason, spread, priority;
   bool all = false;
   bool dry_run = false;
 };
@@ -29,22 +26,17 @@ void refuse_empty_filters(const CLI::App& command) {
   }
 }
 
-boost::json::object bulk_body(const command_context& context, const std::string& action, const bulk_options& options) {
+boost::json::object bulk_body(const command_context& context, const std::string& action, const bulk_options& options,
+                              const body_flags& flags) {
   boost::json::object filter;
   for (const auto& [name, values, is_list] : options.filter.conditions(context.client()))
     filter[name] = boost::json::value_from(values);
   if (filter.empty() != options.all)
     throw usage_failure("give either filters, such as --fairness-key KEY, or --all");
-  auto body = options.retry.body();
+  auto body = flags.read();
   body["action"] = action == "run-now" ? "run_now" : action;
   body["filter"] = std::move(filter);
   body["dry_run"] = options.dry_run;
-  if (!options.reason.empty())
-    body["reason"] = options.reason;
-  if (!options.spread.empty())
-    body["spread"] = seconds_of(options.spread, "--spread");
-  if (!options.priority.empty())
-    body["priority"] = priority_value(options.priority);
   return body;
 }
 
@@ -65,18 +57,19 @@ void add_bulk_command(CLI::App& app, command_context& context) {
     options->filter.add_to(command);
     command->option_defaults()->group("Options");
     command->footer(std::string{"Example:\n  overwatch bulk "} + action + ' ' + example);
-    runs(command, context, [&context, options, command, action, verb] {
+    const body_flags flags{command, context};
+    runs(command, context, [=, &context] {
       refuse_empty_filters(*command);
-      return run_bulk_request(context, "/tasks/bulk", bulk_body(context, action, *options), verb);
+      return run_bulk_request(context, "/tasks/bulk", bulk_body(context, action, *options, flags), verb);
     });
-    return command;
+    return flags;
   };
   add_action("cancel", "Cancel the unfinished tasks that match", {"cancel", "cancelled"}, "--fairness-key acme")
-    ->add_option("--reason", options->reason, "Reason to store with the tasks");
-  auto* retry = add_action("retry", "Retry the finished tasks that match, or resume held ones", {"retry", "retried"},
-                           "--status failed --type mail");
-  options->retry.add_to(retry);
-  retry->add_option("--spread", options->spread, "Start the retries evenly over this time")->type_name("DURATION");
+    .text("--reason", "reason", "Reason to store with the tasks");
+  auto retry = add_action("retry", "Retry the finished tasks that match, or resume held ones", {"retry", "retried"},
+                          "--status failed --type mail");
+  add_retry_flags(retry);
+  retry.duration("--spread", "spread", "Start the retries evenly over this time");
   add_action("run-now", "End the delay or backoff of the tasks that match, oldest first", {"queue", "queued"},
              "--status retrying --type mail");
   add_action("unpin", "Let workers of any version run the pinned tasks that match", {"unpin", "unpinned"},
@@ -84,7 +77,7 @@ void add_bulk_command(CLI::App& app, command_context& context) {
   add_action("delete", "Delete the finished tasks that match", {"delete", "deleted"}, "--status cancelled --tag test");
   add_action("priority", "Change the priority of the unfinished tasks that match", {"change", "changed"},
              "low --tag import")
-    ->add_option("LEVEL", options->priority, "New priority, by name or as 0 to 4")
+    .value("LEVEL", "priority", "New priority, by name or as 0 to 4", "TEXT", priority_value)
     ->required();
 }
 

@@ -3,7 +3,6 @@
 #include "runtime/cli/commands/tasks/owed_undos.hpp"
 
 #include "runtime/cli/client/account.hpp"
-#include "runtime/cli/client/arguments.hpp"
 #include "runtime/cli/render/field_text.hpp"
 #include "runtime/cli/render/json_fields.hpp"
 #include "runtime/cli/client/short_ids.hpp"
@@ -26,21 +25,13 @@ constexpr std::chrono::minutes longest_rollback{10}; // the node answers when al
 
 std::string path_of_task(const std::string& id) { return "/tasks/" + percent_encode(id); }
 
-struct approve_options {
-  std::string id, gate;
-  account who;
-};
-
-exit_code approve_task(const command_context& context, const approve_options& options) {
-  auto body = body_of(options.who);
-  if (!options.gate.empty())
-    body["gate"] = options.gate;
+exit_code approve_task(const command_context& context, const std::string& given, const json::value& body) {
   const auto client = context.client();
-  const auto id = whole_id(client, options.id);
+  const auto id = whole_id(client, given);
   const auto reply = client.request("POST", path_of_task(id) + "/approve", json_of(body));
   return answer(context, reply, [&](const json::value& task) {
     const auto& approvals = list_of(task, "approvals");
-    const auto gate = approvals.empty() ? options.gate : text_of(approvals.back(), "gate");
+    const auto gate = text_of(approvals.empty() ? body : approvals.back(), "gate");
     const auto waits_for = text_of(task, "waits_for");
     context.console.out << printable(id) << "  approved for gate " << printable(gate) << ", "
                         << printable(text_of(task, "status"))
@@ -50,14 +41,12 @@ exit_code approve_task(const command_context& context, const approve_options& op
 
 struct rollback_options {
   std::string id;
-  account who;
   bool gives_up = false;
   bool lists = false;
 };
 
 // The exit code is `failed` unless all was put back.
-exit_code roll_back_task(const command_context& context, const rollback_options& options) {
-  const auto body = json_of(body_of(options.who));
+exit_code roll_back_task(const command_context& context, const rollback_options& options, const std::string& body) {
   if (options.lists)
     return list_owed_undos(context);
   if (options.id.empty())
@@ -117,35 +106,18 @@ exit_code show_snapshot(const command_context& context, const std::string& id) {
   });
 }
 
-struct patch_options {
-  std::string id, priority, at, deadline;
-  std::vector<std::string> tags;
-  bool no_tags = false;
-};
-
-json::object body_of(const patch_options& options) {
-  json::object body;
-  if (!options.priority.empty())
-    body["priority"] = priority_value(options.priority);
-  if (options.at == "now")
-    body["scheduled_at"] = nullptr;
-  else if (!options.at.empty())
-    body["scheduled_at"] = time_text(options.at, "--at");
-  if (options.deadline == "none")
-    body["deadline"] = nullptr;
-  else if (!options.deadline.empty())
-    body["deadline"] = time_text(options.deadline, "--deadline");
-  if (!options.tags.empty() || options.no_tags)
-    body["tags"] = to_array(options.tags);
-  if (body.empty())
-    throw usage_failure("nothing to change: pass --priority, --at, --deadline, --tag or --no-tags");
-  return body;
+// A time, or null for `word`.
+auto time_or_null(std::string_view word) {
+  return [word](const std::string& x, const char* flag) {
+    return x == word ? json::value{} : json::value(time_text(x, flag));
+  };
 }
 
-exit_code patch_task(const command_context& context, const patch_options& options) {
-  const auto body = json_of(body_of(options));
+exit_code patch_task(const command_context& context, const std::string& id, const json::object& body) {
+  if (body.empty())
+    throw usage_failure("nothing to change: pass --priority, --at, --deadline, --tag or --no-tags");
   const auto client = context.client();
-  const auto reply = client.request("PATCH", path_of_task(whole_id(client, options.id)), body);
+  const auto reply = client.request("PATCH", path_of_task(whole_id(client, id)), json_of(body));
   return answer(context, reply, [&](const json::value& task) {
     const auto deadline = short_time(text_of(task, "deadline"));
     fact_list facts;
@@ -170,18 +142,19 @@ exit_code release_task(const command_context& context, const std::string& given,
 }
 
 void add_patch_command(CLI::App& app, command_context& context) {
-  auto options = std::make_shared<patch_options>();
   auto* command = app.add_subcommand("patch", "Change the priority, times or tags of an unfinished task");
-  command->add_option("TASK", options->id, "Task id")->required()->type_name("ID");
-  command->add_option("--priority", options->priority, "New priority, by name or as 0 to 4")
-    ->type_name(completable_priorities());
-  command->add_option("--at", options->at, "Earliest start time; now: immediately")->type_name("TIME|+DURATION|now");
-  command->add_option("--deadline", options->deadline, "Fail the task if it has not finished by this time")
-    ->type_name("TIME|+DURATION|none");
-  auto* tags = add_list_option(command, "--tag", options->tags, "Replace all tags; repeatable");
-  command->add_flag("--no-tags", options->no_tags, "Remove all tags")->excludes(tags);
+  const auto id = required_argument(command, "TASK", "Task id", "ID");
+  body_flags change{command, context};
+  change.value("--priority", "priority", "New priority, by name or as 0 to 4", completable_priorities(),
+               priority_value);
+  change.value("--at", "scheduled_at", "Earliest start time; now: immediately", "TIME|+DURATION|now",
+               time_or_null("now"));
+  change.value("--deadline", "deadline", "Fail the task if it has not finished by this time", "TIME|+DURATION|none",
+               time_or_null("none"));
+  auto* tags = change.list("--tag", "tags", "Replace all tags; repeatable");
+  change.sets("--no-tags", "tags", "Remove all tags", json::array{})->excludes(tags);
   command->footer("Example:\n  overwatch patch 019ab3d2-8f41-7c05-a3e1-5d0c9f2b7a64 --priority high --at now");
-  runs(command, context, [&context, options] { return patch_task(context, *options); });
+  runs(command, context, [=, &context] { return patch_task(context, *id, change.read()); });
 }
 
 } // namespace
@@ -189,27 +162,27 @@ void add_patch_command(CLI::App& app, command_context& context) {
 void add_control_commands(CLI::App& app, command_context& context) {
   add_patch_command(app, context);
 
-  auto approval = std::make_shared<approve_options>();
   auto* approve = app.add_subcommand("approve", "Open an approval gate for one task");
-  approve->add_option("TASK", approval->id, "Task id")->required()->type_name("ID");
-  approve->add_option("--gate", approval->gate, "Gate name; required if the task has several approval gates")
-    ->type_name("NAME");
-  add_account_options(approve, approval->who, true);
+  const auto approved = required_argument(approve, "TASK", "Task id", "ID");
+  body_flags approval{approve, context};
+  approval.text("--gate", "gate", "Gate name; required if the task has several approval gates", "NAME");
+  add_account_flags(approval, true);
   approve->footer("Example:\n  overwatch approve 019ab3d2-8f41-7c05-a3e1-5d0c9f2b7a64 --reason \"change 4711\"");
-  runs(approve, context, [&context, approval] { return approve_task(context, *approval); });
+  runs(approve, context, [=, &context] { return approve_task(context, *approved, approval.read()); });
 
   auto undo = std::make_shared<rollback_options>();
   auto* rollback = app.add_subcommand("rollback", "Undo a completed task while its snapshot is kept");
   auto* undone = rollback->add_option("TASK", undo->id, "Task id, or with --give-up also a workflow id");
   undone->type_name("ID");
   rollback->add_flag("--list", undo->lists, "List the restores and compensations that are owed")->excludes(undone);
-  add_account_options(rollback, undo->who, false);
+  body_flags account{rollback, context};
+  add_account_flags(account, false);
   rollback->add_flag("--give-up", undo->gives_up, "Give up the restores and compensations that it still owes")
     ->needs(undone);
   rollback->footer("Waits for the rollback to finish. The exit code is 1 if anything could not be restored.\n"
                    "Example:\n"
                    "  overwatch rollback 019ab3d2-8f41-7c05-a3e1-5d0c9f2b7a64 --reason \"wrong release\"");
-  runs(rollback, context, [&context, undo] { return roll_back_task(context, *undo); });
+  runs(rollback, context, [=, &context] { return roll_back_task(context, *undo, json_of(account.read())); });
 
   auto id = std::make_shared<std::string>();
   auto* run_now = app.add_subcommand("run-now", "End the delay or backoff of a task");

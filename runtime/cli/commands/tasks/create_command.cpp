@@ -1,7 +1,6 @@
 #include "runtime/cli/client/command.hpp"
 #include "runtime/cli/commands/command_tree.hpp"
 
-#include "runtime/cli/client/arguments.hpp"
 #include "runtime/cli/render/json_fields.hpp"
 #include "runtime/cli/client/short_ids.hpp"
 #include "runtime/cli/commands/tasks/submit_warnings.hpp"
@@ -22,7 +21,6 @@ namespace {
 namespace json = boost::json;
 
 struct create_options {
-  task_options task;
   std::string wait;
   bool follow = false;
   bool follow_replacements = false;
@@ -51,11 +49,11 @@ rest_reply await_created(const command_context& context, const rest_client& clie
   }
 }
 
-exit_code create_task(const command_context& context, create_options options, bool wait) {
+exit_code create_task(const command_context& context, json::object task, const create_options& options, bool wait) {
   const auto client = context.client();
-  for (auto& parent : options.task.depends_on)
-    parent = whole_id(client, parent);
-  auto task = task_of(options.task, context.console.in);
+  if (auto* parents = task.if_contains("depends_on"))
+    for (auto& parent : parents->get_array())
+      parent = whole_id(client, text_of(parent));
   add_origin(task);
   std::optional<milliseconds> limit;
   if (!options.wait.empty())
@@ -94,9 +92,10 @@ exit_code create_task(const command_context& context, create_options options, bo
 void add_create_command(CLI::App& app, command_context& context) {
   auto options = std::make_shared<create_options>();
   auto* command = app.add_subcommand("create-task", "Submit a task; returns once it is durable");
-  command->add_option("NAME,--name", options->task.name, "Task name")->required();
-  add_single_task_options(command, options->task);
-  add_task_options(command, options->task);
+  body_flags task{command, context};
+  task.text("NAME,--name", "name", "Task name")->required();
+  add_single_task_options(task);
+  add_task_options(task);
   auto* wait =
     command
       ->add_option("--wait", options->wait,
@@ -116,7 +115,9 @@ void add_create_command(CLI::App& app, command_context& context) {
                   "    --keep-snapshot 1d --payload '{\"command\": \"hello\"}'\n"
                   "  echo '{\"command\": \"hello\"}' | overwatch create-task order --payload - --unique-key order-17\n"
                   "`hello` is a named command in the node's configuration.");
-  runs(command, context, [&context, options, wait] { return create_task(context, *options, wait->count() > 0); });
+  runs(command, context, [=, &context] {
+    return create_task(context, task.read({{"name", ""}}), *options, wait->count() > 0);
+  });
 }
 
 } // namespace overwatch::cli

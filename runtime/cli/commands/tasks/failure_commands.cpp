@@ -1,11 +1,8 @@
 #include "messages/worker_identity.hpp"
-#include "config/text/comma_list.hpp"
 #include "runtime/cli/client/command.hpp"
-#include "runtime/cli/client/list_options.hpp"
 #include "runtime/cli/commands/command_tree.hpp"
 
 #include "config/text/json.hpp"
-#include "runtime/cli/client/arguments.hpp"
 #include "runtime/cli/render/json_fields.hpp"
 #include "runtime/cli/client/retry_flags.hpp"
 #include "runtime/cli/commands/tasks/bulk_pages.hpp"
@@ -24,20 +21,12 @@ namespace overwatch::cli {
 
 namespace {
 
-struct failure_list_options {
-  std::vector<std::string> types;
-  std::string text, since, scan_time;
-  uint32_t limit = 20;
-};
+std::string failures_since(const std::string& age, const char* flag) {
+  return format_time(now() - milliseconds{std::llround(seconds_of(age, flag) * 1000)});
+}
 
-struct group_retry_options {
-  std::string group, since, spread;
-  retry_flags flags;
-  bool dry_run = false;
-};
-
-std::string failures_since(const std::string& age) {
-  return format_time(now() - milliseconds{std::llround(seconds_of(age, "--since") * 1000)});
+std::string in_milliseconds(const std::string& duration, const char* flag) {
+  return std::to_string(std::llround(seconds_of(duration, flag) * 1000)) + "ms";
 }
 
 // One character for every two hours.
@@ -105,63 +94,42 @@ void print_failure_groups(const console& console, const boost::json::value& page
                 << " failed tasks; raise --scan-time or filter with --type or --since\n";
 }
 
-exit_code list_failure_groups(const command_context& context, const failure_list_options& options) {
-  auto path = "/failures?limit=" + std::to_string(options.limit);
-  for (const auto& type : options.types)
-    path += "&task_type=" + percent_encode(escape_commas(type));
-  if (!options.text.empty())
-    path += "&q=" + percent_encode(options.text);
-  if (!options.since.empty())
-    path += "&created_from=" + percent_encode(failures_since(options.since));
-  if (!options.scan_time.empty())
-    path += "&scan_time=" + std::to_string(std::llround(seconds_of(options.scan_time, "--scan-time") * 1000)) + "ms";
-  return answer(context, context.client().request("GET", path),
+exit_code list_failure_groups(const command_context& context, const boost::json::object& filter) {
+  return answer(context, context.client().request("GET", "/failures?" + query_text(filter)),
                 [&](const boost::json::value& page) { print_failure_groups(context.console, page); });
-}
-
-exit_code retry_failure_group(const command_context& context, const group_retry_options& options) {
-  auto body = options.flags.body();
-  body["dry_run"] = options.dry_run;
-  if (!options.since.empty())
-    body["filter"] = boost::json::object{{"created_from", failures_since(options.since)}};
-  if (!options.spread.empty())
-    body["spread"] = seconds_of(options.spread, "--spread");
-  return run_bulk_request(context, "/failures/" + percent_encode(options.group) + "/retry", std::move(body),
-                          {"retry", "retried"});
 }
 
 } // namespace
 
 void add_failure_commands(CLI::App& app, command_context& context) {
   constexpr const char* since_meaning = "Only tasks that were created within this time";
-  auto list = std::make_shared<failure_list_options>();
-  auto* failures = add_group(app, context, "failures", "List failed and held tasks, grouped by type and error",
-                             [&context, list] { return list_failure_groups(context, *list); });
-  add_comma_list_option(failures, "--type", list->types, "Filter by task type");
-  failures->add_option("--search", list->text, "Text in the error, the task's name or its output");
-  failures->add_option("--since", list->since, since_meaning)->type_name("DURATION");
-  failures->add_option("--scan-time", list->scan_time, "Time limit of the search, up to 20s [120ms; with --search 2s]")
-    ->type_name("DURATION");
-  failures->add_option("--limit", list->limit, "Maximum number of groups")
-    ->check(CLI::Range(1U, 1000U))
-    ->capture_default_str();
+  auto* failures = add_group(app, context, "failures", "List failed and held tasks, grouped by type and error");
+  body_flags filter{failures, context};
+  filter.comma_list("--type", "task_type", "Filter by task type");
+  filter.text("--search", "q", "Text in the error, the task's name or its output");
+  filter.value("--since", "created_from", since_meaning, "DURATION", failures_since);
+  filter.value("--scan-time", "scan_time", "Time limit of the search, up to 20s [120ms; with --search 2s]", "DURATION",
+               in_milliseconds);
+  filter.count("--limit", "limit", "Maximum number of groups", 20, 1'000);
+  runs(failures, context, [=, &context] { return list_failure_groups(context, filter.read()); });
   failures->footer("A task leaves the list when its retry completes.\n"
                    "Examples:\n"
                    "  overwatch failures --since 24h\n"
                    "  overwatch failures --search \"connection refused\"");
 
-  auto options = std::make_shared<group_retry_options>();
   auto* retry = failures->add_subcommand("retry", "Retry the tasks of a failure group");
-  retry->add_option("GROUP", options->group, "Group id")->required();
-  retry->add_option("--since", options->since, since_meaning)->type_name("DURATION");
-  retry->add_option("--spread", options->spread, "Start the retries evenly over this time")->type_name("DURATION");
-  retry->add_flag("--dry-run", options->dry_run, "Count the tasks without retrying them");
-  options->flags.add_to(retry);
+  const auto group = required_argument(retry, "GROUP", "Group id");
+  body_flags options{retry, context};
+  options.value("--since", "filter.created_from", since_meaning, "DURATION", failures_since);
+  options.duration("--spread", "spread", "Start the retries evenly over this time");
+  options.sets("--dry-run", "dry_run", "Count the tasks without retrying them");
+  add_retry_flags(options);
   retry->footer("Example:\n  overwatch failures retry 9f2c41d07be35a10c4d2");
-  runs(retry, context, [&context, list, options] {
-    if (!list->types.empty() || !list->text.empty() || !list->since.empty())
+  runs(retry, context, [=, &context] {
+    if (const auto x = filter.read(); x.contains("task_type") || x.contains("q") || x.contains("created_from"))
       throw usage_failure("--type, --search and a --since before `retry` only filter the list; leave them out");
-    return retry_failure_group(context, *options);
+    return run_bulk_request(context, "/failures/" + percent_encode(*group) + "/retry",
+                            options.read({{"dry_run", false}}), {"retry", "retried"});
   });
 }
 

@@ -3,7 +3,7 @@
 
 #include "config/text/json.hpp"
 #include "messages/flow_control.hpp"
-#include "runtime/cli/client/arguments.hpp"
+#include "runtime/cli/client/body_flags.hpp"
 #include "runtime/cli/render/json_fields.hpp"
 #include "runtime/cli/render/table.hpp"
 #include "runtime/cli/render/text.hpp"
@@ -17,16 +17,6 @@
 namespace overwatch::cli {
 
 namespace {
-
-struct limit_list_options {
-  std::string prefix, after;
-  uint32_t limit = 100;
-};
-
-struct limit_change_options {
-  std::string name, duration;
-  uint32_t limit = 0;
-};
 
 std::string limit_number(const boost::json::value& x) {
   const auto per = number_of(x, "per");
@@ -68,12 +58,8 @@ void print_limits(const command_context& context, const boost::json::array& limi
     result.print(context.console);
 }
 
-exit_code list_limits(const command_context& context, const limit_list_options& options) {
-  auto path = "/limits?limit=" + std::to_string(options.limit);
-  if (!options.prefix.empty())
-    path += "&prefix=" + percent_encode(options.prefix);
-  if (!options.after.empty())
-    path += "&after=" + percent_encode(options.after);
+exit_code list_limits(const command_context& context, const boost::json::object& filter) {
+  const auto path = "/limits?" + query_text(filter);
   return answer(context, context.client().request("GET", path), [&](const boost::json::value& page) {
     print_limits(context, list_of(page, "limits"));
     if (const auto next = text_of(page, "next"); !next.empty())
@@ -106,16 +92,13 @@ exit_code print_paused_tenants(const command_context& context) {
 }
 
 void add_limit_list_command(CLI::App* group, command_context& context) {
-  auto options = std::make_shared<limit_list_options>();
   auto* list = group->add_subcommand("list", "List the limits that have tasks or were changed, in name order");
-  list->add_option("--prefix", options->prefix, "Filter by the start of the name, such as rate:");
-  list->add_option("--after", options->after, "Continue after this name, the last of the previous page")
-    ->type_name("NAME");
-  list->add_option("--limit", options->limit, "Maximum number of limits")
-    ->check(CLI::Range(1U, max_listed_limits))
-    ->capture_default_str();
+  body_flags filter{list, context};
+  filter.text("--prefix", "prefix", "Filter by the start of the name, such as rate:");
+  filter.text("--after", "after", "Continue after this name, the last of the previous page", "NAME");
+  filter.count("--limit", "limit", "Maximum number of limits", limits_request{}.limit, max_listed_limits);
   list->footer("Example:\n  overwatch limits list --prefix concurrency:tenant");
-  runs(list, context, [&context, options] { return list_limits(context, *options); });
+  runs(list, context, [=, &context] { return list_limits(context, filter.read()); });
 }
 
 } // namespace
@@ -132,42 +115,27 @@ void add_limit_commands(CLI::App& app, command_context& context) {
   tenants->footer("Example:\n  overwatch limits tenants");
   runs(tenants, context, [&context] { return print_paused_tenants(context); });
 
-  auto options = std::make_shared<limit_change_options>();
-  auto add = [&](const std::string& name, const char* description, const std::string& example) {
-    auto* command = group->add_subcommand(name, description);
-    command->add_option("NAME", options->name, "concurrency:KEY, exclusive:NAME or rate:KEY")->required();
+  // Without a flag, the command sends `usual`.
+  auto add = [&](const std::string& name, const char* meaning, const char* example, const boost::json::object& usual) {
+    auto* command = group->add_subcommand(name, meaning);
+    const auto limit = required_argument(command, "NAME", "concurrency:KEY, exclusive:NAME or rate:KEY");
     command->footer("Example:\n  overwatch limits " + name + ' ' + example);
-    return command;
+    const body_flags flags{command, context};
+    runs(command, context, [=, &context] {
+      const auto change = flags.read();
+      return change_limit(context, *limit, change.empty() ? usual : change);
+    });
+    return flags;
   };
-
-  auto* set = add("set", "Override the limit that the tasks of a key state", "rate:mail 100 --per 1m");
-  set->add_option("N", options->limit, "Running tasks, or starts per period")
+  auto set = add("set", "Override the limit that the tasks of a key state", "rate:mail 100 --per 1m", {});
+  set.number<uint32_t>("N", "limit", "Running tasks, or starts per period")
     ->required()
     ->check(CLI::Range(1U, std::numeric_limits<uint32_t>::max()).description(""));
-  set->add_option("--per", options->duration, "Period of a rate")->type_name("DURATION");
-  runs(set, context, [&context, options] {
-    boost::json::object change{{"limit", options->limit}};
-    if (!options->duration.empty())
-      change["per"] = seconds_of(options->duration, "--per");
-    return change_limit(context, options->name, change);
-  });
-
-  auto* pause = add("pause", "Start no task of a key; running attempts finish", "rate:mail --for 10m");
-  pause->add_option("--for", options->duration, "Resume automatically after this time")->type_name("DURATION");
-  runs(pause, context, [&context, options] {
-    boost::json::object change;
-    if (options->duration.empty())
-      change["paused"] = true;
-    else
-      change["hold"] = seconds_of(options->duration, "--for");
-    return change_limit(context, options->name, change);
-  });
-
-  runs(add("resume", "End a pause or a hold", "rate:mail"), context, [&context, options] {
-    return change_limit(context, options->name, {{"paused", false}});
-  });
-  runs(add("reset", "Remove the override, pause and hold of a key", "rate:mail"), context,
-       [&context, options] { return change_limit(context, options->name, {}); });
+  set.duration("--per", "per", "Period of a rate");
+  add("pause", "Start no task of a key; running attempts finish", "rate:mail --for 10m", {{"paused", true}})
+    .duration("--for", "hold", "Resume automatically after this time");
+  add("resume", "End a pause or a hold", "rate:mail", {{"paused", false}});
+  add("reset", "Remove the override, pause and hold of a key", "rate:mail", {});
 }
 
 } // namespace overwatch::cli

@@ -56,7 +56,7 @@ exit_code list_rollouts(const command_context& context) {
 rest_reply request_rollout(const rest_client& client, const std::string& id, const std::string& action = {}) {
   const auto path = "/rollouts/" + percent_encode(whole_id(client, id, "rollouts"));
   return action.empty() ? client.request("GET", path)
-                        : client.request("POST", path + '/' + action, json_of(body_of(account{})));
+                        : client.request("POST", path + '/' + action, json_of(signed_body()));
 }
 
 exit_code show_rollout(const command_context& context, const rollout_command_options& x) {

@@ -23,24 +23,6 @@ namespace {
 // Unlike `interrupt::wait_for`, this also waits after Ctrl-C.
 void pause_between_polls() { ::poll(nullptr, 0, static_cast<int>(4 * first_fleet_poll.count())); }
 
-boost::json::object rollout_body_of(const rollout_options& x) {
-  std::random_device random;
-  task_id_generator ids{uint64_t{random()} << 32U | random()};
-  auto body = body_of(account{});
-  body["id"] = to_string(ids.next(now(), 0));
-  body["task"] = x.task;
-  body["labels"] = x.labels;
-  body["nodes"] = to_array({x.nodes.begin(), x.nodes.end()});
-  body["all"] = x.labels.empty() && x.nodes.empty();
-  body["wait_offline"] = x.wait_offline;
-  body["wait_restart"] = x.wait_restart;
-  if (x.parallel != rollout_options::unlimited)
-    body["parallel"] = x.parallel;
-  if (x.max_failures != rollout_options::unlimited)
-    body["max_failures"] = x.max_failures;
-  return body;
-}
-
 // Unlike `rest_client::request`, this counts a rate limit as a failure of the server, which callers retry.
 boost::json::value fleet_content(const rest_reply& reply) {
   constexpr long too_many_requests = 429;
@@ -104,7 +86,7 @@ void poll_rollout(const console& console, const rest_client& client, boost::json
   if (!is_rollout_running(rollout) || ctrl_c == on_interrupt::detach)
     return;
   constexpr long already_finished = 409;
-  if (const auto reply = client.send("POST", path + "/cancel", json_of(body_of(account{})));
+  if (const auto reply = client.send("POST", path + "/cancel", json_of(signed_body()));
       reply.status != already_finished)
     rollout = fleet_content(reply);
   for (const auto end = fleet_clock::now() + fleet_cancel_limit;
@@ -117,8 +99,10 @@ void poll_rollout(const console& console, const rest_client& client, boost::json
 
 } // namespace
 
-boost::json::value create_rollout(const console& console, const rest_client& client, const rollout_options& options) {
-  const auto body = json_of(rollout_body_of(options));
+boost::json::value create_rollout(const console& console, const rest_client& client, boost::json::object definition) {
+  std::random_device random;
+  definition["id"] = to_string(task_id_generator{uint64_t{random()} << 32U | random()}.next(now(), 0));
+  const auto body = json_of(signed_body(std::move(definition)));
   const auto began = fleet_clock::now();
   fleet_progress progress{console};
   for (auto is_repeated = false;; is_repeated = true) {

@@ -4,27 +4,14 @@
 
 #include <boost/json/value.hpp>
 
-#include <limits>
-#include <set>
 #include <string>
 
 /// The client's side of a rollout that the cluster runs. All functions throw `command_failure`.
 namespace overwatch::cli {
 
-struct rollout_options {
-  static constexpr size_t unlimited = std::numeric_limits<size_t>::max();
-
-  boost::json::object task;    ///< for each node, without its placement and tags
-  boost::json::object labels;  ///< a node must have all of them
-  std::set<std::string> nodes; ///< empty: any name
-  size_t parallel = unlimited;
-  size_t max_failures = unlimited; ///< after so many, no further node starts
-  bool wait_offline = false;       ///< also for nodes that are draining
-  bool wait_restart = false;       ///< a node has completed only when it has restarted
-};
-
-/// Returns the new rollout. Retries during an election; the rollout is created at most once.
-boost::json::value create_rollout(const console& console, const rest_client& client, const rollout_options& options);
+/// Returns the new rollout. `definition` is the body of `POST /rollouts`, without id and author. Retries during an
+/// election; the rollout is created at most once.
+boost::json::value create_rollout(const console& console, const rest_client& client, boost::json::object definition);
 
 enum class on_interrupt : uint8_t { cancel, detach };
 

@@ -50,10 +50,10 @@ exit_code show_why(const command_context& context, const std::string& id) {
   return exit_code::good;
 }
 
-exit_code retry_task(const command_context& context, const std::string& text, const retry_flags& flags) {
+exit_code retry_task(const command_context& context, const std::string& text, const body_flags& flags) {
   const auto client = context.client();
   const auto id = whole_id(client, text);
-  const auto reply = client.request("POST", task_path(id) + "/retry", json_of(flags.body()));
+  const auto reply = client.request("POST", task_path(id) + "/retry", json_of(flags.read()));
   if (context.options.json)
     context.print_raw(reply.body);
   else if (reply.headers.count("overwatch-existing") > 0)
@@ -140,14 +140,13 @@ void add_cancel_command(CLI::App& app, command_context& context) {
 }
 
 void add_retry_command(CLI::App& app, command_context& context) {
-  auto id = std::make_shared<std::string>();
-  auto flags = std::make_shared<retry_flags>();
   auto* command = app.add_subcommand("retry", "Resubmit a finished task as a new task, or resume a held one");
-  command->add_option("ID", *id, "Task id")->required();
-  flags->add_to(command);
+  const auto id = required_argument(command, "ID", "Task id");
+  body_flags flags{command, context};
+  add_retry_flags(flags);
   command->footer("A failed task of a workflow runs again in its workflow, followed by the tasks after it.\n"
                   "Example:\n  overwatch retry 019ab3d2-8f41-7c05-a3e1-5d0c9f2b7a64");
-  runs(command, context, [&context, id, flags] { return retry_task(context, *id, *flags); });
+  runs(command, context, [&context, id, flags] { return retry_task(context, *id, flags); });
 }
 
 } // namespace

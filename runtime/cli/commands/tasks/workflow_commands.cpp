@@ -143,20 +143,17 @@ CLI::Option* add_workflow_wait(CLI::App* command, std::string& limit) {
 }
 
 void add_workflow_retry_command(CLI::App* workflows, command_context& context) {
-  struct workflow_retry_options {
-    std::string id, wait;
-    retry_flags flags;
-  };
-  auto options = std::make_shared<workflow_retry_options>();
   auto* retry = workflows->add_subcommand("retry", "Rerun a workflow's failed tasks and the tasks after them");
-  retry->add_option("ID", options->id, "Workflow id")->required();
-  options->flags.add_to(retry, "Also rerun tasks that could not be undone");
-  auto* wait = add_workflow_wait(retry, options->wait);
+  const auto id = required_argument(retry, "ID", "Workflow id");
+  body_flags flags{retry, context};
+  add_retry_flags(flags, "Also rerun tasks that could not be undone");
+  auto limit = std::make_shared<std::string>();
+  auto* wait = add_workflow_wait(retry, *limit);
   retry->footer("Completed tasks keep their results, unless compensation has undone them.\n"
                 "Example:\n  overwatch workflow retry 019ab3d2-8f41-7c05-a3e1-5d0c9f2b7a64 --wait");
-  runs(retry, context, [&context, options, wait] {
-    const auto path = workflow_path(whole_id(context.client(), options->id, "workflows")) + "/retry";
-    return start_workflow(context, path, json_of(options->flags.body()), wait->count() > 0, options->wait);
+  runs(retry, context, [=, &context] {
+    const auto path = workflow_path(whole_id(context.client(), *id, "workflows")) + "/retry";
+    return start_workflow(context, path, json_of(flags.read()), wait->count() > 0, *limit);
   });
 }
 

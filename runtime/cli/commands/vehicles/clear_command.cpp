@@ -22,7 +22,7 @@ constexpr const char* clearing_gate = "clear-codes";
 struct clear_options {
   std::string name;
   bool approved = false;
-  account who;
+  boost::json::object account; ///< `by` and `reason`
 };
 
 // Clearing is a task behind an approval gate, after one that stores a report.
@@ -34,17 +34,16 @@ public:
   exit_code run() {
     const auto name = find_vehicle(context_, options_.name).name;
     const auto reply =
-      client_.request("POST", "/vehicles/" + percent_encode(name) + "/clear", json_of(body_of(options_.who)));
+      client_.request("POST", "/vehicles/" + percent_encode(name) + "/clear", json_of(options_.account));
     const auto task = content_of(reply);
     id_ = text_of(task, "id");
     if (!show_report(task))
       return exit_code::failed;
     if (!options_.approved && !is_wanted())
       return leave(reply);
-    auto approval = body_of(options_.who);
+    auto approval = options_.account;
     approval["gate"] = clearing_gate;
-    if (options_.who.reason.empty())
-      approval["reason"] = "requested on the command line";
+    approval.emplace("reason", "requested on the command line");
     client_.request("POST", path_of(id_) + "/approve", json_of(approval));
     return finish();
   }
@@ -134,13 +133,17 @@ void add_clear_command(CLI::App* group, command_context& context) {
   command->add_flag(
     "--approve", options->approved,
     "Approve immediately; otherwise prompt on a terminal, or leave the approval to someone else in a script");
-  add_account_options(command, options->who, false);
+  body_flags account{command, context};
+  add_account_flags(account, false);
   command->footer("Needs a node, which stores a report first. The engine must be off and the ignition on.\n"
                   "The clear request is never repeated.\n"
                   "Examples:\n"
                   "  overwatch vehicles clear van\n"
                   "  overwatch vehicles clear van --approve --reason \"replaced ignition coil 1\"");
-  runs(command, context, [&context, options] { return clearing{context, *options}.run(); });
+  runs(command, context, [=, &context] {
+    options->account = account.read();
+    return clearing{context, *options}.run();
+  });
 }
 
 } // namespace overwatch::cli
