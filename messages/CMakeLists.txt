@@ -4,7 +4,7 @@ overwatch_library(messages OWN_HEADERS
           network.cpp tls_transport.cpp worker.cpp worker_identity.cpp retry.cpp failure_groups.cpp steps.cpp durable_steps.cpp durable_steps_errors.cpp durable_steps_waits.cpp edge.cpp inline_actors.cpp reply_handler.cpp
           fields/field.cpp fields/gate.cpp fields/limit.cpp fields/monitor.cpp fields/receiver.cpp fields/rule.cpp fields/schedule.cpp
           fields/silence.cpp fields/tables.cpp fields/task_parts.cpp fields/task_record.cpp fields/access.cpp fields/alert.cpp
-          fields/node.cpp fields/rollout.cpp fields/step.cpp fields/workflow.cpp fields/workflow_graph.cpp message_ids.cpp
+          fields/node.cpp fields/rollout.cpp fields/step.cpp fields/worker_version.cpp fields/workflow.cpp fields/workflow_graph.cpp message_ids.cpp
   LINK overwatch::caf)
 target_compile_features(overwatch_messages PUBLIC cxx_std_23)
 set_target_properties(overwatch_messages PROPERTIES EXPORT_NAME messages)

@@ -1,4 +1,4 @@
-#include "http/api/described_bodies.hpp"
+#include "http/api/single_request.hpp"
 #include "http/api/shared_parameters.hpp"
 #include "http/auth/access_secret.hpp"
 #include "http/auth/sessions.hpp"
@@ -18,12 +18,8 @@ void append_access_key(std::string& out, const access_key& x, std::string_view s
   json.close();
 }
 
-response access_key_response(const caf::expected<access_key>& key, std::string_view secret = {}) {
-  if (!key)
-    return error_response(key.error());
-  response out;
-  append_access_key(out.body, *key, secret);
-  return out;
+response access_key_response(const caf::expected<access_key>& key) {
+  return reply_response(key, [](std::string& out, const access_key& x) { append_access_key(out, x); });
 }
 
 response access_response(const caf::expected<access_reply>& reply) {
@@ -34,16 +30,6 @@ response access_response(const caf::expected<access_reply>& reply) {
   json.text("mode", name_of(reply->mode));
   json.array("keys", reply->keys, [](std::string& list, const access_key& x) { append_access_key(list, x); }).close();
   return out;
-}
-
-response get_access(service& s, const request&) { return access_response(s.ask<access_reply>(access_request{})); }
-
-response put_access(service& s, const request& x) {
-  set_access_mode_request change;
-  if (auto error = read_body_fields(x, {{fields::access_change_fields(), change}}))
-    return std::move(*error);
-  change.by = author(x.who, std::move(change.by));
-  return access_response(s.ask<access_reply>(std::move(change)));
 }
 
 // The node applies a new key a moment after the leader has confirmed it, and the client's next request may use it.
@@ -62,7 +48,7 @@ response create_access_key(service& s, const request& x) {
   auto key = s.ask<access_key>(create_access_key_request{wanted});
   if (key)
     wait_until_accepted(s, wanted.hash);
-  return access_key_response(key, secret);
+  return reply_response(key, [&](std::string& out, const access_key& made) { append_access_key(out, made, secret); });
 }
 
 response get_access_key(service& s, const request& x) {
@@ -75,19 +61,14 @@ response get_access_key(service& s, const request& x) {
   return error_response(404, "not_found", "access key \"" + x.values.front() + "\" does not exist");
 }
 
-response revoke_access_key(service& s, const request& x) {
-  return access_key_response(
-    s.ask<access_key>(revoke_access_key_request{x.values.front(), author(x.who, x.parameters.text("by"))}));
-}
-
 } // namespace
 
 std::vector<route> access_routes() {
   std::vector<route> rows{
-    route{"GET", "/api/overwatch/access", needs::admin, get_access}
+    route{"GET", "/api/overwatch/access", needs::admin, asks<access_request, access_response>}
       .named("getAccess", "Get the authentication mode and access keys")
       .returns(200, "Access", "All keys, without their secrets."),
-    route{"PUT", "/api/overwatch/access", needs::admin, put_access}
+    route{"PUT", "/api/overwatch/access", needs::admin, asks_with_body<fields::access_change_fields, access_response>}
       .ignores_reply_fields()
       .named("setAccess", "Enable or disable authentication")
       .details("In a closed cluster, remote clients need an access key.")
@@ -108,7 +89,8 @@ std::vector<route> access_routes() {
       .takes(name_parameter())
       .returns(200, "AccessKey", "The key, without its secret.")
       .fails_with({404}),
-    route{"DELETE", "/api/overwatch/access/keys/{name}", needs::admin, revoke_access_key}
+    route{"DELETE", "/api/overwatch/access/keys/{name}", needs::admin,
+          asks<revoke_access_key_request, access_key_response, path_name>}
       .named("revokeAccessKey", "Revoke an access key")
       .details("Takes effect on all connected nodes within a second.")
       .takes(by_parameter())

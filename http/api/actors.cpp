@@ -1,19 +1,11 @@
-#include "http/api/described_bodies.hpp"
+#include "http/api/single_request.hpp"
 
 /// The supervision tree of a server.
 namespace overwatch::http {
 
-namespace {
-
-response list_actors(service& s, const request& x) {
-  return fields_response(fields::actors_fields(), s.ask<actors_reply>(actors_request{x.parameters.text("node")}));
-}
-
-} // namespace
-
 std::vector<route> actor_routes() {
   return {
-    route{"GET", "/api/overwatch/actors", needs::viewer, list_actors}
+    route{"GET", "/api/overwatch/actors", needs::viewer, asks<actors_request, fields::actors_fields, node_in_query>}
       .named("listActors", "Show a server's supervision tree")
       .tagged("node")
       .details("Sends a probe to the server's actors, and waits up to 2 seconds for their answers.")

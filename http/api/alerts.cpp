@@ -1,5 +1,5 @@
 #include "config/text/strings.hpp"
-#include "http/api/described_bodies.hpp"
+#include "http/api/single_request.hpp"
 #include "http/api/shared_parameters.hpp"
 #include "http/json/monitor_json.hpp"
 #include "http/json/task_json.hpp"
@@ -201,10 +201,6 @@ response list_alerts(service& s, const request& x) {
   return out;
 }
 
-response get_alert(service& s, const request& /*unused*/, const task_id& id) {
-  return alert_response(s, s.ask<alert_record>(alert_request{id}));
-}
-
 template <alert_action Action>
 response change_alert(service& s, const request& x, const task_id& id) {
   change_alert_request change{id, Action, {}, {}};
@@ -244,7 +240,7 @@ std::vector<route> alert_routes() {
       .takes(in_query("limit", "integer", "Maximum number of alerts per page.").between(1, 1000).by_default("100"))
       .takes(cursor_parameter())
       .returns(200, "Alerts", "One page of alerts."),
-    route{"GET", "/api/overwatch/alerts/{id}", needs::viewer, with_id<get_alert, no_such_alert>}
+    route{"GET", "/api/overwatch/alerts/{id}", needs::viewer, asks_by_id<alert_request, alert_response, no_such_alert>}
       .named("getAlert", "Get an alert with its timeline")
       .takes(alert_id_parameter())
       .returns(200, "Alert", "The alert.")

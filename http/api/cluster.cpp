@@ -1,5 +1,5 @@
 #include "config/text/digits.hpp"
-#include "http/api/described_bodies.hpp"
+#include "http/api/single_request.hpp"
 #include "http/api/shared_parameters.hpp"
 #include "http/api/replication.hpp"
 
@@ -58,26 +58,6 @@ response cluster_response(service& s, const caf::expected<cluster_status>& x) {
   return out;
 }
 
-response show_cluster(service& s, const request&) {
-  return cluster_response(s, s.ask<cluster_status>(cluster_request{}));
-}
-
-constexpr std::array<field_rule<add_node_request>, 1> node_rules{{
-  {"address", [](const input& in, add_node_request& x) { read_text(in, 3, 255, x.address); }},
-}};
-
-response add_node(service& s, const request& x) {
-  add_node_request body;
-  auto check = [](const add_node_request& read, error_list& errors) {
-    if (read.address.empty())
-      refuse_missing(place{}, errors, "address");
-  };
-  if (auto error = read_body(x, node_rules, body, check))
-    return std::move(*error);
-  body.node = x.values.front();
-  return cluster_response(s, s.ask<cluster_status>(std::move(body)));
-}
-
 // A server, or else an edge node.
 response remove_node(service& s, const request& x) {
   const auto& name = x.values.front();
@@ -88,36 +68,13 @@ response remove_node(service& s, const request& x) {
     return cluster_response(s, server); // also if the leader is of a release without edge nodes
   if (const auto edge = s.ask<edge_record>(remove_edge_request{name, author(x.who, {})}); !edge)
     return error_response(edge.error());
-  return show_cluster(s, x);
+  return asks<cluster_request, cluster_response>(s, x);
 }
-
-constexpr std::array<field_rule<milliseconds>, 1> drain_rules{{
-  {"limit",
-   [](const input& in, milliseconds& x) { read_duration(in, milliseconds{0}, std::chrono::hours{24 * 365}, x); }},
-}};
-
-response drain_node(service& s, const request& x) {
-  milliseconds limit{0};
-  if (!x.body.empty())
-    if (auto error = read_body(x, drain_rules, limit))
-      return std::move(*error);
-  auto seconds = std::chrono::ceil<std::chrono::seconds>(limit);
-  return cluster_response(s, s.ask<cluster_status>(drain_node_request{x.values.front(), true, seconds}));
-}
-
-response resume_node(service& s, const request& x) {
-  return cluster_response(s, s.ask<cluster_status>(drain_node_request{x.values.front(), false, {}}));
-}
-
-constexpr std::array<field_rule<transfer_request>, 1> transfer_rules{{
-  {"node", [](const input& in, transfer_request& x) { read_text(in, 1, 64, x.node); }},
-}};
 
 response transfer(service& s, const request& x) {
   transfer_request body;
-  if (!x.body.empty())
-    if (auto error = read_body(x, transfer_rules, body))
-      return std::move(*error);
+  if (auto error = read_optional_body(x, {{fields::transfer_fields(), body}}))
+    return std::move(*error);
   const auto& number = x.values.front();
   const auto partition = number.size() > 5 ? std::nullopt : strings::parse_number<partition_id>(number);
   if (!partition)
@@ -133,11 +90,12 @@ response transfer(service& s, const request& x) {
 
 std::vector<route> cluster_routes() {
   std::vector<route> rows{
-    route{"GET", "/api/overwatch/cluster", needs::viewer, show_cluster}
+    route{"GET", "/api/overwatch/cluster", needs::viewer, asks<cluster_request, cluster_response>}
       .named("getCluster", "Get the cluster's nodes and leaders")
       .details("Returns the queried node's view, even without a quorum.")
       .returns(200, "Cluster", "The cluster."),
-    route{"PUT", "/api/overwatch/cluster/nodes/{name}", needs::admin, add_node}
+    route{"PUT", "/api/overwatch/cluster/nodes/{name}", needs::admin,
+          asks_with_body<fields::new_server_fields, cluster_response, path_name>}
       .named("addNode", "Add a node")
       .details("Also readmits a removed node. Its replicas receive a Raft snapshot and the log, then become voters.")
       .takes(name_parameter())
@@ -151,7 +109,8 @@ std::vector<route> cluster_routes() {
                "quorum gets 409. An edge node is removed as by DELETE /edges/{name}.")
       .returns(200, "Cluster", "The cluster.")
       .fails_with({404, 409, 507}),
-    route{"POST", "/api/overwatch/cluster/nodes/{name}/drain", needs::admin, drain_node}
+    route{"POST", "/api/overwatch/cluster/nodes/{name}/drain", needs::admin,
+          asks_with_optional_body<fields::node_drain_fields, cluster_response, path_name>}
       .named("drainNode", "Drain a node")
       .details("No new tasks start on the node. Running tasks may finish.")
       .takes(name_parameter())
@@ -159,7 +118,8 @@ std::vector<route> cluster_routes() {
       .example(R"({"limit": "10m"})")
       .returns(200, "Cluster", "The cluster.")
       .fails_with({404, 507}),
-    route{"POST", "/api/overwatch/cluster/nodes/{name}/resume", needs::admin, resume_node}
+    route{"POST", "/api/overwatch/cluster/nodes/{name}/resume", needs::admin,
+          asks<drain_node_request, cluster_response, path_name, false>}
       .named("resumeNode", "Resume a drained node")
       .details("The node starts tasks again.")
       .takes(name_parameter())

@@ -1,4 +1,4 @@
-#include "http/api/described_bodies.hpp"
+#include "http/api/single_request.hpp"
 #include "http/api/health.hpp"
 #include "http/api/totals.hpp"
 #include "messages/restore_pause.hpp"
@@ -14,18 +14,12 @@ namespace {
 
 constexpr uint32_t newest_backups = 20; // that are looked at for one that made a backup
 
-response switched(bool changed, std::string_view done, std::string_view was_so) {
+response dispatch_response(const dispatch_request& x, const dispatch_reply& reply) {
+  const auto* done = x.run ? "Overwatch system starting" : "Overwatch system stopped";
+  const auto* was_so = x.run ? "Overwatch system is already running" : "Overwatch system is not running";
   response out;
-  object_writer json{out.body};
-  json.text("message", changed ? done : was_so).boolean("changed", changed).close();
+  object_writer{out.body}.text("message", reply.changed ? done : was_so).boolean("changed", reply.changed).close();
   return out;
-}
-
-response start_dispatch(service& s, const request&) {
-  auto reply = s.ask<dispatch_reply>(dispatch_request{true, false});
-  if (!reply)
-    return error_response(reply.error());
-  return switched(reply->changed, "Overwatch system starting", "Overwatch system is already running");
 }
 
 response stop_dispatch(service& s, const request& x) {
@@ -34,10 +28,8 @@ response stop_dispatch(service& s, const request& x) {
   x.parameters.read_boolean("now", cancel_running, errors);
   if (!errors.empty())
     return error_response(errors);
-  auto reply = s.ask<dispatch_reply>(dispatch_request{false, cancel_running});
-  if (!reply)
-    return error_response(reply.error());
-  return switched(reply->changed, "Overwatch system stopped", "Overwatch system is not running");
+  return cancel_running ? asks<dispatch_request, dispatch_response, false, true>(s, x)
+                        : asks<dispatch_request, dispatch_response, false>(s, x);
 }
 
 // Tasks of this type also list, verify, restore and prune.
@@ -129,7 +121,7 @@ std::vector<route> control_routes() {
     route{"GET", "/api/overwatch/status", needs::viewer, status}
       .named("getStatus", "Get the status of the node and its dispatch")
       .returns(200, "Status", "The status."),
-    route{"POST", "/api/overwatch/start", needs::operator_, start_dispatch}
+    route{"POST", "/api/overwatch/start", needs::operator_, asks<dispatch_request, dispatch_response, true>}
       .named("startDispatch", "Resume dispatch")
       .details("Persists across restarts.")
       .returns(200, "Message", "The requested state is in effect, whether or not it changed.")

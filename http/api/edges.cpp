@@ -1,7 +1,7 @@
 #include "http/api/edges.hpp"
 
 #include "config/settings/cluster_nodes.hpp"
-#include "http/api/described_bodies.hpp"
+#include "http/api/single_request.hpp"
 #include "http/api/shared_parameters.hpp"
 #include "http/auth/access_secret.hpp"
 #include "http/auth/sessions.hpp"
@@ -73,11 +73,6 @@ response change_edge(service& s, const request& x) {
   change.node = x.values.front();
   change.by = author(x.who, std::move(change.by));
   return edge_response(s.ask<edge_record>(std::move(change)));
-}
-
-response remove_edge(service& s, const request& x) {
-  return edge_response(
-    s.ask<edge_record>(remove_edge_request{x.values.front(), author(x.who, x.parameters.text("by"))}));
 }
 
 struct join_token_body {
@@ -152,21 +147,6 @@ response create_join_token(service& s, const request& x) {
   return out;
 }
 
-response join_tokens_response(const caf::expected<join_tokens_reply>& reply) {
-  if (!reply)
-    return error_response(reply.error());
-  return list_response("tokens", reply->tokens, with_fields(fields::join_token_fields()));
-}
-
-response list_join_tokens(service& s, const request&) {
-  return join_tokens_response(s.ask<join_tokens_reply>(join_tokens_request{}));
-}
-
-response revoke_join_token(service& s, const request& x) {
-  return join_tokens_response(
-    s.ask<join_tokens_reply>(revoke_join_token_request{x.values.front(), author(x.who, x.parameters.text("by"))}));
-}
-
 } // namespace
 
 std::optional<std::vector<edge_record>> edges_if_known(service& s) {
@@ -225,16 +205,17 @@ std::vector<route> edge_routes() {
       .example(R"({"offline": "72h"})")
       .returns(200, "Edge", "The edge node.")
       .fails_with({404, 409, 507}),
-    route{"DELETE", "/api/overwatch/edges/{name}", needs::admin, remove_edge}
+    route{"DELETE", "/api/overwatch/edges/{name}", needs::admin, asks<remove_edge_request, edge_response, path_name>}
       .named("removeEdge", "Remove an edge node")
       .details("Revokes its credential and disconnects it. Its running attempts are lost.")
       .takes(by_parameter())
       .returns(200, "Edge", "The removed edge node.")
       .fails_with({404, 507}),
-    route{"GET", "/api/overwatch/join-tokens", needs::admin, list_join_tokens}
+    route{"GET", "/api/overwatch/join-tokens", needs::admin, asks<join_tokens_request, fields::join_tokens_fields>}
       .named("listJoinTokens", "List the join tokens that have not expired")
       .returns(200, "JoinTokens", "The tokens, without their secrets."),
-    route{"DELETE", "/api/overwatch/join-tokens/{token}", needs::admin, revoke_join_token}
+    route{"DELETE", "/api/overwatch/join-tokens/{token}", needs::admin,
+          asks<revoke_join_token_request, fields::join_tokens_fields, path_name>}
       .named("revokeJoinToken", "Revoke a join token")
       .details("Nodes that have joined with it stay.")
       .takes(in_path("token", "string", "The id of the token."))

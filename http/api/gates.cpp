@@ -1,5 +1,4 @@
-#include "http/api/definitions.hpp"
-#include "http/api/described_bodies.hpp"
+#include "http/api/single_request.hpp"
 #include "http/api/shared_parameters.hpp"
 
 #include <algorithm>
@@ -97,10 +96,6 @@ response put_gate(service& s, const request& x) {
   return gate_response(s, put_definition(s, x, std::move(change)));
 }
 
-response remove_gate(service& s, const request& x) {
-  return gate_response(s, remove_definition(s, x, remove_gate_request{x.values.front()}));
-}
-
 } // namespace
 
 std::vector<route> gate_routes() {
@@ -133,7 +128,8 @@ std::vector<route> gate_routes() {
       .returns(200, "Gate", "The gate.")
       .with_header(definition_tag_header())
       .fails_with({412, 507}),
-    route{"DELETE", "/api/overwatch/gates/{name}", needs::operator_, remove_gate}
+    route{"DELETE", "/api/overwatch/gates/{name}", needs::operator_,
+          asks<remove_gate_request, gate_response, path_name>}
       .named("removeGate", "Delete a gate")
       .details("Fails while an unfinished task or a stored definition requires the gate.")
       .takes({if_match_parameter(), if_none_match_parameter()})

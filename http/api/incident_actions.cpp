@@ -1,7 +1,6 @@
 #include "messages/incident_actions.hpp"
 
-#include "http/api/described_bodies.hpp"
-#include "http/api/door_limits.hpp"
+#include "http/api/single_request.hpp"
 #include "http/api/shared_parameters.hpp"
 
 #include <algorithm>
@@ -10,12 +9,6 @@
 namespace overwatch::http {
 
 namespace {
-
-response run_task_now(service& s, const request& x, const task_id& id) {
-  if (auto refused = refuse_task(s, x.who, id))
-    return std::move(*refused);
-  return task_response(s.ask<task_record>(run_now_request{id}));
-}
 
 void append_tenant(std::string& out, const std::string& fairness_key, const std::optional<timestamp>& since) {
   object_writer json{out};
@@ -30,26 +23,19 @@ response list_tenant_pauses(service& s, const request& x) {
                        [](std::string& out, const paused_tenant& y) { append_tenant(out, y.fairness_key, y.since); });
 }
 
-response switch_tenant(service& s, const std::string& key, bool paused) {
-  const auto reply = s.ask<paused_tenants_reply>(pause_tenant_request{key, paused});
-  if (!reply)
-    return error_response(reply.error());
-  const auto& all = reply->tenants;
-  const auto own = std::ranges::find_if(all, [&](const paused_tenant& y) { return y.fairness_key == key; });
+response tenant_response(const pause_tenant_request& x, const paused_tenants_reply& reply) {
+  const auto own = std::ranges::find(reply.tenants, x.fairness_key, &paused_tenant::fairness_key);
   response out;
-  append_tenant(out.body, key, own != all.end() ? std::optional{own->since} : std::nullopt);
+  append_tenant(out.body, x.fairness_key, own != reply.tenants.end() ? std::optional{own->since} : std::nullopt);
   return out;
 }
-
-response put_tenant_pause(service& s, const request& x) { return switch_tenant(s, x.values.front(), true); }
-response remove_tenant_pause(service& s, const request& x) { return switch_tenant(s, x.values.front(), false); }
 
 } // namespace
 
 // A tenant has tasks of any type and subsystem, so only unlimited keys pause it.
 std::vector<route> incident_routes() {
   std::vector<route> rows{
-    route{"POST", "/api/overwatch/tasks/{id}/run-now", needs::task_operator, with_id<run_task_now>}
+    route{"POST", "/api/overwatch/tasks/{id}/run-now", needs::task_operator, changes_task<run_now_request>}
       .named("runTaskNow", "End the delay or backoff of a task")
       .tagged("tasks")
       .details("Dependencies, gates, limits and pauses still apply. A task that waits for neither its start time nor a "
@@ -61,7 +47,8 @@ std::vector<route> incident_routes() {
       .named("listPausedTenants", "List the paused tenants")
       .takes(in_query("prefix", "string", "Only fairness keys with this prefix."))
       .returns(200, "PausedTenants", "The tenants."),
-    route{"PUT", "/api/overwatch/paused-tenants/{key}", needs::operator_, put_tenant_pause}
+    route{"PUT", "/api/overwatch/paused-tenants/{key}", needs::operator_,
+          asks<pause_tenant_request, tenant_response, path_name, true>}
       .named("pauseTenant", "Pause a tenant")
       .details("No task with this fairness key starts, whatever its type. Running attempts finish, and submits are "
                "still accepted. The pause survives restarts. At most 1,000 tenants can be paused.")
@@ -69,7 +56,8 @@ std::vector<route> incident_routes() {
                .example(R"("tenant-7")"))
       .returns(200, "TenantPause", "The tenant.")
       .with_slashes(),
-    route{"DELETE", "/api/overwatch/paused-tenants/{key}", needs::operator_, remove_tenant_pause}
+    route{"DELETE", "/api/overwatch/paused-tenants/{key}", needs::operator_,
+          asks<pause_tenant_request, tenant_response, path_name, false>}
       .named("resumeTenant", "Resume a tenant")
       .details(
         "Its tasks take turns with those of other tenants again. Resuming a tenant that is not paused changes nothing.")

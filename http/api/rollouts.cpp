@@ -1,5 +1,5 @@
 
-#include "http/api/described_bodies.hpp"
+#include "http/api/single_request.hpp"
 #include "http/api/door_limits.hpp"
 #include "http/api/shared_parameters.hpp"
 #include "http/api/trace_context.hpp"
@@ -112,10 +112,6 @@ response list_rollouts(service& s, const request& x) {
   return out;
 }
 
-response get_rollout(service& s, const request& /*unused*/, const task_id& id) {
-  return rollout_response(s.ask<rollout_record>(rollout_request{id}));
-}
-
 // A limited key may cancel what it could cancel task by task, and resume what it could submit.
 template <rollout_action Action>
 response change_rollout(service& s, const request& x, const task_id& id) {
@@ -153,7 +149,8 @@ std::vector<route> rollout_routes() {
       .takes(in_query("limit", "integer", "Maximum number of rollouts per page.").between(1, 1000).by_default("50"))
       .takes(cursor_parameter())
       .returns(200, "Rollouts", "One page of results."),
-    route{"GET", "/api/overwatch/rollouts/{id}", needs::viewer, with_id<get_rollout, no_such_rollout>}
+    route{"GET", "/api/overwatch/rollouts/{id}", needs::viewer,
+          asks_by_id<rollout_request, rollout_response, no_such_rollout>}
       .named("getRollout", "Get a rollout with its nodes")
       .takes(rollout_id_parameter())
       .returns(200, "Rollout", "The rollout.")

@@ -1,5 +1,4 @@
-#include "http/api/definitions.hpp"
-#include "http/api/described_bodies.hpp"
+#include "http/api/single_request.hpp"
 #include "http/api/shared_parameters.hpp"
 #include "http/json/task_json.hpp"
 #include "http/json/task_reader.hpp"
@@ -69,10 +68,6 @@ response list_rules(service& s, const request&) {
                        [&](std::string& out, const rule_record& x) { append_rule(out, x, backlogs); });
 }
 
-response get_rule(service& s, const request& x) {
-  return rule_response(s, s.ask<rule_record>(rule_request{x.values.front()}));
-}
-
 response put_rule(service& s, const request& x) {
   rule_definition body;
   if (auto error = read_rule(x, body))
@@ -87,10 +82,6 @@ response put_rule(service& s, const request& x) {
   return error_response(errors);
 }
 
-response remove_rule(service& s, const request& x) {
-  return rule_response(s, remove_definition(s, x, remove_rule_request{x.values.front()}));
-}
-
 response trial_response(service& s, const request& x, test_rule_request test) {
   if (const auto* id = x.parameters.find("task")) {
     const auto task = parse_task_id(*id);
@@ -101,16 +92,7 @@ response trial_response(service& s, const request& x, test_rule_request test) {
     }
     test.name = with_trial_task(std::move(test.name), *task);
   }
-  const auto trial = s.ask<test_rule_reply>(std::move(test));
-  if (!trial)
-    return error_response(trial.error());
-  response out;
-  object_writer json{out.body};
-  json.boolean("holds", trial->holds).boolean("would_fire", trial->would_fire).text("why", trial->why);
-  auto& tasks = json.member("tasks");
-  append_array(tasks, trial->tasks, [&](const std::string& task) { tasks += checked_json(task); });
-  json.text_or_null("error", trial->error).texts("printed", trial->printed).close();
-  return out;
+  return fields_response(fields::rule_trial_fields(), s.ask<test_rule_reply>(std::move(test)));
 }
 
 response test_rule(service& s, const request& x) {
@@ -144,7 +126,7 @@ std::vector<route> rule_routes() {
     route{"GET", "/api/overwatch/rules", needs::viewer, list_rules}
       .named("listRules", "List rules")
       .returns(200, "Rules", "All rules."),
-    route{"GET", "/api/overwatch/rules/{name}", needs::viewer, get_rule}
+    route{"GET", "/api/overwatch/rules/{name}", needs::viewer, asks<rule_request, rule_response, path_name>}
       .named("getRule", "Get a rule")
       .takes(name_parameter())
       .returns(200, "Rule", "The rule.")
@@ -162,7 +144,8 @@ std::vector<route> rule_routes() {
       .returns(200, "Rule", "The rule.")
       .with_header(definition_tag_header())
       .fails_with({412, 507}),
-    route{"DELETE", "/api/overwatch/rules/{name}", needs::operator_, remove_rule}
+    route{"DELETE", "/api/overwatch/rules/{name}", needs::operator_,
+          asks<remove_rule_request, rule_response, path_name>}
       .named("removeRule", "Delete a rule")
       .takes({if_match_parameter(), if_none_match_parameter()})
       .returns(200, "Rule", "The deleted rule.")

@@ -1,6 +1,5 @@
 #include "config/text/run_note.hpp"
-#include "http/api/definitions.hpp"
-#include "http/api/described_bodies.hpp"
+#include "http/api/single_request.hpp"
 #include "http/api/door_limits.hpp"
 #include "http/api/shared_parameters.hpp"
 #include "http/api/routing.hpp"
@@ -82,10 +81,6 @@ response list_schedules(service& s, const request& x) {
   });
 }
 
-response get_schedule(service& s, const request& x) {
-  return schedule_response(s, s.ask<schedule_record>(schedule_request{x.values.front()}));
-}
-
 response put_schedule(service& s, const request& x) {
   schedule_definition definition;
   if (auto error = read_body_fields(x, {{fields::schedule_fields(), definition}}, {own_schedule_members, definition}))
@@ -94,18 +89,6 @@ response put_schedule(service& s, const request& x) {
     return error_response(*refused);
   return schedule_response(s, put_definition(s, x, put_schedule_request{x.values.front(), std::move(definition)}));
 }
-
-response remove_schedule(service& s, const request& x) {
-  return schedule_response(s, remove_definition(s, x, remove_schedule_request{x.values.front()}));
-}
-
-response control(service& s, const request& x, schedule_action action) {
-  return schedule_response(s, s.ask<schedule_record>(control_schedule_request{x.values.front(), action}));
-}
-
-response pause_schedule(service& s, const request& x) { return control(s, x, schedule_action::pause); }
-response resume_schedule(service& s, const request& x) { return control(s, x, schedule_action::resume); }
-response run_schedule(service& s, const request& x) { return control(s, x, schedule_action::run_now); }
 
 response next_slots(service& s, const request& x) {
   error_list errors;
@@ -121,13 +104,10 @@ response next_slots(service& s, const request& x) {
   return out;
 }
 
-response list_node_histories(service& s, const request& x) {
-  const auto reply = s.ask<schedule_nodes_reply>(schedule_nodes_request{x.values.front(), x.parameters.text("node")});
-  if (!reply)
-    return error_response(reply.error());
+response node_histories_response(const schedule_nodes_request& x, const schedule_nodes_reply& reply) {
   response out;
   object_writer json{out.body};
-  json.text("name", x.values.front()).array("nodes", reply->nodes, [](std::string& list, const node_history& one) {
+  json.text("name", x.name).array("nodes", reply.nodes, [](std::string& list, const node_history& one) {
     object_writer{list}.text("node", one.node).array("history", one.history, append_slot).close();
   });
   json.close();
@@ -144,7 +124,7 @@ std::vector<route> schedule_routes() {
                .between(0, 50)
                .by_default("0"))
       .returns(200, "Schedules", "All schedules."),
-    route{"GET", "/api/overwatch/schedules/{name}", needs::viewer, get_schedule}
+    route{"GET", "/api/overwatch/schedules/{name}", needs::viewer, asks<schedule_request, schedule_response, path_name>}
       .named("getSchedule", "Get a schedule with its history")
       .takes(name_parameter())
       .returns(200, "Schedule", "The schedule.")
@@ -162,22 +142,26 @@ std::vector<route> schedule_routes() {
       .returns(200, "Schedule", "The schedule.")
       .with_header(definition_tag_header())
       .fails_with({412, 507}),
-    route{"DELETE", "/api/overwatch/schedules/{name}", needs::operator_, remove_schedule}
+    route{"DELETE", "/api/overwatch/schedules/{name}", needs::operator_,
+          asks<remove_schedule_request, schedule_response, path_name>}
       .named("removeSchedule", "Delete a schedule")
       .takes({if_match_parameter(), if_none_match_parameter()})
       .returns(200, "Schedule", "The deleted schedule.")
       .fails_with({404, 412, 507}),
-    route{"POST", "/api/overwatch/schedules/{name}/pause", needs::operator_, pause_schedule}
+    route{"POST", "/api/overwatch/schedules/{name}/pause", needs::operator_,
+          asks<control_schedule_request, schedule_response, path_name, schedule_action::pause>}
       .named("pauseSchedule", "Pause a schedule")
       .takes(name_parameter())
       .returns(200, "Schedule", "The schedule after the change.")
       .fails_with({404, 507}),
-    route{"POST", "/api/overwatch/schedules/{name}/resume", needs::operator_, resume_schedule}
+    route{"POST", "/api/overwatch/schedules/{name}/resume", needs::operator_,
+          asks<control_schedule_request, schedule_response, path_name, schedule_action::resume>}
       .named("resumeSchedule", "Resume a schedule")
       .takes(name_parameter())
       .returns(200, "Schedule", "The schedule after the change.")
       .fails_with({404, 507}),
-    route{"POST", "/api/overwatch/schedules/{name}/run", needs::operator_, run_schedule}
+    route{"POST", "/api/overwatch/schedules/{name}/run", needs::operator_,
+          asks<control_schedule_request, schedule_response, path_name, schedule_action::run_now>}
       .named("runSchedule", "Run a schedule now")
       .takes(name_parameter())
       .returns(200, "Schedule", "The schedule after the change.")
@@ -188,7 +172,8 @@ std::vector<route> schedule_routes() {
       .takes(in_query("count", "integer", "Number of runs.").between(1, 100).by_default("10"))
       .returns(200, "Slots", "The upcoming runs.")
       .fails_with({404}),
-    route{"GET", "/api/overwatch/schedules/{name}/nodes", needs::viewer, list_node_histories}
+    route{"GET", "/api/overwatch/schedules/{name}/nodes", needs::viewer,
+          asks<schedule_nodes_request, node_histories_response, path_name, node_in_query>}
       .named("listScheduleNodes", "List a schedule's history on each node")
       .details(
         "Empty unless the schedule runs on each node, or on one edge node. A node is listed from its first run on.")

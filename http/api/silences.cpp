@@ -1,5 +1,4 @@
-#include "http/api/definitions.hpp"
-#include "http/api/described_bodies.hpp"
+#include "http/api/single_request.hpp"
 #include "http/api/shared_parameters.hpp"
 #include "http/api/silence_scope.hpp"
 
@@ -17,11 +16,13 @@ void append_silence(std::string& out, const silence_record& x, const std::option
   json.close();
 }
 
-response silence_response(const caf::expected<silence_record>& silence,
-                          const std::optional<silence_scope>& scope = {}) {
+response scoped_silence_response(const caf::expected<silence_record>& silence,
+                                 const std::optional<silence_scope>& scope) {
   return definition_response(silence,
                              [&](std::string& out, const silence_record& x) { append_silence(out, x, scope, true); });
 }
+
+response silence_response(const caf::expected<silence_record>& silence) { return scoped_silence_response(silence, {}); }
 
 response list_silences(service& s, const request& x) {
   error_list errors;
@@ -64,18 +65,13 @@ response store_silence(service& s, const request& x, std::string name) {
     return std::move(*error);
   what.by = author(x.who, std::move(what.by));
   const auto stored = put_definition(s, x, put_silence_request{std::move(name), std::move(what)});
-  return silence_response(stored, stored && with_matches ? silence_scope::read(s) : std::nullopt);
+  return scoped_silence_response(stored, stored && with_matches ? silence_scope::read(s) : std::nullopt);
 }
 
 response put_silence(service& s, const request& x) { return store_silence(s, x, x.values.front()); }
 
 // It gets a name.
 response add_silence(service& s, const request& x) { return store_silence(s, x, {}); }
-
-response remove_silence(service& s, const request& x) {
-  return silence_response(
-    remove_definition(s, x, remove_silence_request{x.values.front(), author(x.who, x.parameters.text("by"))}));
-}
 
 } // namespace
 
@@ -115,7 +111,8 @@ std::vector<route> silence_routes() {
       .returns(200, "Silence", "The silence.")
       .with_header(definition_tag_header())
       .fails_with({412, 507}),
-    route{"DELETE", "/api/overwatch/silences/{name}", needs::operator_, remove_silence}
+    route{"DELETE", "/api/overwatch/silences/{name}", needs::operator_,
+          asks<remove_silence_request, silence_response, path_name>}
       .named("removeSilence", "Delete a silence")
       .takes(if_match_parameter())
       .takes(if_none_match_parameter())

@@ -1,4 +1,4 @@
-#include "http/api/described_bodies.hpp"
+#include "http/api/single_request.hpp"
 #include "http/api/door_limits.hpp"
 #include "http/api/shared_parameters.hpp"
 #include "http/api/retries.hpp"
@@ -40,10 +40,6 @@ response retry_task(service& s, const request& x, const task_id& id) {
                           "task " + to_string(receipt->id) + ", which has been deleted, already ran in place of task " +
                             to_string(id) + "; use force to run it again, or submit it anew if it has steps");
   return task_response(task).header("Overwatch-Existing", "true");
-}
-
-response task_why(service& s, const request& /*unused*/, const task_id& id) {
-  return fields_response(fields::why_fields(), s.ask<why_reply>(why_request{id}));
 }
 
 struct chosen_machine {
@@ -165,7 +161,7 @@ std::vector<route> task_action_routes() {
       .allows_body("Retry")
       .returns(200, "WholeTask", "The retry. Its origin refers to the original.")
       .fails_with({404, 409, 507}),
-    route{"GET", "/api/overwatch/tasks/{id}/why", needs::viewer, with_id<task_why>}
+    route{"GET", "/api/overwatch/tasks/{id}/why", needs::viewer, asks_by_id<why_request, fields::why_fields>}
       .named("explainTask", "Explain why a task is waiting")
       .tagged("tasks")
       .takes(task_id_parameter())

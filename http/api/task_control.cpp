@@ -1,4 +1,4 @@
-#include "http/api/described_bodies.hpp"
+#include "http/api/single_request.hpp"
 #include "http/api/door_limits.hpp"
 #include "http/api/shared_parameters.hpp"
 #include "http/json/task_reader.hpp"
@@ -78,10 +78,6 @@ response ask_about_undo(service& s, const request& x, const task_id& id) {
   return task_response(s.ask<task_record>(Request{id, author(x.who, std::move(rollback.by)), rollback.reason}));
 }
 
-response task_snapshot(service& s, const request& /*unused*/, const task_id& id) {
-  return fields_response(fields::snapshot_state_fields(), s.ask<snapshot_record>(get_snapshot_request{id}));
-}
-
 } // namespace
 
 std::vector<route> task_control_routes() {
@@ -121,7 +117,8 @@ std::vector<route> task_control_routes() {
       .example("replaced", R"({"by": "ann", "reason": "the machine was replaced"})")
       .returns(200, "WholeTask", "The complete task.")
       .fails_with({404, 409, 507}),
-    route{"GET", "/api/overwatch/tasks/{id}/snapshot", needs::viewer, with_id<task_snapshot>}
+    route{"GET", "/api/overwatch/tasks/{id}/snapshot", needs::viewer,
+          asks_by_id<get_snapshot_request, fields::snapshot_state_fields>}
       .named("getSnapshot", "Get the snapshot of a task's latest attempt")
       .takes(task_id_parameter())
       .returns(200, "Snapshot", "The snapshot. `stored` is false if none is kept.")

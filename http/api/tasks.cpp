@@ -2,7 +2,7 @@
 #include "http/api/door_limits.hpp"
 #include "http/api/shared_parameters.hpp"
 #include "http/json/json_text.hpp"
-#include "http/api/service.hpp"
+#include "http/api/single_request.hpp"
 #include "http/api/task_wait.hpp"
 #include "http/json/task_conditions.hpp"
 #include "http/json/task_json.hpp"
@@ -142,15 +142,6 @@ response get_task(service& s, const request& x) {
   return task_response(s.ask<task_record>(get));
 }
 
-response remove_task(service& s, const request& x) {
-  auto id = id_of(x);
-  if (!id)
-    return no_such_task(x);
-  if (auto refused = refuse_task(s, x.who, *id))
-    return std::move(*refused);
-  return task_response(s.ask<task_record>(remove_request{*id}));
-}
-
 } // namespace
 
 response task_response(const caf::expected<task_record>& task) {
@@ -222,7 +213,7 @@ std::vector<route> task_routes() {
                       "seconds, as a number or a duration such as `30s`. For a held task it waits at most 1 s."))
       .returns(200, "WholeTask", "The complete task.")
       .fails_with({404}),
-    route{"DELETE", "/api/overwatch/tasks/{id}", needs::task_operator, remove_task}
+    route{"DELETE", "/api/overwatch/tasks/{id}", needs::task_operator, changes_task<remove_request>}
       .named("deleteTask", "Delete a finished task and its log")
       .returns(200, "WholeTask", "The deleted task.")
       .fails_with({404, 409, 507}),

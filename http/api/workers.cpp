@@ -205,7 +205,7 @@ void append_claimed(std::string& out, const claimed_attempt& x) {
   const auto undone = spec.further.get(rollback_of);
   json.boolean("resumed", x.fence.attempt > 1 || undone || spec.further.get(retry_of) || spec.further.get(resumed_from))
     .text_or_null("rollback_of", text_of(undone.value_or(task_id{})))
-    .integer("steps_protocol", 2) // the libraries of 0.8.0 read these constants
+    .integer("steps_protocol", 2) // the libraries read these constants
     .boolean("can_hold", true)
     .boolean("can_settle", true)
     .boolean("can_keep_keys", true)

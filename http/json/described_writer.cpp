@@ -3,6 +3,8 @@
 #include "config/text/digits.hpp"
 #include "http/json/gate_windows.hpp"
 
+#include <utility>
+
 namespace overwatch::http {
 
 namespace {
@@ -53,8 +55,9 @@ void append_described_value(std::string& out, const fields::row& row, const fiel
     append_text_map(out, *static_cast<const fields::text_map*>(value));
   } else if (access.type == fields::value_type::list) {
     out += '[';
-    for (size_t i = 0; i < access.size(value); ++i)
-      append_described_value(out.append(i == 0 ? "" : ","), row, *access.entries, access.entry(value, i));
+    access.for_each(value, [&, separator = ""](const void* entry) mutable {
+      append_described_value(out.append(std::exchange(separator, ",")), row, *access.entries, entry);
+    });
     out += ']';
   } else {
     append_scalar(out, row, access.type, access.get(value));

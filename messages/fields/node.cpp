@@ -32,6 +32,20 @@ double fractional_milliseconds(const node_summary& x) {
   return static_cast<double>((x.*Member).count()) / 1000;
 }
 
+const table<join_token_record>& join_token_fields() {
+  static const auto rows = {
+    field<&join_token_record::id>("id", "The start of the hash of its secret."),
+    field<&join_token_record::fleet>("fleet", "Any number of nodes can join."),
+    field<&join_token_record::node>("node", "The name that its node gets.").or_null(),
+    field<&join_token_record::terms, &edge_terms::labels>("labels", "The labels that its nodes get."),
+    field<&join_token_record::uses>("uses", "How many nodes can join; null for a fleet token.").or_null(),
+    field<&join_token_record::used>("used", "How many have joined."),
+    field<&join_token_record::expires_at>("expires_at", "When it expires."),
+  };
+  static const table<join_token_record> all{"join_token", rows};
+  return all;
+}
+
 } // namespace
 
 const table<node_status>& node_status_fields() {
@@ -96,17 +110,11 @@ const table<edge_record>& edge_fields() {
   return all;
 }
 
-const table<join_token_record>& join_token_fields() {
+const table<join_tokens_reply>& join_tokens_fields() {
   static const auto rows = {
-    field<&join_token_record::id>("id", "The start of the hash of its secret."),
-    field<&join_token_record::fleet>("fleet", "Any number of nodes can join."),
-    field<&join_token_record::node>("node", "The name that its node gets.").or_null(),
-    field<&join_token_record::terms, &edge_terms::labels>("labels", "The labels that its nodes get."),
-    field<&join_token_record::uses>("uses", "How many nodes can join; null for a fleet token.").or_null(),
-    field<&join_token_record::used>("used", "How many have joined."),
-    field<&join_token_record::expires_at>("expires_at", "When it expires."),
+    field<&join_tokens_reply::tokens>("tokens", "Without their secrets.").of(join_token_fields()),
   };
-  static const table<join_token_record> all{"join_token", rows};
+  static const table<join_tokens_reply> all{"join_tokens", rows};
   return all;
 }
 
@@ -207,6 +215,33 @@ const table<group_member>& replica_fields() {
     field<&group_member::silent>("silent", "Time since its last response to the leader.").if_set(),
   };
   static const table<group_member> all{"replica", rows};
+  return all;
+}
+
+const table<add_node_request>& new_server_fields() {
+  static const auto rows = {
+    field<&add_node_request::address>("address", "The node's `caf.address` and `caf.port`, as host:port.")
+      .bytes(3, 255)
+      .required(),
+  };
+  static const table<add_node_request> all{"new_server", rows};
+  return all;
+}
+
+const table<drain_node_request>& node_drain_fields() {
+  static const auto rows = {
+    field<&drain_node_request::limit>("limit", "Requeue tasks that are still running after this time; 0: no limit.")
+      .between(milliseconds{0}, std::chrono::days{365}),
+  };
+  static const table<drain_node_request> all{"node_drain", rows};
+  return all;
+}
+
+const table<transfer_request>& transfer_fields() {
+  static const auto rows = {
+    field<&transfer_request::node>("node", "Name of the new leader; default: any other node.").bytes(1, 64),
+  };
+  static const table<transfer_request> all{"transfer", rows};
   return all;
 }
 

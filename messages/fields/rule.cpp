@@ -55,4 +55,18 @@ const table<rule_record>& rule_state_fields() {
   return all;
 }
 
+const table<test_rule_reply>& rule_trial_fields() {
+  static const auto rows = {
+    field<&test_rule_reply::holds>("holds", "Whether the condition is true."),
+    field<&test_rule_reply::would_fire>("would_fire", "Also considers `for`, the cooldown and `enabled`."),
+    field<&test_rule_reply::why>("why", "Human-readable text."),
+    field<&test_rule_reply::tasks>("tasks", "The tasks that it would create, in the format of POST /tasks.")
+      .spelled_as(notation::json),
+    field<&test_rule_reply::error>("error", "The evaluation error.").or_null(),
+    field<&test_rule_reply::printed>("printed", "Output of the scripts' `print` calls."),
+  };
+  static const table<test_rule_reply> all{"rule_trial", rows};
+  return all;
+}
+
 } // namespace overwatch::fields

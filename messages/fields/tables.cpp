@@ -36,8 +36,9 @@ const any_table& table_named(std::string_view name) {
     alert_entry_fields, delivery_fields, alert_change_fields, alert_resolution_fields, access_key_fields,
     access_key_state_fields, access_change_fields, rollout_fields, new_rollout_fields, rollout_change_fields,
     rollout_state_fields, rollout_node_fields, node_status_fields, node_resources_fields, edge_fields,
-    join_token_fields, pool_fields, worker_fields, actors_fields, server_fields, partition_fields, replica_fields,
-    series_point_fields, task_count_fields, receiver_test_fields);
+    join_tokens_fields, pool_fields, worker_fields, actors_fields, server_fields, partition_fields, replica_fields,
+    series_point_fields, task_count_fields, receiver_test_fields, rule_trial_fields, new_server_fields,
+    node_drain_fields, transfer_fields, worker_versions_fields, retired_version_fields, worker_name_fields);
   for (const auto* x : all)
     if (const auto* found = find_table(x, name))
       return *found;

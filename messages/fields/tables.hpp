@@ -20,6 +20,7 @@
 #include "messages/steps.hpp"
 #include "messages/task_history.hpp"
 #include "messages/type_health.hpp"
+#include "messages/worker_versions.hpp"
 #include "messages/workflow.hpp"
 
 /// The tables of all resources, under the name of the file that has them. A `*_state_fields` table has what responses
@@ -50,6 +51,7 @@ void check_run_times(const schedule_definition& x, faults& out);
 // rule.cpp
 const table<rule_definition>& rule_fields();
 const table<rule_record>& rule_state_fields();
+const table<test_rule_reply>& rule_trial_fields();
 
 // monitor.cpp
 const table<metric_limits>& threshold_fields();
@@ -142,13 +144,21 @@ const table<rollout_node>& rollout_node_fields();
 const table<node_status>& node_status_fields();
 const table<node_resources>& node_resources_fields();
 const table<edge_record>& edge_fields();
-const table<join_token_record>& join_token_fields();
+const table<join_tokens_reply>& join_tokens_fields();
 const table<pool_status>& pool_fields();
 const table<worker_status>& worker_fields();
 const table<actors_reply>& actors_fields();
 const table<node_summary>& server_fields();
 const table<group_status>& partition_fields();
 const table<group_member>& replica_fields();
+const table<add_node_request>& new_server_fields();
+const table<drain_node_request>& node_drain_fields();
+const table<transfer_request>& transfer_fields();
+
+// worker_version.cpp
+const table<worker_versions_reply>& worker_versions_fields();
+const table<retire_version_reply>& retired_version_fields();
+const table<drain_worker_request>& worker_name_fields();
 
 /// The table that a schema in `http/openapi` names. Throws `std::logic_error` if there is none.
 const any_table& table_named(std::string_view name);

@@ -2,8 +2,10 @@
 
 #include "messages/requests.hpp"
 
+#include <functional>
 #include <map>
 #include <optional>
+#include <ranges>
 #include <string>
 #include <string_view>
 #include <type_traits>
@@ -34,6 +36,9 @@ struct value_access {
   void (*set)(void*, const scalar&) = nullptr;
 
   const value_access* entries = nullptr;
+  void (*for_each)(const void*, const std::function<void(const void* entry)>&) = nullptr;
+
+  // Only of a vector. Other lists are for responses.
   size_t (*size)(const void*) = nullptr;
   const void* (*entry)(const void*, size_t) = nullptr;
   void* (*append)(void*) = nullptr;
@@ -60,6 +65,9 @@ template <class T>
 inline constexpr bool is_measured_time = std::is_same_v<T, std::chrono::microseconds>;
 
 template <class T>
+inline constexpr bool is_duration = std::is_same_v<T, milliseconds> || std::is_same_v<T, std::chrono::seconds>;
+
+template <class T>
 constexpr value_type type_of() {
   if constexpr (is_optional<T>)
     return type_of<typename T::value_type>();
@@ -72,12 +80,12 @@ constexpr value_type type_of() {
   else
     return std::is_convertible_v<T, std::string_view> ? value_type::text
            : std::is_enum_v<T>                        ? value_type::choice
-           : std::is_same_v<T, milliseconds>          ? value_type::duration
+           : is_duration<T>                           ? value_type::duration
            : std::is_same_v<T, timestamp>             ? value_type::time
            : std::is_same_v<T, task_id>               ? value_type::id
            : std::is_same_v<T, submission>            ? value_type::task
            : std::is_same_v<T, text_map>              ? value_type::map
-           : is_vector<T>                             ? value_type::list
+           : std::ranges::range<T>                    ? value_type::list
                                                       : value_type::object;
 }
 
@@ -97,7 +105,7 @@ scalar to_scalar(const T& x) {
   else if constexpr (type == value_type::task)
     return {x.spec != nullptr};
   else if constexpr (type == value_type::duration)
-    return {true, x.count()};
+    return {true, milliseconds{x}.count()};
   else if constexpr (type == value_type::time)
     return {true, x.time_since_epoch().count()};
   else
@@ -119,6 +127,8 @@ T from_scalar([[maybe_unused]] const scalar& x) {
     return x.id;
   else if constexpr (type == value_type::task)
     return {};
+  else if constexpr (type == value_type::duration)
+    return std::chrono::ceil<T>(milliseconds{x.integer});
   else if constexpr (type == value_type::time)
     return timestamp{timestamp::duration{x.integer}};
   else
@@ -134,9 +144,16 @@ inline constexpr value_access access_to = make_access<T>();
 template <class T>
 constexpr value_access make_access() {
   value_access out{type_of<T>()};
-  out.assign = [](void* to, const void* from) { *static_cast<T*>(to) = *static_cast<const T*>(from); };
-  if constexpr (is_vector<T>) {
+  if constexpr (std::is_copy_assignable_v<T>)
+    out.assign = [](void* to, const void* from) { *static_cast<T*>(to) = *static_cast<const T*>(from); };
+  if constexpr (type_of<T>() == value_type::list) {
     out.entries = &access_to<typename T::value_type>;
+    out.for_each = [](const void* x, const std::function<void(const void*)>& visit) {
+      for (const auto& entry : *static_cast<const T*>(x))
+        visit(&entry);
+    };
+  }
+  if constexpr (is_vector<T>) {
     out.size = [](const void* x) { return static_cast<const T*>(x)->size(); };
     out.entry = [](const void* x, size_t i) -> const void* { return &(*static_cast<const T*>(x))[i]; };
     out.append = [](void* x) -> void* { return &static_cast<T*>(x)->emplace_back(); };
