@@ -4,7 +4,7 @@ import asyncio
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
-from support import WAIT, LocalNode, NodeTestCase, Proxy, TestCase, eventually, overwatch
+from support import WAIT, LocalNode, NodeTestCase, TestCase, eventually, overwatch
 
 
 def named_app(url: str, name: str | None, *task_types: str, key: str | None = None) -> overwatch.App:
@@ -55,13 +55,6 @@ class OwnerTest(NodeTestCase):
             with self.assertRaises(overwatch.InvalidRequestError):
                 self.client.request("POST", "/workers", {"name": "w", "app": app, "types": {task_type: 1, "a": 1}})
         self.assertIsNone(self.client.get_key("overwatch/type-owners/a"))
-
-    def test_a_node_that_knows_no_owners_accepts_the_worker(self) -> None:
-        unknown = {"field": "/app", "message": "unknown field", "value": "shop"}
-        refusal = {"error": {"code": "invalid", "message": "/app: unknown field", "errors": [unknown]}}
-        proxy = self.enter(Proxy(self.node.url, lambda _method, _path, body: refusal if b'"app"' in body else None))
-        self.start_worker(named_app(proxy.url, "shop", "early"))
-        self.assertEqual(self.client.submit("early").result(WAIT), "shop")
 
 
 class RestartTest(TestCase):

@@ -184,11 +184,10 @@ class SessionTest(NodeTestCase):
         self.app.task("old")(lambda ctx: None)
         unknown_field = {"field": "/lease", "message": "unknown field; the nearest that are allowed: name"}
         refusal = {"error": {"code": "invalid", "errors": [unknown_field]}}
-        for response in ({"id": "a:1", "lease": 15, "sync": True}, refusal):
-            self.proxy.fault = lambda *_, response=response: response
-            self.app.configure(self.proxy.url)
-            with self.assertRaisesRegex(overwatch.ApiError, "too old.*upgrade"):
-                overwatch.Worker(self.app).run()
+        self.proxy.fault = lambda *_: refusal
+        self.app.configure(self.proxy.url)
+        with self.assertRaisesRegex(overwatch.ApiError, "too old.*upgrade"):
+            overwatch.Worker(self.app).run()
 
     def test_a_cluster_in_an_earlier_format_gets_its_attempts_back_unstarted(self):
         task = self.app.task("early", max_attempts=1)(lambda ctx: ctx.step("charge", lambda: ctx.attempt))

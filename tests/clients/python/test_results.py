@@ -5,8 +5,6 @@ from decimal import Decimal
 
 from support import WAIT, NodeTestCase, Proxy, overwatch
 
-NO_RESULTS = {"error": {"code": "invalid", "errors": [{"field": "/results", "message": "unknown field"}]}}
-
 
 class ResultsTest(NodeTestCase):
     def setUp(self):
@@ -38,10 +36,6 @@ class ResultsTest(NodeTestCase):
     def test_results_come_in_order_and_need_no_reads(self):
         self.check_reads(0)
         self.assertEqual(self.reader.results([]), [])
-
-    def test_the_results_of_an_old_node_are_read_one_by_one(self):
-        self.proxy.fault = lambda _method, _path, body: NO_RESULTS if b'"results"' in body else None
-        self.check_reads(50)
 
     def test_results_beyond_the_limit_of_a_response_are_read_one_by_one(self):
         large = self.app.task("large")(lambda ctx, digit: digit * 900_000)

@@ -1,4 +1,4 @@
-"""What a worker sends for versions, pinning and the last progress, to a current node and to one of 0.8.0."""
+"""What a worker sends for versions, pinning and the last progress."""
 
 import json
 import os
@@ -26,7 +26,7 @@ class VersionsTest(NodeTestCase):
         super().setUp()
         self.proxy = self.enter(Proxy(self.node.url, self.register, lambda x: x.update(can_pin=self.can_pin)))
         self.proxy.rewrite = lambda body: body and json.dumps(without_new_fields(json.loads(body))).encode()
-        self.can_pin, self.is_old = True, False
+        self.can_pin = True
         self.app.configure(self.proxy.url, timeout=WAIT)
         self.enter(mock.patch.dict(os.environ, OVERWATCH_WORKER_VERSION=""))
 
@@ -34,11 +34,8 @@ class VersionsTest(NodeTestCase):
         if path != "/workers":
             return None
         fields = json.loads(body)
-        if self.is_old and (unknown := [x for x in NEW_FIELDS if x in fields]):
-            errors = [{"field": f"/{x}", "message": "unknown field"} for x in unknown]
-            return {"error": {"code": "invalid", "errors": errors}}
         reply = without_new_fields(self.client.request("POST", "/workers", without_new_fields(fields)))
-        return reply if self.is_old else {**reply, "version": fields.get("version")}
+        return {**reply, "version": fields.get("version")}
 
     def sent(self, path, member=None):
         requests = zip(self.proxy.requests, self.proxy.bodies, strict=False)
@@ -92,21 +89,11 @@ class VersionsTest(NodeTestCase):
     def test_a_worker_that_cannot_pin_warns_once_and_runs(self):
         self.define("unpinned", pin=True)
         self.can_pin = False
-        for version, self.is_old, cause in (None, False, "no version"), ("v1", False, "newer"), ("v1", True, "newer"):
+        for version, cause in (None, "no version"), ("v1", "newer"):
             with self.assertLogs("overwatch.worker", "WARNING") as logs, overwatch.Worker(self.app, version=version):
                 self.assertEqual(self.run_steps("unpinned", 2), {None})
             [warning] = [x for x in logs.output if "no task is pinned" in x]
             self.assertIn(cause, warning)
-
-    def test_each_registration_offers_the_version_again(self):
-        self.define("upgraded")
-        self.is_old = True
-        worker = self.start_worker(self.app, version="v1")
-        self.assertEqual([x.get("version") for x in self.sent("/workers")], ["v1", None])
-        self.is_old, first = False, worker.id
-        self.client.request("DELETE", f"/workers/{first}")
-        eventually(lambda: worker.id != first)
-        self.assertEqual(self.sent("/workers")[-1]["version"], "v1")
 
     def define_reporter(self, task_type):
         @self.app.task(task_type, max_attempts=1)
@@ -130,11 +117,6 @@ class VersionsTest(NodeTestCase):
     def test_a_wait_and_a_failure_carry_the_last_progress(self):
         outcomes = self.outcomes_of(self.define_reporter("reports"))
         self.assertEqual(outcomes, [("suspended", 40, "half"), ("failed", 80.5, "läuft")])
-
-    def test_an_old_node_gets_no_progress_with_an_outcome(self):
-        self.is_old = True
-        outcomes = self.outcomes_of(self.define_reporter("reports-old"))
-        self.assertEqual(outcomes, [("suspended", None, None), ("failed", None, None)])
 
     def test_an_outcome_that_is_refused_for_its_progress_is_sent_without_it(self):
         rewrite = self.proxy.rewrite

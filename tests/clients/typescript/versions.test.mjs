@@ -1,11 +1,11 @@
-// What a worker sends for versions, pinning and the last progress, to a current node and to one of 0.8.0.
+// What a worker sends for versions, pinning and the last progress.
 
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { hostname } from 'node:os';
 import { after, before, describe, test } from 'node:test';
-import { App, Client, Worker } from '@overwatch/client';
+import { App, Worker } from '@overwatch/client';
 import { LocalNode } from '@overwatch/client/testing';
 import { defer, PATIENT_NODE, PATIENT_WORKER, proxy, stepsProtocol, until } from './support.mjs';
 
@@ -19,29 +19,22 @@ function withoutNewFields(json) {
 
 describe('versions', () => {
   let node;
-  let client;
   before(async () => {
     delete process.env.OVERWATCH_WORKER_VERSION;
     node = await LocalNode.start({ args: PATIENT_NODE });
-    client = new Client({ url: node.url, timeout: '90s' });
     await stepsProtocol(node);
   });
   after(() => node.stop());
 
   /** A proxy that plays the node's part, so the node behind it sees no version. */
-  async function setUp(t, { isOld = false, canPin = !isOld } = {}) {
-    const link = Object.assign(await proxy(t, node.url), { isOld });
+  async function setUp(t, { canPin = true } = {}) {
+    const link = await proxy(t, node.url);
     const requests = [];
-    link.reply = (request) => {
-      requests.push(request);
-      const unknown = link.isOld && request.url.endsWith('/workers') ? NEW_FIELDS.filter((name) => name in JSON.parse(request.body)) : [];
-      const errors = unknown.map((name) => ({ field: `/${name}`, message: 'unknown field' }));
-      return errors.length && [422, { error: { code: 'invalid', errors } }];
-    };
+    link.reply = (request) => void requests.push(request);
     link.rewrite = ({ url, body }) => (url.includes('/workers') && body ? withoutNewFields(body) : body);
     link.edit = (json, { url, body }) => {
       if (!url.endsWith('/workers')) return canPin ? json.replaceAll('"can_keep_keys"', '"can_pin":true,$&') : json;
-      return JSON.stringify({ ...JSON.parse(json), version: link.isOld ? undefined : (JSON.parse(body).version ?? null) });
+      return JSON.stringify({ ...JSON.parse(json), version: JSON.parse(body).version ?? null });
     };
     const warnings = [];
     const app = new App({ url: link.url, timeout: '90s', onWarning: (message) => warnings.push(message), onError() {} });
@@ -113,9 +106,9 @@ describe('versions', () => {
     assert.deepEqual(await pinsOf(task, () => start({ version: 'v1' })), new Set([true]));
   });
 
-  for (const [name, version, isOld, cause] of [['no-version', '', false, /no version/], ['old-server', 'v1', false, /newer/], ['old-node', 'v1', true, /newer/]]) {
+  for (const [name, version, cause] of [['no-version', '', /no version/], ['old-server', 'v1', /newer/]]) {
     test(`a worker that cannot pin warns once and runs: ${name}`, async (t) => {
-      const { app, warnings, start, pinsOf } = await setUp(t, { isOld, canPin: false });
+      const { app, warnings, start, pinsOf } = await setUp(t, { canPin: false });
       const task = app.task(name, { pin: true }, charge);
       await start({ version });
       assert.deepEqual(await pinsOf(task), new Set([undefined]));
@@ -124,35 +117,22 @@ describe('versions', () => {
     });
   }
 
-  test('each registration offers the version again', async (t) => {
-    const { link, app, sent, start } = await setUp(t, { isOld: true });
-    app.task('upgraded', charge);
-    await start({ version: 'v1' });
-    const { worker } = await until(() => sent('/workers/sync')[0]);
-    link.isOld = false;
-    await client.request('DELETE', `/workers/${worker}`);
-    await until(() => sent('/workers').length === 3);
-    assert.deepEqual(sent('/workers').map(({ version }) => version), ['v1', undefined, 'v1']);
-  });
-
-  for (const isOld of [false, true]) {
-    test(`a wait and a failure carry ${isOld ? 'no progress to an old node' : 'the last progress'}`, async (t) => {
-      const { app, sent, start } = await setUp(t, { isOld });
-      const task = app.task(`reports-${isOld}`, { maxAttempts: 1 }, async (ctx) => {
-        if (ctx.attempt === 1) {
-          ctx.progress(40, 'half');
-          await until(() => sent('/workers/sync', 'heartbeat').some(({ progress }) => progress));
-        }
-        await ctx.sleep('nap', '500ms');
-        ctx.progress(80.5, 'läuft');
-        throw new Error('broken');
-      });
-      await start();
-      await assert.rejects((await task.submit()).result(), /broken/);
-      const outcomes = sent('/workers/sync', 'finish').map((x) => [x.status, x.progress, x.progress_message].join(' ').trim());
-      assert.deepEqual(outcomes, isOld ? ['suspended', 'failed'] : ['suspended 40 half', 'failed 80.5 läuft']);
+  test('a wait and a failure carry the last progress', async (t) => {
+    const { app, sent, start } = await setUp(t);
+    const task = app.task('reports', { maxAttempts: 1 }, async (ctx) => {
+      if (ctx.attempt === 1) {
+        ctx.progress(40, 'half');
+        await until(() => sent('/workers/sync', 'heartbeat').some(({ progress }) => progress));
+      }
+      await ctx.sleep('nap', '500ms');
+      ctx.progress(80.5, 'läuft');
+      throw new Error('broken');
     });
-  }
+    await start();
+    await assert.rejects((await task.submit()).result(), /broken/);
+    const outcomes = sent('/workers/sync', 'finish').map((x) => [x.status, x.progress, x.progress_message].join(' ').trim());
+    assert.deepEqual(outcomes, ['suspended 40 half', 'failed 80.5 läuft']);
+  });
 
   test('an outcome that is refused for its progress is sent without it', async (t) => {
     const { link, app, sent, start } = await setUp(t);

@@ -116,28 +116,22 @@ describe('many tasks', () => {
     assert.ok(reads.length <= 100, `${reads.length} reads`);
   });
 
-  for (const isOld of [false, true]) {
-    test(`results ${isOld ? 'are read one by one from a node of 0.8.0' : "come with the wait's response"}`, async (t) => {
-      const link = await proxy(t, node.url);
-      let refusals = 0;
-      const refusal = [422, { error: { code: 'invalid', errors: [{ field: '/results', message: 'unknown field' }] } }];
-      link.reply = ({ body }) => isOld && body.includes('"results"') && ++refusals && refusal;
-      const app = new App({ url: node.url, timeout: '90s', onError() {} });
-      const values = [null, 0, { snake_case: [2n ** 63n, 'é'] }, ...range(50)];
-      const task = app.task(`delivered-${isOld}`, { maxAttempts: 1 }, (_, { index }) => (index < values.length ? values[index] : assert.fail('broken')));
-      const handles = await Promise.all(range(values.length + 1).map((index) => task.submit({ index })));
-      await start(t, app);
-      await Promise.allSettled(handles.map((handle) => handle.result()));
+  test("results come with the wait's response", async (t) => {
+    const link = await proxy(t, node.url);
+    const app = new App({ url: node.url, timeout: '90s', onError() {} });
+    const values = [null, 0, { snake_case: [2n ** 63n, 'é'] }, ...range(50)];
+    const task = app.task('delivered', { maxAttempts: 1 }, (_, { index }) => (index < values.length ? values[index] : assert.fail('broken')));
+    const handles = await Promise.all(range(values.length + 1).map((index) => task.submit({ index })));
+    await start(t, app);
+    await Promise.allSettled(handles.map((handle) => handle.result()));
 
-      const client = new Client({ url: link.url, timeout: '90s' });
-      const results = handles.map(({ id }) => client.handle(id).result());
-      await assert.rejects(results.pop(), { name: 'TaskFailedError', message: /broken/ });
-      assert.deepEqual(await Promise.all(results), values);
-      assert.equal(link.served.filter(({ method }) => method === 'GET').length, isOld ? handles.length : 1);
-      assert.deepEqual(await Promise.all(handles.slice(0, 2).map(({ id }) => client.handle(id).waitForRollback())), ['none', 'none']);
-      assert.equal(refusals > 0, isOld);
-    });
-  }
+    const client = new Client({ url: link.url, timeout: '90s' });
+    const results = handles.map(({ id }) => client.handle(id).result());
+    await assert.rejects(results.pop(), { name: 'TaskFailedError', message: /broken/ });
+    assert.deepEqual(await Promise.all(results), values);
+    assert.equal(link.served.filter(({ method }) => method === 'GET').length, 1);
+    assert.deepEqual(await Promise.all(handles.slice(0, 2).map(({ id }) => client.handle(id).waitForRollback())), ['none', 'none']);
+  });
 
   test('results beyond the limit of a response are read one by one', async (t) => {
     const app = new App({ url: node.url, timeout: '90s' });

@@ -500,12 +500,10 @@ describe('worker', { concurrency: 6 }, () => {
 
   test('a node of an earlier release is named as the problem', async (t) => {
     const errors = [{ field: '/lease', message: 'unknown field; the nearest that are allowed: name' }];
-    for (const body of [{ id: 'a:1', lease: 15, sync: true }, { error: { code: 'invalid', errors } }]) {
-      const old = await serve(t, (_, response) => response.writeHead(body.error ? 422 : 200).end(JSON.stringify(body)));
-      const app = createApp({ url: old.url });
-      app.task('old', () => {});
-      await assert.rejects(start(t, app), { code: 'unsupported', message: /too old.*upgrade/ });
-    }
+    const old = await serve(t, (_, response) => response.writeHead(422).end(JSON.stringify({ error: { code: 'invalid', errors } })));
+    const app = createApp({ url: old.url });
+    app.task('old', () => {});
+    await assert.rejects(start(t, app), { code: 'unsupported', message: /too old.*upgrade/ });
   });
 
   test('a key with the worker role suffices, and one without it is refused', async (t) => {

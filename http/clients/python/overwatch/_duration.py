@@ -20,9 +20,9 @@ def parse_duration(text: str) -> float | None:
 
 
 def compact_duration(text: str) -> str:
-    """Returns `90 min` and `+90min` as `90min`, which a node of 0.8.0 reads too.
+    """Returns `90 min` and `+90min` as `90min`, and any other text unchanged.
 
-    Any other text is unchanged, because a step derives the id of a task from its fields.
+    This spelling must stay, because a step derives the id of a task from its fields.
     """
     compact = re.sub(r"[\s+]", "", text)
     return compact if compact != text.strip() and parse_duration(text) is not None else text

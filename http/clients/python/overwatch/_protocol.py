@@ -32,7 +32,6 @@ _LEAVE_SECONDS = 3.0
 _RETRY_SECONDS = 0.25
 _LEASE_MARGIN = 0.8  # the share of its lease after which an unconfirmed exclusive attempt is stopped
 _REQUEST_BYTES = 400_000  # a request is closed after this, to fit the default limit of nginx
-_FIELDS_AFTER_0_8 = {"app", "host", "version"}  # of a registration
 _NO_PREFETCH = "running without prefetch: it needs a cluster with one partition"
 _LOSSES = {  # by the reason of a stop that a node sends
     "stale": "the cluster no longer assigns it to this worker, usually because its lease has expired",
@@ -92,7 +91,6 @@ class Session:
         self._inherited: set[Attempt] = set()
         self._prefetch = 0  # what the node has granted
         self._node_has_concurrency = False
-        self._node_takes_last_progress = False
         self._pinned_types = frozenset(pinned_types)
         self._expects_pinning = bool(pinned_types)
         self._id = ""
@@ -266,7 +264,6 @@ class Session:
             self._id, self.lease, self._registered = registration["id"], float(registration["lease"]), True
             self._prefetch = registration["prefetch"]
             self._node_has_concurrency = bool(registration["concurrency"])
-            self._node_takes_last_progress = "version" in registration  # a node of 0.8.0 omits it
             if not registration.get("version"):
                 self._warn_of_no_pinning()
             self._inherited = set(self.attempts.values())
@@ -283,15 +280,9 @@ class Session:
         try:
             response = await self._transport.request("POST", "/workers", encode(identity), timeout=_REGISTER_SECONDS)
         except ApiError as error:
-            unknown = {x["field"][1:] for x in error.errors if x["message"].startswith("unknown field")}
-            if not unknown:
-                raise
-            if not unknown <= _FIELDS_AFTER_0_8.intersection(identity):
+            if any(x["message"].startswith("unknown field") for x in error.errors):
                 raise ApiError(TOO_OLD, "unsupported") from error
-            return await self._request_registration({x: y for x, y in identity.items() if x not in unknown})
-        if "concurrency" not in response.body:
-            await self._unregister(response.body["id"])
-            raise ApiError(TOO_OLD, "unsupported")
+            raise
         return response.body
 
     async def _unregister(self, worker_id: str) -> bool:
@@ -332,8 +323,6 @@ class Session:
             if size > _REQUEST_BYTES:
                 break
             if not (attempt.sending or attempt.has_backlog):
-                if not self._node_takes_last_progress:
-                    attempt.last_progress = b""
                 finished[attempt], _ = attempt.report(attempt.outcome + attempt.last_progress)
                 size += len(finished[attempt])
         may_claim = self._registered and not (self._leaving or self._withdrawing)
@@ -458,7 +447,7 @@ class Session:
             self._refuse_outcome(attempt, error["message"])
 
     def _refuse_outcome(self, attempt: Attempt, why: str) -> None:
-        if attempt.last_progress:  # behind a balancer, the request may have reached a node of 0.8.0
+        if attempt.last_progress:  # it must not cost the result
             attempt.last_progress = b""
             return
         if attempt.refused:

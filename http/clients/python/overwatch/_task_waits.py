@@ -29,7 +29,6 @@ _GATHER_SECONDS_PER_ID = 0.000_05  # keeps the cost per second of repeating the 
 _LATE_RESPONSE_SECONDS = 2.0
 _FIRST_POLL_SECONDS = 0.1
 _POLLS_PER_SECOND = 500
-_OLD_NODE_SECONDS = 60.0  # for which a node that has refused to send results is not asked for them
 
 _Reports = dict[str, TaskInfo | None]
 """By id, the tasks that need no further waiting. None means that one is worth reading."""
@@ -67,7 +66,6 @@ class TaskWaits:
         self._asked: set[str] = set()
         self._requests: set[asyncio.Task[None]] = set()
         self._gathering: asyncio.TimerHandle | None = None
-        self._asks_for_results_from = 0.0
 
     async def wait(self, task_id: str, timeout: float | None) -> TaskInfo | None:
         """Returns the task once it has ended or is held, or None if it has not after `timeout` seconds."""
@@ -198,14 +196,10 @@ class TaskWaits:
             self._unasked.update({x: None for x in ids if x in self._listeners})
 
     async def _request_reports(self, ids: list[str], wait: float) -> _Reports:
-        asks_for_results = time.monotonic() >= self._asks_for_results_from
-        body = encode({"ids": ids, "wait": wait} | ({"results": True} if asks_for_results else {}))
+        body = encode({"ids": ids, "wait": wait, "results": True})
         try:
             reply = (await self._transport.request("POST", "/tasks/wait", body, wait=wait)).body
-        except ApiError as error:
-            if asks_for_results and any(x["field"] == "/results" for x in error.errors):  # a node of 0.8.0
-                self._asks_for_results_from = time.monotonic() + _OLD_NODE_SECONDS
-                return await self._request_reports(ids, wait)
+        except ApiError:
             return dict.fromkeys(ids)  # such as for an invalid id, which its own read reports
         results = {x["id"]: cast(TaskInfo, {**x, "status": "completed"}) for x in reply.get("results", ())}
         return dict.fromkeys([*reply["finished"], *reply["missing"]]) | results

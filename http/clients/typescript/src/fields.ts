@@ -43,7 +43,7 @@ function invalidDuration(name: string, value: unknown): TypeError {
 }
 
 /**
- * Returns `90 min` and `+90min` as `90min`, which a node of 0.8.0 reads too. Any other text is unchanged, because a step
+ * Returns `90 min` and `+90min` as `90min`, and any other text unchanged. This spelling must stay, because a step
  * derives the id of a task from its fields.
  */
 function compactDuration(text: string): string {

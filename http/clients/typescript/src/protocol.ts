@@ -27,7 +27,6 @@ const RETRY_MS = 250;
 const LEASE_MARGIN = 0.8; // the share of its lease after which an unconfirmed exclusive attempt is stopped
 const REQUEST_BYTES = 400_000; // a request is closed after this, to fit the default limit of nginx
 const NO_PREFETCH = 'running without prefetch: it needs a cluster with one partition';
-const FIELDS_AFTER_0_8 = ['app', 'host', 'version']; // of a registration
 const UNRENEWED = 'it is exclusive, and no node has renewed its lease in time';
 /** By the reason of a node's stop. */
 const LOSSES: Partial<Record<StopReason, string>> = {
@@ -73,9 +72,8 @@ interface Registration {
   id: string;
   lease: number;
   prefetch: number;
-  concurrency?: number;
-  /** A node of 0.8.0 omits it. */
-  version?: string | null;
+  concurrency: number;
+  version: string | null;
 }
 
 /** What one request reports and claims. */
@@ -114,7 +112,6 @@ export class Session {
   #direct: (Exchange & { sentAt: number; overdue: boolean }) | undefined;
   #prefetch = 0; // what the node has granted
   #nodeHasConcurrency = false;
-  #nodeTakesLastProgress = false;
   #id = '';
   #leaseMs = 0;
   #registered = false;
@@ -241,7 +238,6 @@ export class Session {
         if (this.identity.prefetch && !prefetch) this.#warn(NO_PREFETCH);
         this.#prefetch = prefetch;
         this.#nodeHasConcurrency = Boolean(concurrency);
-        this.#nodeTakesLastProgress = version !== undefined;
         if (this.identity.version && !version) this.listener.onNoPinning();
         this.#inherited = new Set(this.#attempts.values());
         this.#id = id;
@@ -259,20 +255,13 @@ export class Session {
   }
 
   async #requestRegistration(identity: Identity): Promise<Registration> {
-    let body: Registration;
     try {
       const options = { body: encode(identity), timeoutMs: REGISTER_MS };
-      ({ body } = await this.#transport.request<Registration>('POST', '/workers', options));
+      return (await this.#transport.request<Registration>('POST', '/workers', options)).body;
     } catch (error) {
-      const unknown = error instanceof ApiError ? error.errors.filter(({ message }) => message.startsWith('unknown field')) : [];
-      if (!unknown.length) throw error;
-      const names = unknown.map(({ field }) => field.slice(1) as keyof Identity);
-      if (!names.every((name) => FIELDS_AFTER_0_8.includes(name) && identity[name])) throw new ApiError(TOO_OLD, 'unsupported');
-      return this.#requestRegistration({ ...identity, ...Object.fromEntries(names.map((name) => [name, undefined])) });
+      const isUnknown = error instanceof ApiError && error.errors.some(({ message }) => message.startsWith('unknown field'));
+      throw isUnknown ? new ApiError(TOO_OLD, 'unsupported') : error;
     }
-    if (body.concurrency !== undefined) return body;
-    await this.#unregister(body.id);
-    throw new ApiError(TOO_OLD, 'unsupported');
   }
 
   /** Returns whether the node confirmed it. Otherwise the lease ends the registration. */
@@ -421,7 +410,6 @@ export class Session {
     const waitMs = Math.round(Math.min(CLAIM_WAIT_MS, this.#leaseMs / 3));
     const members: string[] = [];
     for (const attempt of finished) {
-      if (!this.#nodeTakesLastProgress) attempt.lastProgress = '';
       members.push(members.length ? ',' : ',"finish":[', attempt.report(attempt.outcome + attempt.lastProgress).json);
     }
     if (finished.length) members.push(']');
@@ -465,7 +453,7 @@ export class Session {
 
   #refuseOutcome(attempt: Attempt, why: string): void {
     if (attempt.lastProgress) {
-      attempt.lastProgress = ''; // behind a balancer, the request may have reached a node of 0.8.0
+      attempt.lastProgress = ''; // it must not cost the result
     } else if (attempt.refused) {
       this.#warn(`the outcome of task ${attempt.assignment.id} was refused, so it may run again: ${why}`);
       this.#forget(attempt);

@@ -21,7 +21,6 @@ const IDS_PER_MS = 100; // a group pauses in proportion to its size before it se
 const FIRST_PAUSE_MS = 10;
 const LAST_PAUSE_MS = 250;
 const LAST_READ_MS = 1000;
-const OLD_NODE_MS = 60_000; // for which a node that has refused to send results is not asked for them
 
 /** What the response for many tasks has of a completed one. */
 export interface Completion {
@@ -53,7 +52,6 @@ export class TaskWaits {
   readonly #groupOf = new TransientMap<string, Group>();
   /** The group that takes new ids. It has no request yet. */
   #gathering: Group | undefined;
-  #asksForResultsFrom = 0;
 
   constructor(private readonly transport: Transport) {}
 
@@ -171,8 +169,7 @@ export class TaskWaits {
 
   /** Returns the ids that are worth reading. */
   async #waitForAny({ waiters, stop: { signal } }: Group): Promise<string[]> {
-    const results = performance.now() >= this.#asksForResultsFrom || undefined;
-    const options = { body: encode({ ids: [...waiters.keys()], wait: WAIT_MS / 1000, results }), waitMs: WAIT_MS, signal };
+    const options = { body: encode({ ids: [...waiters.keys()], wait: WAIT_MS / 1000, results: true }), waitMs: WAIT_MS, signal };
     try {
       const { body } = await this.transport.request<WaitReply>('POST', '/tasks/wait', options);
       for (const { id, result } of body.results ?? []) this.#resolve(id, { status: 'completed', result });
@@ -180,9 +177,7 @@ export class TaskWaits {
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
       // An invalid id concerns only its own caller, who gets the error from the read.
-      if (!results || !error.errors.some(({ field }) => field === '/results')) return [...waiters.keys()];
-      this.#asksForResultsFrom = performance.now() + OLD_NODE_MS; // it is a node of 0.8.0
-      return [];
+      return [...waiters.keys()];
     }
   }
 
