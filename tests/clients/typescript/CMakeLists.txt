@@ -6,7 +6,7 @@ set_tests_properties(clients.typescript.pack PROPERTIES LABELS default SKIP_RETU
   FIXTURES_SETUP typescript_tarball)
 foreach(suite client http connections values worker claims concurrency schedules steps workflows strict held advice stored
     settling stops restarts failures endings cases loops waits replay failover keys migrating
-    examples guide git scenario orders tools outbox middleware recording apps versions overload garbage durations)
+    examples guide git scenario orders tools outbox middleware recording apps versions overload garbage durations runtime)
   add_test(NAME clients.typescript.${suite} COMMAND ${script} test ${directory} ${suite})
   set_tests_properties(clients.typescript.${suite} PROPERTIES LABELS default COST 30 SKIP_RETURN_CODE 77 TIMEOUT 300
     FIXTURES_REQUIRED typescript_tarball ENVIRONMENT OVERWATCH_BINARY=$<TARGET_FILE:overwatch>)

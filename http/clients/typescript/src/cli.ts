@@ -1,4 +1,5 @@
 #!/usr/bin/env node
+import './runtime-check';
 import { dirname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';

@@ -1,5 +1,7 @@
 // Only the names listed here and those of `@overwatch/client/testing` are public.
 
+import './runtime-check';
+
 export {
   App,
   type AppOptions,

@@ -1,5 +1,6 @@
 // Aids for tests and local development: a throwaway node, and running handlers or submits without one.
 
+import './runtime-check';
 import { type ChildProcess, spawn } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { closeSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs';
