@@ -29,6 +29,14 @@ set(support PYTHONPATH=${CMAKE_CURRENT_SOURCE_DIR})
 # Debian installs Django, SQLAlchemy and the other frameworks for its own interpreter, which may not be first on the PATH.
 add_python_modules(frameworks release /usr/bin/python3 ${support})
 # These need packages that Debian 12 lacks, so their scripts install an interpreter.
-foreach(folder django_tasks middleware)
+foreach(folder django_tasks latest middleware)
   add_python_modules(${folder} release ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/python.sh ${support})
+endforeach()
+
+# The modules that depend most on the interpreter run again on the latest Python.
+foreach(name everyday_forms hooks_and_logs places values)
+  add_test(NAME clients.python.latest.${name} WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}
+    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/latest/python.sh -B -m unittest --buffer test_${name})
+  set_tests_properties(clients.python.latest.${name} PROPERTIES LABELS release SKIP_RETURN_CODE 77 TIMEOUT 900
+    ENVIRONMENT OVERWATCH_BINARY=$<TARGET_FILE:overwatch>)
 endforeach()

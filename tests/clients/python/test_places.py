@@ -7,12 +7,14 @@ from support import WAIT, NodeTestCase, environment, eventually, overwatch
 
 import places_launcher  # isort: skip
 
+LOOP_OF_MAIN_THREAD = "ran" if sys.version_info < (3, 14) else "RuntimeError"  # as in any other program
+
 # The result of each handler of `places_app`, or the class of its exception. Eager mode runs no process hooks.
 BEHAVIOURS = {  # thread, child, eager
     "def_on_main_thread": (False, True, True),
     "hook_on_main_thread": (False, True, "KeyError"),
     "sets_signal_handler": ("ValueError", None, None),
-    "gets_event_loop": ("RuntimeError", "ran", "ran"),
+    "gets_event_loop": ("RuntimeError", LOOP_OF_MAIN_THREAD, LOOP_OF_MAIN_THREAD),
     "async_on_main_thread": (True, True, True),
     "uses_connection_of_hook": ("ProgrammingError", 1, "KeyError"),
     "waits_for_loop_of_hook": ("ran", "ran", "KeyError"),

@@ -4,16 +4,20 @@ from __future__ import annotations
 
 import contextlib
 import functools
+import importlib
 import inspect
 import logging
 import sys
 import typing
 import uuid
 from collections import Counter
-from collections.abc import Awaitable, Callable, Coroutine, Mapping
+from collections.abc import Awaitable, Callable, Collection, Coroutine, Mapping
 from datetime import date, datetime
-from types import SimpleNamespace
+from types import GenericAlias, SimpleNamespace
 from typing import Any, TypeVar, get_args, get_origin
+
+# Python 3.14 evaluates annotations when they are read. In this format, an undefined name does not raise.
+_FORMAT: Any = importlib.import_module("annotationlib").Format.FORWARDREF if sys.version_info >= (3, 14) else None
 
 _CACHED_CLASSES = 1024
 _QUALIFIERS = {"Annotated", "Final", "Required", "NotRequired", "ReadOnly"}
@@ -26,8 +30,20 @@ _BUILT_IN_RESULTS: tuple[tuple[object, type], ...] = (
 _logger = logging.getLogger("overwatch.client")
 
 
-def parameter_types(function: Callable[..., Any], parameters: Mapping[str, inspect.Parameter]) -> dict[str, Any]:
-    """Returns the annotation of each parameter. A default of None makes it optional."""
+def signature_of(function: Callable[..., Any]) -> inspect.Signature:
+    """Like `inspect.signature`, but an annotation may use a name that is not defined, or not yet."""
+    options: dict[str, Any] = {"annotation_format": _FORMAT} if _FORMAT else {}
+    return inspect.signature(function, **options)
+
+
+def as_written(annotation: Any) -> Any:
+    """Returns a forward reference as the string that it would be in quotes. Any other annotation is unchanged."""
+    return annotation.__forward_arg__ if isinstance(annotation, typing.ForwardRef) else annotation
+
+
+def parameter_types(function: Callable[..., Any], names: Collection[str]) -> dict[str, Any]:
+    """Returns the annotations of these parameters. A default of None makes one optional."""
+    parameters = {name: x for name, x in signature_of(function).parameters.items() if name in names}
     types = {name: _in_function(x.annotation, function) for name, x in parameters.items()}
     return {name: _optional(x) if parameters[name].default is None else x for name, x in types.items()}
 
@@ -44,8 +60,8 @@ def return_type(function: Callable[..., Any]) -> Any:
         if function == known:
             return result
     try:
-        annotation = _in_function(inspect.signature(function).return_annotation, function)
-    except (TypeError, ValueError, NameError):  # it has no signature
+        annotation = _in_function(signature_of(function).return_annotation, function)
+    except (TypeError, ValueError):  # it has no signature
         return Any
     if get_origin(annotation) in (Awaitable, Coroutine) and get_args(annotation):
         return get_args(annotation)[-1]
@@ -76,26 +92,56 @@ def mapping_types(annotation: Any) -> tuple[Any, Any]:
 def underlying(annotation: Any) -> Any:
     """Removes `Annotated`, `NewType`, `type` aliases and the like."""
     while type(annotation) is not type:
-        if getattr(get_origin(annotation), "__name__", "") in _QUALIFIERS:
+        origin = get_origin(annotation) or annotation
+        if type(origin).__name__ == "TypeAliasType":
+            annotation = _expand_alias(origin, get_args(annotation))
+        elif origin is not annotation and getattr(origin, "__name__", "") in _QUALIFIERS:
             annotation = get_args(annotation)[0]
         elif isinstance(annotation, typing.NewType):
             annotation = annotation.__supertype__
-        elif type(annotation).__name__ == "TypeAliasType":
-            annotation = annotation.__value__
         elif isinstance(annotation, TypeVar):
-            annotation = annotation.__bound__ or Any
+            annotation = _read_lazy(annotation, "__bound__") or Any
         else:
             break
     return type(None) if annotation is None else annotation
 
 
+def _expand_alias(alias: Any, arguments: tuple[Any, ...]) -> Any:
+    value = _alias_value(alias)
+    if not arguments:
+        return value
+    # With the parameters in front, Python assigns the arguments in their declared order, and fills in defaults.
+    variables = [next(iter(x)) if type(x).__name__ == "TypeVarTuple" else x for x in alias.__type_params__]
+    try:
+        return get_args(GenericAlias(tuple, (*variables, value))[arguments])[-1]
+    except TypeError:  # the arguments do not fit the parameters
+        return Any
+
+
+@functools.lru_cache(_CACHED_CLASSES)
+def _alias_value(alias: Any) -> Any:
+    module = getattr(sys.modules.get(alias.__module__), "__dict__", {})
+    variables = {x.__name__: x for x in alias.__type_params__}
+    return _resolve(_read_lazy(alias, "__value__"), module, variables, repr(alias))
+
+
+def _read_lazy(owner: Any, name: str) -> Any:
+    """Returns the value of a `type` alias or the bound of a type variable. Python evaluates both on demand."""
+    try:
+        return getattr(owner, name)
+    except NameError as error:
+        _warn_of_missing_name(repr(owner), error)
+        return Any
+
+
 @functools.lru_cache(_CACHED_CLASSES)
 def _class_annotations(cls: type) -> Mapping[str, Any]:
     types = {}
+    options: dict[str, Any] = {"format": _FORMAT} if _FORMAT else {}
     for base in reversed(cls.__mro__):
         module = getattr(sys.modules.get(base.__module__), "__dict__", {})
         nested = {name: x for name, x in vars(base).items() if isinstance(x, type)}
-        for name, annotation in inspect.get_annotations(base).items():
+        for name, annotation in inspect.get_annotations(base, **options).items():
             types[name] = _resolve(annotation, module, {base.__name__: base, **nested}, base.__qualname__)
             if getattr(base, name, ...) is None:
                 types[name] = _optional(types[name])
@@ -136,10 +182,14 @@ def _resolve(annotation: Any, module: dict[str, Any], local: dict[str, Any], own
     try:
         return typing.get_type_hints(SimpleNamespace(__annotations__={"x": annotation}), module, local)["x"]
     except NameError as error:
-        _warn_once(f"values for the annotation {annotation!r} of {owner} stay plain JSON, because {error} at run time")
+        _warn_of_missing_name(f"{as_written(annotation)!r} of {owner}", error)
     except Exception:  # an annotation may be any expression, and only types matter here
         pass
     return Any
+
+
+def _warn_of_missing_name(annotation: str, error: NameError) -> None:
+    _warn_once(f"values for the annotation {annotation} stay plain JSON, because {error} at run time")
 
 
 @functools.lru_cache(_CACHED_CLASSES)

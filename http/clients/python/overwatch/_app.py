@@ -16,6 +16,7 @@ from collections.abc import AsyncIterator, Callable, Coroutine, Iterable, Iterat
 from datetime import datetime, timedelta, timezone
 from typing import TYPE_CHECKING, Any, Concatenate, Generic, ParamSpec, Protocol, TypeVar, cast, overload
 
+from ._annotations import as_written, signature_of
 from ._async_client import AsyncClient, AsyncTaskHandle
 from ._celery_options import check_celery_options
 from ._client import Client, DelayedHandle, TaskHandle
@@ -63,7 +64,7 @@ class Task(Generic[P, R]):
         self._types = Annotations(function, self._takes_context)
         self._options = app._defaults
         self._signal: dict[str, Any] | None = None
-        signature = inspect.signature(function)
+        signature = signature_of(function)
         if self._takes_context and not _first_positional(function):
             fix = "or create the app with optional_context=True"
             raise TypeError(f"the handler of {task_type!r} must take an overwatch.Context first, {fix}")
@@ -194,7 +195,7 @@ class PlainTask(Task[P, R]):
 
 
 def _first_positional(function: Callable[..., Any]) -> inspect.Parameter | None:
-    first = next(iter(inspect.signature(function).parameters.values()), None)
+    first = next(iter(signature_of(function).parameters.values()), None)
     return first if first and first.kind <= first.POSITIONAL_OR_KEYWORD else None
 
 
@@ -202,7 +203,8 @@ def _asks_for_context(function: Callable[..., Any]) -> bool:
     """An annotation that is a string is not resolved, because the module is still being imported."""
     if not (first := _first_positional(function)):
         return False
-    is_named = isinstance(first.annotation, str) and _CONTEXT_ANNOTATION.fullmatch(first.annotation)
+    annotation = as_written(first.annotation)
+    is_named = isinstance(annotation, str) and _CONTEXT_ANNOTATION.fullmatch(annotation)
     return first.name.lstrip("_") == "ctx" or first.annotation is Context or bool(is_named)
 
 
@@ -506,7 +508,7 @@ class App(Registry):
 def _without_arguments(hook: ProcessHook) -> ProcessHook:
     try:
         with contextlib.suppress(ValueError):  # a built-in function may have no signature
-            inspect.signature(hook).bind()
+            signature_of(hook).bind()
     except TypeError:
         raise TypeError(f"the process hook {hook!r} must be a function that needs no arguments") from None
     return hook

@@ -4,13 +4,12 @@ from __future__ import annotations
 
 import functools
 import importlib
-import inspect
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from ._annotations import parameter_types, return_type
+from ._annotations import parameter_types, return_type, signature_of
 from ._context import Context
 from ._kept_handlers import DEFAULT_LIMIT
 from ._lenient.unset_nulls import as_sent, read_entry
@@ -49,7 +48,7 @@ class Annotations:
 
     def __init__(self, function: Callable[..., Any], takes_context: bool) -> None:
         self._function = function
-        self._parameters = dict(list(inspect.signature(function).parameters.items())[takes_context:])
+        self._parameters = dict(list(signature_of(function).parameters.items())[takes_context:])
         self._rest = next((x.name for x in self._parameters.values() if x.kind == x.VAR_KEYWORD), "")
 
     @functools.cached_property

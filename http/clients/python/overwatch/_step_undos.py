@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import contextlib
 import functools
-import inspect
 from collections.abc import Callable
 from types import CellType, FunctionType, MethodType
 from typing import Any
 
+from ._annotations import signature_of
 from ._step_errors import ReplayError
 from ._step_history import Record
 
@@ -169,7 +169,7 @@ def check_deferred(name: str, function: Callable[..., object]) -> None:
 
 def _accepts(function: Callable[..., object], *arguments: object) -> bool:
     try:
-        inspect.signature(function).bind(*arguments)
+        signature_of(function).bind(*arguments)
     except TypeError:
         return False
     except ValueError:  # a built-in function without a signature
