@@ -62,6 +62,19 @@ class FormsTest(TestCase):
             self.assertEqual(messages(handle)[0], "child: 3")
             self.assertIn("Traceback", messages(handle)[-1])
 
+    def test_an_eager_task_has_every_field(self):
+        @self.app.task(subsystem="scans", tags=["pdf"])
+        def scan(ctx, fails):
+            ctx.progress(50, "page 1 of 2")
+            return fail(OSError()) if fails else None
+
+        for fails, percent in ((True, 50), (False, 100)):
+            info = scan.delay(fails).info()
+            self.assertEqual(overwatch.TaskInfo.__required_keys__ - info.keys(), set())
+            self.assertEqual(info["progress"], {"percent": percent, "message": "page 1 of 2"})
+            self.assertEqual((info["subsystem"], info["tags"], info["priority"]), ("scans", ["pdf"], "normal"))
+            self.assertGreater(info["execution_time"], 0)
+
     def test_every_kind_of_submit_is_eager_and_passes_the_hooks(self):
         self.app.before_submit(lambda task: task["context"].update(user="ann"))
         inner = self.app.task("inner")(lambda ctx: [ctx.id, ctx.context["user"]])

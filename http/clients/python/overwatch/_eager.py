@@ -23,12 +23,17 @@ from ._transport import Response
 
 _KEPT_TASKS = 10_000
 _FIELDS = ("name", "subsystem", "priority", "tags", "context", "on_exhausted", "retry")
+_NULL_FIELDS = (
+    *("cancel_reason", "deadline", "node", "parent", "replaced_by", "retried_by", "retry_of", "rollback_of"),
+    *("scheduled_at", "successor", "unique_key", "waits_for", "workflow"),
+)
 
 
 class _EagerContext(FakeContext):
     def __init__(self, context: Mapping[str, str] | None = None) -> None:
         super().__init__(context=context)
         self.attempts: list[dict[str, Any]] = []
+        self.last_progress = {"percent": 0.0, "message": ""}
         self._started_at = _now()
 
     def end_attempt(self, error: BaseException | None) -> None:
@@ -37,7 +42,8 @@ class _EagerContext(FakeContext):
             self.log(traceback_of(error), level="error")
             reason = {"kind": "exception", "message": _message(error)}
         started_at, self._started_at = self._started_at, _now()
-        times = {"started_at": started_at, "finished_at": self._started_at}
+        seconds = (datetime.fromisoformat(self._started_at) - datetime.fromisoformat(started_at)).total_seconds()
+        times = {"started_at": started_at, "finished_at": self._started_at, "execution_time": seconds}
         self.attempts.append({"attempt": self.attempt, "worker": "eager", "error": reason, **times})
 
     def _begins_next_attempt(self, error: BaseException, is_retryable: bool) -> bool:
@@ -48,6 +54,7 @@ class _EagerContext(FakeContext):
         if has_next:
             self.end_attempt(error)
             self.attempt += 1
+            self.last_progress = {"percent": 0.0, "message": ""}
         return has_next
 
     def _child_context(self) -> FakeContext:
@@ -57,6 +64,8 @@ class _EagerContext(FakeContext):
         if kind == "log":
             line = {"sequence": len(self.logs) + 1, "time": _now(), "attempt": self.attempt, "data": None}
             self.logs.append({**line, **fields})
+        else:
+            self.last_progress = {"percent": float(fields["progress"]), "message": fields["message"]}
 
 
 class _Ended(NamedTuple):
@@ -94,6 +103,7 @@ class EagerTasks:
             spec._signal, spec.options["unique_key"] = fields["signal"], fields["unique_key"]
         try:
             result = run_task(self._app, spec, ctx, allow_unsettled=True)
+            ctx.last_progress["percent"] = 100.0
             ctx.end_attempt(None)
         except (Exception, SystemExit) as error:
             ctx.end_attempt(error)
@@ -101,6 +111,7 @@ class EagerTasks:
             **ctx.attempts[-1],
             "status": "failed" if ctx.attempts[-1]["error"] else "completed",
             "result": result,
+            "progress": ctx.last_progress,
             "attempts": ctx.attempts,
             "failed_attempts": sum(bool(x["error"]) for x in ctx.attempts),
             "created_at": ctx.attempts[0]["started_at"],
@@ -108,7 +119,8 @@ class EagerTasks:
             "unsettled": ctx.unsettled,
         }
         with self._lock:
-            self._tasks[task_id] = _Ended(cast(TaskInfo, {**fields, **state}), ctx.logs, ctx.published)
+            info = cast(TaskInfo, {**_default_fields(), **fields, **state})
+            self._tasks[task_id] = _Ended(info, ctx.logs, ctx.published)
             if len(self._tasks) > _KEPT_TASKS:
                 del self._tasks[next(iter(self._tasks))]
         return task_id
@@ -154,6 +166,23 @@ class EagerClient(AsyncClient):
 
     async def _open_events(self, *_: Any) -> Any:
         raise _needs_cluster("an event stream")
+
+
+def _default_fields() -> dict[str, Any]:
+    """Returns what a node reports for the fields that neither the submit nor the run has set."""
+    return {
+        **dict.fromkeys(_NULL_FIELDS),
+        **dict.fromkeys(("cached", "held", "settling"), False),
+        "description": "",
+        "subsystem": "core",
+        "priority": "normal",
+        "tags": [],
+        "context": {},
+        "origin": {"kind": "api", "id": None},
+        "on_exhausted": "fail",
+        "skipped_undos": [],
+        "unreached_steps": [],
+    }
 
 
 def _message(error: BaseException) -> str:
