@@ -20,6 +20,7 @@ from ._app import App, import_app
 from ._bridge import run_inline
 from ._executor import LOG_FORMAT, Executor, Run
 from ._log_capture import capture_logging
+from ._loggers import enable_loggers
 from ._process_hooks import Hook, process_hooks
 from ._tracebacks import details_of
 
@@ -140,7 +141,9 @@ def _load_app(config: Mapping[str, Any]) -> App:
             importlib.import_module(name)
         except Exception as error:  # such as a test module; the worker ends only if a task type is missing
             message = "a child process runs without the module %s, which its worker has imported"
+            enable_loggers()
             _logger.error(message, name, exc_info=details_of(error))
+    enable_loggers()
     settings = config["settings"]
     app.configure(settings["urls"], key=settings["key"], ca_file=settings["ca_file"], timeout=settings["timeout"])
     app.async_client._settings.look_up_hosts()

@@ -8,6 +8,7 @@ import logging
 from collections.abc import AsyncIterator, Awaitable, Callable, Sequence
 from contextlib import asynccontextmanager
 
+from ._loggers import enable_loggers
 from ._tracebacks import details_of
 
 Hook = Callable[[], object]
@@ -28,6 +29,7 @@ async def process_hooks(
     """The error of a start hook is raised. That of a stop hook is logged, and the others still run."""
     for hook in on_start:
         await call(hook)
+    enable_loggers()  # a hook may have configured logging
     try:
         yield
     finally:

@@ -21,6 +21,7 @@ from ._bridge import call_async
 from ._errors import NotFoundError, OverwatchError, UnavailableError, error_from_problem
 from ._executor import Executor
 from ._log_capture import capture_logging
+from ._loggers import enable_loggers
 from ._process_hooks import process_hooks
 from ._schedules import ScheduleKeeper
 from ._spec import TaskSpec, api_fields
@@ -94,6 +95,7 @@ class Worker:
         if self._app._is_eager:
             raise ValueError("the app is eager, so its tasks run when they are submitted; turn that off for a worker")
         self._app._import_modules()
+        enable_loggers()
         known = self._app._types
         if unknown := set(task_types or ()) - set(known):
             raise ValueError(f"the app has no task type {_names(unknown)}; it has {_names(known)}")
