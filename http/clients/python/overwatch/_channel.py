@@ -8,7 +8,7 @@ To a child process only: ["exit"]
 From an executor: ["log", key, line], ["progress", key, fields], ["done", key, not failed, outcome's JSON members]
 From a child process only: ["ready"], ["lacks", task types]
 To the main process only:   ["attached", worker id], ["notice", level, message], ["fatal", problem],
-                            ["failed", key, attempt, task's name, task's id, message, is the last attempt]
+                            ["failed", key, attempt, task's name, task's id, task's type, message, is the last attempt]
 From the main process only: ["drain"]
 The first message to a new process is its configuration, so the access key is never a command-line argument.
 """

@@ -30,6 +30,7 @@ from ._handler_run import execute
 from ._kept_handlers import KeptHandlers, Stay
 from ._outcomes import outcome_of, suspension
 from ._registry import Registration
+from ._sentry import attempt_scope
 from ._step_writer import StepWriter
 
 LOG_FORMAT = "%(asctime)s %(levelname)s %(name)s: %(message)s"
@@ -50,6 +51,7 @@ class Run:
         self.thread: int | None = None  # set while the handler may be interrupted
         self.interrupted = False
         self.stay: Stay | None = None  # its attempt is reported as suspended
+        self.variables: contextvars.Context | None = None  # with its error tracker's scope, once it has begun
 
     def cancel(self) -> None:
         """Only on the event loop. A shutdown lets the middleware finish what the handler has completed."""
@@ -153,12 +155,23 @@ class Executor:
             case ["draining", ends_at]:
                 for run in list(self._runs.values()):
                     run.ctx._steps.on_drain(ends_at)
-            case ["failed", key, attempt, name, task_id, text, is_last]:
-                if run := self._runs.get(key):
-                    run.ctx._is_failure_logged = True
-                log_failure(attempt, name, task_id, text, TaskFailedError(text, task_id) if is_last else None)
+            case ["failed", key, *failure]:
+                self._log_unseen_failure(self._runs.get(key), *failure)
             case _:
                 self._on_message(message)
+
+    def _log_unseen_failure(
+        self, run: Run | None, attempt: int, name: str, task_id: str, task_type: str, text: str, is_last: bool
+    ) -> None:
+        """There is a `run` if the handler hangs in this process."""
+        error = TaskFailedError(text, task_id) if is_last else None
+        if run:
+            run.ctx._is_failure_logged = True
+        if run and run.variables is not None:
+            run.variables.run(log_failure, attempt, name, task_id, text, error)
+        else:
+            with attempt_scope(task_id, task_type):
+                log_failure(attempt, name, task_id, text, error)
 
     def _start(self, attempts: list[Mapping[str, Any]]) -> None:
         runs = []
@@ -251,11 +264,13 @@ class Executor:
                     _set_async_exception(thread, asyncio.CancelledError)
 
     async def _run_on_loop(self, run: Run) -> None:
-        try:
-            outcome: bytes | BaseException = await execute(self._app, run.ctx)
-        except BaseException as error:
-            outcome = error
-        await self._report(run, outcome)
+        with attempt_scope(run.ctx.id, run.ctx.task_type):
+            run.variables = contextvars.copy_context()
+            try:
+                outcome: bytes | BaseException = await execute(self._app, run.ctx)
+            except BaseException as error:
+                outcome = error
+            await self._report(run, outcome)
 
     def _serve_thread(self) -> None:
         while run := self._waiting.get():
@@ -265,7 +280,9 @@ class Executor:
 
     def _run_here(self, run: Run, on_idle: Callable[[], None] = lambda: None) -> None:
         """A failure is logged in the handler's context, from which an error tracker takes its tags."""
-        run_inline(self._report(run, self._call_handler(run), on_idle))
+        with attempt_scope(run.ctx.id, run.ctx.task_type):
+            run.variables = contextvars.copy_context()
+            run_inline(self._report(run, self._call_handler(run), on_idle))
 
     def _call_handler(self, run: Run) -> bytes | BaseException:
         try:

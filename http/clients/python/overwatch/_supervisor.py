@@ -225,7 +225,10 @@ class Supervisor:
             self._session.free_slot(task_type)
 
     def on_poisoned(self, task: Mapping[str, Any]) -> None:
-        self._main.send("failed", "", task["attempt"], task["name"], task["id"], f"poison: {task['message']}", True)
+        self._send_failure("", task, f"poison: {task['message']}", True)
+
+    def _send_failure(self, key: str, task: Mapping[str, Any], text: str, is_last: bool) -> None:
+        self._main.send("failed", key, task["attempt"], task["name"], task["id"], task["task_type"], text, is_last)
 
     def on_unseen_failure(self, attempt: Attempt, message: str | None) -> None:
         async def log() -> None:
@@ -241,7 +244,7 @@ class Supervisor:
                     text = text or next(errors, None)
             if text:
                 text += f" (it was asked to stop: {reason})" if reason and reason not in text else ""
-                self._main.send("failed", attempt.key, number, attempt.fields["name"], task_id, text, is_last)
+                self._send_failure(attempt.key, attempt.fields, text, is_last)
             self._unlogged_failures -= 1
 
         self._unlogged_failures += 1

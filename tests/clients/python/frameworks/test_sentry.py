@@ -62,6 +62,7 @@ class SentryTest(NodeTestCase):
         errors = {x["logentry"]["params"][1]: x["exception"]["values"][-1] for x in sentry.events}
         self.assertEqual(({x: y["type"] for x, y in errors.items()}, len(sentry.events)), (expected, len(expected)))
         self.assertEqual(errors["raises_in_child"]["stacktrace"]["frames"][-1]["function"], "raises")
+        self.assertEqual({x["tags"]["task_type"] for x in sentry.events}, set(expected))
         record = r"(\w+) overwatch.worker: attempt \d+ of task %s \(\S+\) failed"
         levels = {x: re.findall(record % x, worker.output()) for x in CASES}
         self.assertEqual(levels, {x: row[1] for x, row in CASES.items()})
