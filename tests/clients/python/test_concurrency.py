@@ -205,6 +205,8 @@ class WorkerTest(NodeTestCase):
             ({}, "has 1001 task types and the limit is 1000; divide"),
             ({"concurrency": 0}, "concurrency must be an integer from 1 to 10000, not 0"),
             ({"max_tasks_per_child": 0}, "max_tasks_per_child must be an integer from 1, not 0"),
+            ({"max_memory_per_child": "1G"}, "max_memory_per_child must be an integer from 1, not '1G'"),
+            ({"max_memory_per_child": 5, "task_types": some}, "max_memory_per_child needs child processes"),
             ({"max_tasks_per_child": 5, "task_types": some}, "needs child processes; add --process"),
         ):
             with self.assertRaisesRegex(ValueError, message):

@@ -19,15 +19,25 @@ from concurrent.futures import Future
 from contextlib import AbstractContextManager, nullcontext, suppress
 from contextvars import ContextVar
 from types import ModuleType
-from typing import Any, Protocol, TypeVar, cast
+from typing import Any, NamedTuple, Protocol, TypeVar, cast
 
 T = TypeVar("T")
 
 thread_scope: ContextVar[Callable[[], AbstractContextManager[object]]] = ContextVar("thread_scope", default=nullcontext)
 """Is entered around a step, an undo or a hook that runs in a thread of its own. Middleware may set it."""
 
+_IO_THREAD = "overwatch-io"
+
 _lock = threading.Lock()
 _loop: asyncio.AbstractEventLoop | None = None
+
+
+class IoLoopUse(NamedTuple):
+    """What the I/O loop has in this process. A forked child leaves it alone, and starts its own."""
+
+    thread: int | None = None  # the native id
+    descriptors: frozenset[int] = frozenset()
+    is_busy: bool = False
 
 
 class Call(Protocol):
@@ -42,8 +52,21 @@ def io_loop() -> asyncio.AbstractEventLoop:
         if _loop is None:
             # Unlike epoll, poll has no kernel state that a forked child would share with its parent.
             _loop = asyncio.SelectorEventLoop(getattr(selectors, "PollSelector", selectors.SelectSelector)())
-            threading.Thread(target=_run_io_loop, args=(_loop,), name="overwatch-io", daemon=True).start()
+            threading.Thread(target=_run_io_loop, args=(_loop,), name=_IO_THREAD, daemon=True).start()
         return _loop
+
+
+def io_loop_use() -> IoLoopUse:
+    loop: Any = _loop
+    if loop is None:
+        return IoLoopUse()
+    thread = next((x.native_id for x in threading.enumerate() if x.name == _IO_THREAD), None)
+
+    async def read() -> IoLoopUse:
+        descriptors = frozenset([*loop._selector.get_map(), loop._csock.fileno()])
+        return IoLoopUse(thread, descriptors, len(asyncio.all_tasks()) > 1)
+
+    return run_inline(call_blocking(read()))
 
 
 def _run_io_loop(loop: asyncio.AbstractEventLoop) -> None:

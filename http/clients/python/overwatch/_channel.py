@@ -6,11 +6,14 @@ A message to the supervisor is one JSON array per line. A message to an executor
 To an executor:   ["run", attempts], ["stop", key, reason], ["interrupt", key], ["draining", monotonic time of its end]
 To a child process only: ["exit"]
 From an executor: ["log", key, line], ["progress", key, fields], ["done", key, not failed, outcome's JSON members]
-From a child process only: ["ready"], ["lacks", task types]
+From a child process only: ["ready"], ["lacks", task types], ["full"] before the outcome that exceeds its memory limit
+To the fork server:   one byte, which is FORK_REQUEST with the new child's end of its channel, or EXIT_REQUEST
+From the fork server: ["ready"], ["lacks", task types], ["unfit", obstacle], ["forked", pid], ["not forked", reason],
+                      ["exited", pid, code]
 To the main process only:   ["attached", worker id], ["notice", level, message], ["fatal", problem],
                             ["failed", key, attempt, task's name, task's id, task's type, message, is the last attempt]
 From the main process only: ["drain"]
-The first message to a new process is its configuration, so the access key is never a command-line argument.
+The first message to a spawned process is its configuration, so the access key is never a command-line argument.
 """
 
 from __future__ import annotations
@@ -29,6 +32,9 @@ from typing import Any, BinaryIO
 from ._stop_signals import on_stop_signals
 
 _BOOTSTRAP = "import sys; sys.path[:] = sys.argv[2:]; from overwatch.{} import main; main(int(sys.argv[1]))"
+
+FORK_REQUEST = b"f"
+EXIT_REQUEST = b"x"
 
 _LENGTH_BYTES = 8
 _READ_BYTES = 1 << 20

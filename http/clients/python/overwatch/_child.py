@@ -1,4 +1,4 @@
-"""A child process. It runs one attempt at a time on its main thread, and exits like any Python program."""
+"""A child process. It runs one attempt at a time on its main thread."""
 
 from __future__ import annotations
 
@@ -9,8 +9,10 @@ import importlib
 import inspect
 import logging
 import os
+import resource
 import signal
 import socket
+import sys
 import threading
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
@@ -34,8 +36,10 @@ _logger = logging.getLogger("overwatch.worker")
 class _MainThreadExecutor(Executor):
     """The main thread runs the event loop, except while it runs a `def` handler or hook."""
 
-    def __init__(self, app: App, channel: socket.socket, waiting_handlers: int | None) -> None:
-        super().__init__(app, app.async_client, asyncio.new_event_loop(), channel, lambda _: None, waiting_handlers)
+    def __init__(self, app: App, channel: socket.socket, config: Mapping[str, Any]) -> None:
+        loop = asyncio.new_event_loop()
+        super().__init__(app, app.async_client, loop, channel, lambda _: None, config["waiting_handlers"])
+        self._memory_limit_kib: int | None = config["max_memory_per_child"]
         self._queue: asyncio.Queue[Run | None] = asyncio.Queue()
         self._occupant: Run | None = None  # of the main thread
 
@@ -59,7 +63,7 @@ class _MainThreadExecutor(Executor):
                         return
                     yield message
                     del message
-            _kill_group()
+            kill_group()
 
         self.read(until_exit())
         while True:  # without the supervisor, nothing would end an exit that hangs
@@ -104,6 +108,11 @@ class _MainThreadExecutor(Executor):
                 stay.drop()  # a waiting handler gives the main thread up, and is replayed later
             self._loop.call_soon_threadsafe(self._queue.put_nowait, run)
 
+    def _send_outcome(self, *message: object) -> None:
+        if self._memory_limit_kib and _peak_memory_kib() > self._memory_limit_kib:
+            self.send("full")
+        super()._send_outcome(*message)
+
     def _interrupt(self, run: Run) -> None:
         super()._interrupt(run)
         if run is self._occupant:
@@ -120,7 +129,11 @@ async def _end_other_tasks() -> None:
     await asyncio.get_running_loop().shutdown_asyncgens()
 
 
-def _kill_group() -> None:
+def _peak_memory_kib() -> int:
+    return resource.getrusage(resource.RUSAGE_SELF).ru_maxrss // (1024 if sys.platform == "darwin" else 1)
+
+
+def kill_group() -> None:
     """The supervisor is gone, so this process and what its handlers have started must end at once."""
     os.killpg(0, signal.SIGKILL)
 
@@ -132,7 +145,9 @@ def _prepare_process(setup: list[Any] | None) -> None:
         getattr(importlib.import_module(module), function)(argument)
 
 
-def _load_app(config: Mapping[str, Any]) -> App:
+def load_app(config: Mapping[str, Any], channel: socket.socket) -> App | None:
+    """Returns None after it has reported missing task types. Once the worker has had a child, they are no error."""
+    signal.signal(_WAKE_SIGNAL, lambda *_: None)
     _prepare_process(config["setup"])  # importing the app may use what it sets up
     app = import_app(config["target"])
     _prepare_process(config["setup"])  # or it may be what makes the setup possible
@@ -146,20 +161,24 @@ def _load_app(config: Mapping[str, Any]) -> App:
     enable_loggers()
     settings = config["settings"]
     app.configure(settings["urls"], key=settings["key"], ca_file=settings["ca_file"], timeout=settings["timeout"])
-    app.async_client._settings.look_up_hosts()
+    logging.basicConfig(level=config["log_level"], format=LOG_FORMAT)
+    if (missing := [x for x in config["process_types"] if x not in app._types]) and not config.get("may_lack_types"):
+        channel.sendall(_channel.frame("lacks", missing))
+        return None
     return app
 
 
+def serve(app: App, config: Mapping[str, Any], channel: socket.socket, messages: Iterator[list[Any]]) -> None:
+    """Runs the hooks and the attempts of a child."""
+    app.async_client._settings.look_up_hosts()
+    with capture_logging():
+        run_inline(_MainThreadExecutor(app, channel, config).serve(app, messages))
+
+
 def main(fd: int) -> None:
-    """The entry point of a child process."""
+    """The entry point of a child process that is not forked."""
     channel = _channel.adopt(fd)
-    signal.signal(_WAKE_SIGNAL, lambda *_: None)
     messages = _channel.executor_messages(channel.makefile("rb"))
     [config] = next(messages)
-    app = _load_app(config)
-    logging.basicConfig(level=config["log_level"], format=LOG_FORMAT)
-    if missing := [x for x in config["process_types"] if x not in app._types]:
-        channel.sendall(_channel.frame("lacks", missing))
-        return
-    with capture_logging():
-        run_inline(_MainThreadExecutor(app, channel, config["waiting_handlers"]).serve(app, messages))
+    if app := load_app(config, channel):
+        serve(app, config, channel, messages)

@@ -1,4 +1,4 @@
-"""The supervisor's child processes. They start ahead of their attempts, so that an import is not a task's time."""
+"""The supervisor's child processes. They start ahead of their attempts, so that their start is not a task's time."""
 
 from __future__ import annotations
 
@@ -7,22 +7,17 @@ import functools
 import logging
 import math
 import os
-import signal
-import subprocess
 import time
 from collections.abc import Callable, Coroutine, Mapping
-from contextlib import suppress
 from dataclasses import dataclass
 from typing import Any, Protocol
 
 from . import _channel
-
-EXIT_SECONDS = 10.0  # for the stop hooks and exit handlers of a child
+from ._fork_client import ForkClient
+from ._processes import EXIT_SECONDS, SLOW_START_SECONDS, Process, end_process, kill_group
 
 _MOST_SPARES = os.cpu_count() or 1  # more would not start any sooner
 _PAUSE_SECONDS = (1.0, 30.0)  # after a failed start: at first, and at most
-_SLOW_START_SECONDS = 60.0
-_POLL_SECONDS = 0.01
 
 _logger = logging.getLogger("overwatch.worker")
 
@@ -32,9 +27,10 @@ class Peer:
     """The supervisor's end of an executor: the main process, or a child that runs one attempt at a time."""
 
     writer: asyncio.StreamWriter
-    process: subprocess.Popen[bytes] | None = None
+    process: Process | None = None
     is_ready: bool = False  # it has imported the app and run its start hooks
     attempts: int = 0  # that it was given
+    is_full: bool = False  # it has exceeded its memory limit
     suspended_task: str | None = None  # of its last attempt; the handler may still be in memory
     warn_at: float = math.inf  # unless it is ready by then
     exit_by: float = math.inf
@@ -45,8 +41,7 @@ class Peer:
 
     def kill(self) -> None:
         if self.process:
-            with suppress(ProcessLookupError, PermissionError):
-                os.killpg(self.process.pid, signal.SIGKILL)
+            kill_group(self.process)
 
 
 class Listener(Protocol):
@@ -56,6 +51,9 @@ class Listener(Protocol):
 
     def on_child_exit(self, child: Peer, how: str) -> None:
         """The child has ended, and the rest of its process group is killed."""
+
+    def on_fork_server_exit(self, how: str) -> None:
+        """No further child can start."""
 
 
 class ChildPool:
@@ -74,11 +72,22 @@ class ChildPool:
         self._serving: set[Peer] = set()  # they are ready, and not exiting
         self._starting = 0
         self._pause = _PAUSE_SECONDS[0]
-        self._paused_until = 0.0
+        self._paused_until = math.inf  # until `open`
+        self._had_child = False  # that was ready
+        self._forks: ForkClient | None = None
 
     @property
     def is_empty(self) -> bool:
-        return not (self.children or self._starting)
+        return not (self.children or self._starting or (self._forks and not self._forks.has_ended))
+
+    async def open(self) -> None:
+        """Returns when it is settled which code the children run, or that there will be none."""
+        if self._limit and self._config["fork"]:
+            self._forks = ForkClient(self._config, self._listener.on_message, self._listener.on_fork_server_exit)
+            self._start(self._forks.run())
+            await self._forks.has_decided.wait()
+        self._paused_until = 0.0
+        self.grow(0)
 
     def grow(self, waiting: int) -> None:
         """`waiting` attempts have no child."""
@@ -96,7 +105,7 @@ class ChildPool:
         return child
 
     def give_back(self, child: Peer) -> None:
-        if child.attempts == self._config["max_tasks_per_child"] or not self._limit:
+        if child.attempts == self._config["max_tasks_per_child"] or child.is_full or not self._limit:
             self.retire(child)
         elif child in self._serving:
             self.idle.append(child)
@@ -115,14 +124,20 @@ class ChildPool:
     def kill(self) -> None:
         for child in self.children:
             child.kill()
+        if self._forks:
+            self._forks.kill()
 
     def watch(self, now: float) -> None:
+        if self._forks:
+            if not (self._limit or self.children or self._starting):
+                self._forks.close()
+            self._forks.watch(now)
         for child in self.children:
             if now > child.exit_by or (child.process and child.process.poll() is not None):
                 child.kill()  # the descendants of one that has exited may keep the channel open
             elif now > child.warn_at and not child.is_ready:
                 child.warn_at = math.inf
-                _logger.warning("a child process is not ready after %g s; check imports and hooks", _SLOW_START_SECONDS)
+                _logger.warning("a child process is not ready after %g s; check imports and hooks", SLOW_START_SECONDS)
 
     def _remove(self, child: Peer) -> None:
         self._serving.discard(child)
@@ -130,36 +145,39 @@ class ChildPool:
             self.idle.remove(child)
 
     async def _run_child(self) -> None:
+        forks = self._forks if self._forks and self._forks.can_fork else None
+        process: Process
         try:
-            process, channel = _channel.spawn("_child")
+            if forks:
+                process, channel = await forks.fork()
+            else:
+                process, channel = _channel.spawn("_child")
         except OSError as error:
             self._on_failed_start(f"could not be created: {error}")
             return
         reader, writer = await _channel.open_streams(channel)
-        self.children.add(child := Peer(writer, process, warn_at=time.monotonic() + _SLOW_START_SECONDS))
-        child.send(self._config)
+        self.children.add(child := Peer(writer, process, warn_at=time.monotonic() + SLOW_START_SECONDS))
+        if not forks:
+            child.send({**self._config, "may_lack_types": self._had_child})
         if not self._limit:
             self.retire(child)
         await _channel.read_frames(reader, functools.partial(self._handle, child))
         self._remove(child)
-        # An exiting interpreter closes the channel before it has an exit code.
-        deadline = time.monotonic() + 1 if child.exit_by == math.inf else child.exit_by
-        while process.poll() is None and time.monotonic() < deadline:
-            await asyncio.sleep(_POLL_SECONDS)
-        child.kill()
+        how = await end_process(process, child.exit_by)
         writer.close()
-        code = await asyncio.to_thread(process.wait)
         self.children.discard(child)
-        how = f"was killed by signal {-code}" if code < 0 else f"exited with code {code}"
         if not child.is_ready:
             self._on_failed_start(f"{how} before it was ready")
         self._listener.on_child_exit(child, how)
 
     def _handle(self, child: Peer, kind: str, *arguments: Any) -> None:
-        if kind != "ready":
+        if kind == "full":
+            child.is_full = True
+        elif kind != "ready":
             self._listener.on_message(kind, *arguments)
         elif self._limit:
-            child.is_ready, self._pause = True, _PAUSE_SECONDS[0]
+            child.is_ready = self._had_child = True
+            self._pause = _PAUSE_SECONDS[0]
             self._starting -= 1
             self._serving.add(child)
             self.idle.insert(0, child)

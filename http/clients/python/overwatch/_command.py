@@ -28,6 +28,8 @@ def add_worker_options(parser: argparse.ArgumentParser) -> None:
     add("--concurrency", type=int, metavar="N", help="concurrent attempts of all task types (default: no limit)")
     add("--process", action="store_true", help="run every handler in a child process")
     add("--max-tasks-per-child", type=int, metavar="N", help="replace a child process after N attempts")
+    add("--max-memory-per-child", type=int, metavar="KIB", help="replace a child process that has used more memory")
+    add("--no-fork", action="store_false", dest="fork", help="let each child process import the app anew")
     add("--prefetch", type=int, metavar="N", help="attempts per task type to claim beyond the slots (default: 0)")
     add("--task-type", action="append", dest="task_types", metavar="TYPE", help="run only this type; repeatable")
     add("--subsystem", action="append", dest="subsystems", metavar="NAME", help="run only this subsystem; repeatable")

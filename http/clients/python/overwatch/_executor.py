@@ -178,7 +178,10 @@ class Executor:
         for attempt in attempts:
             key = key_of(attempt)
             if not attempt.get("can_keep_keys") and attempt["task_type"] != "noop":  # its claim has no flags
-                self._refuse(key)
+                self._refuse(key, TOO_OLD)
+                continue
+            if attempt["task_type"] not in self._app._types:
+                self._refuse(key, f"the app no longer has the task type {attempt['task_type']!r}; restart the worker")
                 continue
             with self._kept.lock:
                 if kept := self._kept.hand_over(attempt):
@@ -192,11 +195,11 @@ class Executor:
             runs.append(run)
         self._dispatch(runs)
 
-    def _refuse(self, key: str) -> None:
-        """Hands back an attempt whose steps the cluster could not store."""
+    def _refuse(self, key: str, reason: str) -> None:
+        """Hands back an attempt that this process cannot run, or whose steps the cluster could not store."""
         if not self._has_refused:
             self._has_refused = True
-            logging.getLogger("overwatch.worker").error("tasks return to the queue: %s", TOO_OLD)
+            logging.getLogger("overwatch.worker").error("tasks return to the queue: %s", reason)
         threading.Timer(_REFUSAL_SECONDS, self._send_outcome, ("done", key, True, '"status":"released"')).start()
 
     def _dispatch(self, runs: Sequence[Run]) -> None:

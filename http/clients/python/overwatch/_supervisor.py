@@ -20,9 +20,10 @@ from typing import Any
 
 from . import _channel
 from ._attempt import SUSPENDED, Attempt, failure
-from ._child_pool import EXIT_SECONDS, ChildPool, Peer
+from ._child_pool import ChildPool, Peer
 from ._errors import ApiError, OverwatchError
 from ._failures import EXCUSED_STOPS, claimed_counts, is_last_attempt, label_of, log_loss, read_task
+from ._processes import EXIT_SECONDS
 from ._protocol import Session
 from ._transport import Settings, Transport
 
@@ -80,7 +81,6 @@ class Supervisor:
         self._draining = asyncio.Event()
 
     async def run(self, reader: asyncio.StreamReader) -> None:
-        self._place()
         self._start(self._read_main(reader))
         self._start(self._watch())
         self._start(self._run_session())
@@ -101,6 +101,7 @@ class Supervisor:
         self._pool.kill()
 
     async def _run_session(self) -> None:
+        await self._pool.open()
         try:
             await self._session.run()
         except ApiError as error:
@@ -305,6 +306,11 @@ class Supervisor:
             else:
                 self._fail(assignment, f"the handler's process {how}")
         self._place()
+
+    def on_fork_server_exit(self, how: str) -> None:
+        if not self._draining.is_set():
+            _logger.error("the fork server %s, so the worker drains and exits", how)
+            self._refuse("internal", f"the worker's fork server {how}")
 
     async def _read_main(self, reader: asyncio.StreamReader) -> None:
         await _channel.read_frames(reader, self.on_message)

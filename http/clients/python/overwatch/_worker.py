@@ -16,7 +16,7 @@ from contextlib import nullcontext, suppress
 from typing import Any
 
 from . import _channel
-from ._app import App, check_slots, import_app
+from ._app import App, check_slots, check_switch, import_app
 from ._bridge import call_async
 from ._errors import NotFoundError, OverwatchError, UnavailableError, error_from_problem
 from ._executor import Executor
@@ -42,7 +42,9 @@ class Worker:
     `app` is an `App` or an import string such as `"shop:app"`; handlers with `process=True` need the string.
     `slots` (1 to 10,000) is the number of concurrent attempts of each task type that does not set its own.
     `concurrency` (1 to 10,000) bounds the attempts of all types together. `slots` defaults to it, or else to 10.
-    With `process`, every handler runs in a child process. A child is replaced after `max_tasks_per_child` attempts.
+    With `process`, every handler runs in a child process. A child is replaced after `max_tasks_per_child` attempts, and
+    after an attempt once its resident memory has exceeded `max_memory_per_child` KiB. On Linux, children are forked
+    from a process that has imported the app at the worker's start. With `fork=False`, each imports the app anew.
     `prefetch` (0 to 1,000) claims so many attempts beyond both bounds, for tasks that take milliseconds.
     `task_types` and `subsystems` restrict what the worker takes. After `stop()`, running attempts have
     `drain_timeout` seconds to finish. After `lease` seconds without a heartbeat (1 to 3,600; default: the cluster's
@@ -62,6 +64,8 @@ class Worker:
         concurrency: int | None = None,
         process: bool = False,
         max_tasks_per_child: int | None = None,
+        max_memory_per_child: int | None = None,
+        fork: bool = True,
         prefetch: int = 0,
         task_types: Sequence[str] | None = None,
         subsystems: Sequence[str] = (),
@@ -78,8 +82,11 @@ class Worker:
             check_slots(concurrency, "concurrency")
         slots = (concurrency or _DEFAULT_SLOTS) if slots is None else slots
         check_slots(slots)
-        if max_tasks_per_child is not None and (type(max_tasks_per_child) is not int or max_tasks_per_child < 1):
-            raise ValueError(f"max_tasks_per_child must be an integer from 1, not {max_tasks_per_child!r}")
+        child_limits = {"max_tasks_per_child": max_tasks_per_child, "max_memory_per_child": max_memory_per_child}
+        for option, limit in child_limits.items():
+            if limit is not None and (type(limit) is not int or limit < 1):
+                raise ValueError(f"{option} must be an integer from 1, not {limit!r}")
+        check_switch("fork", fork)
         if type(prefetch) is not int or not 0 <= prefetch <= 1000:
             raise ValueError(f"prefetch must be an integer from 0 to 1000, not {prefetch!r}")
         if waiting_handlers is not None and (type(waiting_handlers) is not int or not 0 <= waiting_handlers <= 10_000):
@@ -106,8 +113,9 @@ class Worker:
             fix = "divide them among workers with --task-type"
             raise ValueError(f"the worker has {len(self._types)} task types and the limit is {_MOST_TYPES}; {fix}")
         isolated = [x for x, how in self._types.items() if process or how.process]
-        if max_tasks_per_child and not isolated:
-            raise ValueError("max_tasks_per_child needs child processes; add --process, or process=True to a task")
+        for option, limit in child_limits.items():
+            if limit and not isolated:
+                raise ValueError(f"{option} needs child processes; add --process, or process=True to a task")
         if isolated and not isinstance(app, str):
             raise ValueError(f"{_names(isolated)} has process=True, so pass an import string: Worker('shop:app')")
         self._client = self._app.async_client
@@ -137,7 +145,8 @@ class Worker:
             "pinned_types": pinned_types if version else [],
             "concurrency": concurrency,
             "first_children": concurrency if process and concurrency else 1,
-            "max_tasks_per_child": max_tasks_per_child,
+            **child_limits,
+            "fork": fork and sys.platform == "linux",
             "drain_timeout": drain_timeout,
             "waiting_handlers": waiting_handlers,
         }
