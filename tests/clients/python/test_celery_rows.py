@@ -46,6 +46,15 @@ class CeleryRowsTest(NodeTestCase):
         for options, results in [({"id": str(uuid.uuid4())}, [1, 1]), ({"unique_key": "page"}, [1, 2])]:
             self.assertEqual([task.apply_async((n,), **options).get(timeout=WAIT) for n in (1, 2)], results)
 
+    def test_a_worker_takes_every_queue_unless_it_names_the_default_one(self):
+        task = self.app.task("queued")(lambda ctx: ctx.subsystem)
+        heavy = task.options(**options_of('queue="mail"')).submit()
+        with overwatch.Worker(self.app, subsystems=["core"], lease=WAIT, name="default"):
+            self.assertEqual((task.submit().result(WAIT), heavy.info()["attempt"]), ("core", 0))
+            self.assertIn("default", [x["name"] for x in self.client.request("GET", "/workers")["workers"]])
+        self.start_worker(self.app)
+        self.assertEqual(heavy.result(WAIT), "mail")
+
     def test_the_table_for_huey_rq_and_dramatiq(self):
         def code_of(huey):
             (row,) = (x for x in ROWS if x.startswith(f"| `{huey}"))

@@ -3,6 +3,7 @@
 import asyncio
 import logging
 import re
+import time
 import uuid
 from decimal import Decimal
 
@@ -79,8 +80,9 @@ class ResultTest(NodeTestCase):
 
     def test_a_submit_hook_gets_only_the_ids_of_the_migration_guide(self):
         [row] = (x for x in (ROOT / "docs/migrating.md").read_text().splitlines() if "`before_task_publish`" in x)
-        outside, inside = (compile(x, "row", "eval") for x in re.findall(r"options\(id=(.*?)\)(?:\.submit|`)", row))
-        ids, names = [], {"uuid": uuid, "overwatch": overwatch}
+        newer, older, inside = re.findall(r"options\(id=(.*?)\)`", row)
+        outside = newer if hasattr(uuid, "uuid7") else older
+        ids, names = [], {"time": time, "uuid": uuid, "overwatch": overwatch}
         self.app.before_submit(lambda task: ids.append(task.get("id")))
         child = self.app.task("child")(lambda ctx: None)
         tries = iter([lambda: fail(OSError()), lambda: None])
@@ -95,6 +97,12 @@ class ResultTest(NodeTestCase):
         parent.submit().result(WAIT)
         self.assertEqual(ids, [chosen.id, None, ids[2], ids[2]])
         self.client.handle(ids[2]).result(WAIT)
+
+        in_order = []
+        for options in (dict, lambda: {"id": eval(outside, names)}) * 3:
+            time.sleep(0.002)  # ids have milliseconds
+            in_order.append(child.options(tags=["ordered"], **options()).submit().id)
+        self.assertEqual([x["id"] for x in self.client.list_tasks(tags="ordered")], in_order[::-1])
 
 
 class TracebackTest(NodeTestCase):

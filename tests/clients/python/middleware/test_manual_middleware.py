@@ -20,7 +20,8 @@ from support import LIBRARY, ROOT, WAIT, NodeTestCase, eventually, overwatch
 
 PAGES = [ROOT / "README.md", *sorted(ROOT.glob("docs/*.md"))]
 BLOCKS = [x for page in PAGES for x in re.findall(r"(?s)```python\n(.*?)```", page.read_text())]
-PROGRAM = "\n".join([Path(__file__).with_name("shop.py").read_text(), *(x for x in BLOCKS if "@app.middleware" in x)])
+EXAMPLES = [x for x in BLOCKS if "@app.middleware" in x and "Job.objects" not in x]  # test_job_table.py runs that one
+PROGRAM = "\n".join([Path(__file__).with_name("shop.py").read_text(), *EXAMPLES])
 
 MISTAKES = """
 @app.task
