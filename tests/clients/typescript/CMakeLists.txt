@@ -4,7 +4,7 @@ set(directory ${CMAKE_CURRENT_BINARY_DIR}/npm)
 add_test(NAME clients.typescript.pack COMMAND ${script} pack ${directory})
 set_tests_properties(clients.typescript.pack PROPERTIES LABELS default SKIP_RETURN_CODE 77 TIMEOUT 600
   FIXTURES_SETUP typescript_tarball)
-foreach(suite client http connections values worker claims concurrency schedules steps workflows strict held advice stored
+foreach(suite client http connections values worker claims concurrency schedules steps workflows strict held advice deploys stored
     settling stops restarts failures endings cases loops waits replay failover keys migrating
     examples guide git scenario orders tools outbox middleware recording apps versions overload garbage durations runtime)
   add_test(NAME clients.typescript.${suite} COMMAND ${script} test ${directory} ${suite})

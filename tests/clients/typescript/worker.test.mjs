@@ -550,56 +550,58 @@ describe('worker', { concurrency: 6 }, () => {
     await until(async () => (await second.info()).waitsFor === 'rate:slow-import');
   });
 
-  test('an unknown option gets a warning that names it', () => {
-    const warnings = [];
-    const known = { url: node.url, onWarning: (message) => warnings.push(message) };
-    const app = new App({ ...known, name: 'shop', defaults: {}, unset: undefined });
-    app.task('typo', { slot: 3, slots: 3, maxAttempts: 2, cron: '* * * * *' }, () => {});
-    new Worker(app, { slots: 1, autorun: false });
-    app.configure({ ...known, strict: false });
-    new Client({ ...known, connection: {} });
-    const expected = ['App: defaults', "task('typo'): slot", 'Worker: autorun', 'Client: strict', 'Client: connection'];
-    assert.deepEqual(warnings.map((message) => message.replace(/ has no option '(\w+)'; its options are .*/, ': $1')), expected);
+  const unknown = (subject, option, nearest) => ({ name: 'TypeError', message: new RegExp(`^${RegExp.escape(`${subject} has no option '${option}'; the nearest is '${nearest}'`)}`) });
+
+  test('an unknown option throws, and the error names the nearest one', () => {
+    const app = new App({ url: node.url, name: 'shop', unset: undefined });
+    assert.throws(() => new App({ ca_file: 'ca.pem' }), unknown('App', 'ca_file', 'caFile'));
+    assert.throws(() => app.task('typo', { slot: 3, maxAttempts: 2 }, () => {}), unknown("task('typo')", 'slot', 'slots'));
+    const task = app.task('typo', { slots: 3, maxAttempts: 2, cron: '* * * * *' }, () => {});
+    assert.throws(() => app.schedule('nightly', task.spec(), { cron: '0 3 * * *', timezone: 'UTC' }), unknown("schedule('nightly')", 'timezone', 'timeZone'));
+    assert.throws(() => new Worker(app, { concurency: 1 }), unknown('Worker', 'concurency', 'concurrency'));
+    assert.throws(() => app.configure({ uri: node.url }), unknown('Client', 'uri', 'url'));
+    assert.throws(() => new Client({ toString: 1 }), /Client has no option 'toString'.*its options are caFile, key, onError/);
   });
 
-  test('an unknown option of a call gets one warning', async () => {
-    const warnings = [];
-    const app = createApp({ name: 'calls', onWarning: (message) => warnings.push(message) });
+  test('an unknown option of a call rejects it before anything is sent', async () => {
+    const app = createApp();
     const task = app.task('unserved', () => {});
-    app.schedule('nightly', task.spec(), { cron: '0 3 * * *', tz: 'Europe/Berlin' });
     const handle = await task.submit();
-    await handle.signal('go', 1, { id: 'a', messageId: 'a' });
+    await assert.rejects(handle.signal('go', 1, { message_id: 'a' }), unknown('signal', 'message_id', 'messageId'));
+    assert.deepEqual(await collect(handle.steps()), []);
     await handle.cancel();
-    for (let i = 0; i < 2; i++) await assert.rejects(handle.result({ timeot: '1s', follow: true }), /cancelled/);
-    await assert.rejects(handle.published('value', { follow: true, timeout: '90s' }), /cancelled/);
-    await handle.waitForRollback({ timeot: '1s' });
-    await (await handle.retry({ frsh: true })).cancel();
-    await assert.rejects(app.client.retryWorkflow(handle.id, { frsh: true }));
-    await assert.rejects(app.client.retryFailures('', { sprad: '1m' }));
-    await (await app.client.events({ task: handle.id })).return();
-    const expected = ["schedule('nightly'): tz", 'signal: id', 'result: timeot', 'published or follow: follow', 'waitForRollback: timeot'];
-    expected.push('retry: frsh', 'retryWorkflow: frsh', 'retryFailures: sprad', 'events or subscribe: task');
-    assert.deepEqual(warnings.map((message) => message.replace(/ has no option '(\w+)'; its options are .*/, ': $1')), expected);
+    await assert.rejects(handle.result({ timeot: '1s', follow: true }), unknown('result', 'timeot', 'timeout'));
+    await assert.rejects(handle.published('value', { shema: {} }), unknown('published or follow', 'shema', 'schema'));
+    await assert.rejects(handle.waitForRollback({ timeot: '1s' }), unknown('waitForRollback', 'timeot', 'timeout'));
+    await assert.rejects(handle.retry({ frsh: true }), unknown('retry', 'frsh', 'fresh'));
+    assert.ok(!(await handle.info()).retriedBy);
+    await assert.rejects(app.client.retryWorkflow(handle.id, { frsh: true }), unknown('retryWorkflow', 'frsh', 'fresh'));
+    await assert.rejects(app.client.retryFailures('group', { sprad: '1m' }), unknown('retryFailures', 'sprad', 'spread'));
+    await assert.rejects(app.client.events({ task: handle.id }), unknown('events or subscribe', 'task', 'taskId'));
+    await assert.rejects(new Worker(app).stop({ know: true }), unknown('stop', 'know', 'now'));
+    await assert.rejects(runTask(app, task.spec(), { attempts: 2 }), unknown('runTask', 'attempts', 'attempt'));
+    await assert.rejects(LocalNode.start({ data_dir: 'data' }), unknown('LocalNode.start', 'data_dir', 'dataDir'));
+    const withSignal = { name: 'go', message_id: 'a' };
+    await assert.rejects(task.submit({}, { uniqueKey: 'a', withSignal }), unknown('withSignal', 'message_id', 'messageId'));
     await assert.rejects(task.submit({}, { jobId: 'page' }), { code: 'invalid', message: /'jobId'; use uniqueKey/ });
     await assert.rejects(task.submit({}, { attempts: 3 }), { code: 'invalid', message: /'attempts'; use maxAttempts/ });
   });
 
-  test('an unknown option of a call on ctx gets one warning', async () => {
-    const warnings = [];
-    const app = createApp({ onWarning: (message) => warnings.push(message) });
-    const child = app.task('options-child', () => {});
-    const task = app.task('options', async (ctx) => {
-      for (const item of [1, 2]) await ctx.step('charge', () => {}, { item, attempts: 3, retry: { base: '1s', delay: 5 } });
-      await ctx.waitForSignal('go', { timeOut: '1s' });
-      await ctx.call('child', child.spec(), { priority: 'high' });
-      await ctx.sleep('pause', '1s', { unit: 'ms' });
-      ctx.log('done', { lvl: 'error' });
-    });
-    await runTask(app, task.spec(), { signals: { go: null }, retries: 1 });
-    await new Worker(app).stop({ force: true });
-    const expected = ['runTask: retries', 'ctx.step: attempts', 'the retry of ctx.step: delay', 'ctx.waitForSignal: timeOut', 'ctx.call: priority'];
-    expected.push('ctx.sleep: unit', 'ctx.log: lvl', 'stop: force');
-    assert.deepEqual(warnings.map((message) => message.replace(/^(?:task type 'options': )?(.*) has no option '(\w+)'; .*/, '$1: $2')), expected);
+  test('an unknown option of a call on ctx is a ReplayError that the handler cannot catch', async () => {
+    const app = createApp();
+    const child = app.task('options-child', () => assert.fail('the child ran'));
+    const calls = {
+      "ctx.step has no option 'attempts'; the nearest is 'maxAttempts'": (ctx) => ctx.step('charge', assert.fail, { attempts: 3 }),
+      "the retry of ctx.step has no option 'bas'; the nearest is 'base'": (ctx) => ctx.step('charge', assert.fail, { retry: { bas: '1s' } }),
+      "ctx.waitForSignal has no option 'timeOut'; the nearest is 'timeout'": (ctx) => ctx.waitForSignal('go', { timeOut: '1s' }),
+      "ctx.call has no option 'undo_with_parent'; the nearest is 'undoWithParent'": (ctx) => ctx.call('child', child.spec(), { undo_with_parent: true }),
+      "ctx.sleep has no option 'unit'; the nearest is 'item'": (ctx) => ctx.sleep('pause', '1s', { unit: 'ms' }),
+      "ctx.log has no option 'lvl'; the nearest is 'level'": async (ctx) => ctx.log('done', { lvl: 'error' }),
+    };
+    const task = app.task('options', (ctx, { message }) => calls[message](ctx).catch(() => {}));
+    for (const message of Object.keys(calls)) {
+      await assert.rejects(runTask(app, task.spec({ message })), (error) => error.name === 'ReplayError' && error.message.startsWith(message));
+    }
   });
 
   test('a task type or schedule that comes too late for a worker gets a warning', async (t) => {

@@ -7,7 +7,7 @@ import { type Fields, mergeOptions, milliseconds } from './fields';
 import { TaskHandle } from './handle';
 import { type TaskHandler, withConversion } from './handlers';
 import { childId } from './ids';
-import { CLIENT_OPTIONS, type OptionNames, warnOfUnknownOptions } from './known-options';
+import { checkOptions, CLIENT_OPTIONS, type OptionNames } from './known-options';
 import { Recorder } from './recorder';
 import { checkSchema, OUTPUT, prepareValue, type Schema, withInput } from './schemas';
 import { checkStrict } from './strict-option';
@@ -194,7 +194,7 @@ export class App {
     const { slots, process = false, rollback, input, output, ...rest }: TaskDefinition & TaskSchemas<Schema, Schema> =
       definition;
     const { cron, interval, timeZone, missed, overlap, strict, keepAlive, pin = false, ...own } = rest;
-    warnOfUnknownOptions(`task('${taskType}')`, definition, DEFINITION_OPTIONS, this.#client.connection.onWarning);
+    checkOptions(`task('${taskType}')`, definition, DEFINITION_OPTIONS);
     checkStrict(strict);
     checkFlag('keepAlive', keepAlive);
     checkFlag('pin', pin);
@@ -222,7 +222,7 @@ export class App {
     if (!task?.taskType) throw new TypeError(`the task of schedule '${name}' is ${inspect(task)}; use task.spec(payload)`);
     const fullName = `${this.name}.${name}`;
     if (fullName in this.schedules) throw new TypeError(`the schedule '${name}' is already declared; rename one`);
-    warnOfUnknownOptions(`schedule('${name}')`, timing ?? {}, TIMING_OPTIONS, this.#client.connection.onWarning);
+    checkOptions(`schedule('${name}')`, timing, TIMING_OPTIONS);
     this.schedules[fullName] = scheduleBody(this.name, this.#client.connection.withDeclaredOptions(task), timing ?? {});
     for (const notify of this.onDefinition) notify('schedule', fullName);
   }

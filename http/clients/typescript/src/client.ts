@@ -4,7 +4,7 @@ import { openEvents } from './events';
 import { checkDuration, type Fields, fromApi, pathOf, taskFields, toApi } from './fields';
 import { cancel, TaskHandle } from './handle';
 import { newId } from './ids';
-import { BULK_RETRY_OPTIONS, CLIENT_OPTIONS, EVENT_OPTIONS, RETRY_OPTIONS, warnOfUnknownOptions } from './known-options';
+import { BULK_RETRY_OPTIONS, checkOptions, CLIENT_OPTIONS, EVENT_OPTIONS, RETRY_OPTIONS } from './known-options';
 import { idOfOwnSubmit, noteReading } from './own-submits';
 import { OfflineConnection, Recorder } from './recorder';
 import { outputOf } from './schemas';
@@ -52,8 +52,8 @@ export class Client {
   /** @internal For an owner that has further options. */
   constructor(options: api.ClientOptions, owner: string, known: object);
   constructor(options: api.ClientOptions = {}, owner = 'Client', known: object = CLIENT_OPTIONS) {
+    checkOptions(owner, options, known);
     this.online = new Connection(options);
-    warnOfUnknownOptions(owner, options, known, this.connection.onWarning);
   }
 
   /** @internal */
@@ -199,7 +199,7 @@ export class Client {
 
   /** Reruns what failed, was cancelled or was undone, and what follows it. Rerun tasks get new ids. */
   async retryWorkflow(id: string, options: api.RetryOptions = {}): Promise<api.WorkflowInfo> {
-    warnOfUnknownOptions('retryWorkflow', options, RETRY_OPTIONS, this.connection.onWarning);
+    checkOptions('retryWorkflow', options, RETRY_OPTIONS);
     const { fresh, force } = options;
     const call = { body: { fresh, force }, idempotent: false };
     return fromApi(await this.connection.bodyOf('POST', `${pathOf('workflows', id)}/retry`, call));
@@ -213,7 +213,7 @@ export class Client {
 
   /** Retries the tasks of a failure group. It skips those whose retry is under way or has succeeded. */
   async retryFailures(groupId: string, options: api.BulkRetryOptions = {}): Promise<api.RetryReport> {
-    warnOfUnknownOptions('retryFailures', options, BULK_RETRY_OPTIONS, this.connection.onWarning);
+    checkOptions('retryFailures', options, BULK_RETRY_OPTIONS);
     const { fresh, force, spread } = options;
     const path = `${pathOf('failures', groupId)}/retry`;
     const report: api.RetryReport = { matched: 0, done: 0, skipped: 0, failed: 0, failures: [] };
@@ -286,8 +286,8 @@ export class Client {
    * Resolves with an endless iterator once its start position is fixed, so it misses nothing that happens afterwards.
    * It reconnects and resumes by itself. Leave the loop or abort `signal` to close it.
    */
-  events(options: api.EventOptions = {}): Promise<AsyncIterableIterator<api.OverwatchEvent>> {
-    warnOfUnknownOptions('events or subscribe', options, EVENT_OPTIONS, this.connection.onWarning);
+  async events(options: api.EventOptions = {}): Promise<AsyncIterableIterator<api.OverwatchEvent>> {
+    checkOptions('events or subscribe', options, EVENT_OPTIONS);
     return openEvents(this.connection.transport, options, this.connection);
   }
 

@@ -33,6 +33,7 @@ export interface Scope {
     readonly ctx: { readonly id: string };
     readonly ended: boolean;
     holdsLimit: boolean;
+    advise(topic: string, message: string): void;
     readonly signalWaits: SignalWaits | undefined;
     readonly steps: InputKeeper & {
       readonly records: ScopeRecords;

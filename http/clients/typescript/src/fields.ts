@@ -1,6 +1,7 @@
 // Translates between the library's camelCase objects and the fields of the REST API.
 
 import { inspect, types } from 'node:util';
+import { checkOptions } from './known-options';
 import type { Duration, TaskOptions, TaskSpec } from './types';
 import { toJson } from './values';
 
@@ -124,6 +125,7 @@ export function mergeOptions(defaults: TaskOptions, options?: TaskOptions): Task
 function signalFields(signal: NonNullable<TaskOptions['withSignal']>): Fields {
   const { name, data = null, messageId } = signal;
   if (typeof name !== 'string') throw new TypeError(`withSignal is ${inspect(signal)}; give { name, data }`);
+  checkOptions('withSignal', signal, { name: 1, data: 1, messageId: 1 });
   return { name, data: toJson(data, 'withSignal.data'), message_id: messageId };
 }
 

@@ -3,7 +3,7 @@ import type { Connection } from './connection';
 import { scopes } from './current';
 import { ConflictError, NotFoundError, TaskCancelledError, TaskFailedError, TaskHeldError } from './errors';
 import { type Fields, fromApi, milliseconds, pathOf, toApi } from './fields';
-import { type OptionNames, RETRY_OPTIONS, warnOfUnknownOptions } from './known-options';
+import { checkOptions, type OptionNames, RETRY_OPTIONS } from './known-options';
 import { newMessageId } from './message-ids';
 import { noteReading } from './own-submits';
 import { awaitValue, type PublishedValues, readValueNow, readValues, type ValueCursor } from './published-values';
@@ -69,7 +69,7 @@ export class TaskHandle<Result = unknown> {
    * `timeout` it throws an error named `TimeoutError`, and after an abort the signal's reason. Neither cancels the task.
    */
   async result(options: ResultOptions = {}): Promise<Result> {
-    warnOfUnknownOptions('result', options, RESULT_OPTIONS, this.#connection.onWarning);
+    checkOptions('result', options, RESULT_OPTIONS);
     const { waits } = this.#connection;
     let { id } = this;
     const replacementOf = (x: TaskInfo | Completion) => (options.follow && x.status === 'cancelled' && x.replacedBy) || undefined;
@@ -101,7 +101,7 @@ export class TaskHandle<Result = unknown> {
    * versions, but gets the last one. `timeout` applies to each wait. It throws like `published`.
    */
   async *follow<Value = unknown>(name: string, { schema, ...options }: PublishedOptions<Value> = {}): AsyncGenerator<Value, void> {
-    warnOfUnknownOptions('published or follow', options, PUBLISHED_OPTIONS, this.#connection.onWarning);
+    checkOptions('published or follow', options, PUBLISHED_OPTIONS);
     checkSchema('schema', schema);
     for (let cursor = { id: this.id, name, after: 0 }; ; ) {
       const { id, values } = await this.#awaitChange(cursor, options);
@@ -144,7 +144,7 @@ export class TaskHandle<Result = unknown> {
 
   /** Waits until the task, its undos and its defers have ended. `none` means that nothing was to undo. Options as for `result`. */
   async waitForRollback(options: WaitOptions = {}): Promise<Exclude<RollbackStatus, 'running'>> {
-    warnOfUnknownOptions('waitForRollback', options, WAIT_OPTIONS, this.#connection.onWarning);
+    checkOptions('waitForRollback', options, WAIT_OPTIONS);
     const isAtRest = (x: TaskInfo) => !x.held && !x.settling && x.rollback !== 'running';
     const { waits } = this.#connection;
     const wait = async (stop?: AbortSignal) => {
@@ -181,7 +181,7 @@ export class TaskHandle<Result = unknown> {
   // biome-ignore lint/suspicious/noExplicitAny: mocks derive their result from this type, with or without `existing`
   signal<_Receipt extends SignalReceipt = SignalReceipt>(name: string, data?: unknown, options?: SendOptions): Promise<any>;
   async signal(name: string, data: unknown = null, options: SendOptions = {}): Promise<SignalReceipt> {
-    warnOfUnknownOptions('signal', options, SEND_OPTIONS, this.#connection.onWarning);
+    checkOptions('signal', options, SEND_OPTIONS);
     const body = toJson(data, 'data');
     const id = options.messageId ?? newMessageId(this.id, name, body);
     const path = this.#path + pathOf('signals', name);
@@ -204,7 +204,7 @@ export class TaskHandle<Result = unknown> {
    * resumes, and keeps its id.
    */
   async retry(options: RetryOptions = {}): Promise<TaskHandle<Result>> {
-    warnOfUnknownOptions('retry', options, RETRY_OPTIONS, this.#connection.onWarning);
+    checkOptions('retry', options, RETRY_OPTIONS);
     const { fresh, force } = options;
     const call = { body: { fresh, force }, idempotent: false };
     const { id } = await this.#connection.call<TaskInfo>('POST', `${this.#path}/retry`, call);

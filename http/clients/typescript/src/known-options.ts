@@ -1,5 +1,6 @@
-// Warns of options that the library does not have. They are not refused, because released versions accept them.
+// Refuses options that the library does not have. Node.js checks no types, so a misspelt one would have no effect.
 
+import { scopes } from './current';
 import type { BulkRetryOptions, ClientOptions, EventOptions, RetryOptions } from './types';
 
 /** The compiler checks that a table of this type is complete. */
@@ -10,16 +11,35 @@ export const RETRY_OPTIONS: OptionNames<RetryOptions> = { fresh: 1, force: 1 };
 export const BULK_RETRY_OPTIONS: OptionNames<BulkRetryOptions> = { ...RETRY_OPTIONS, spread: 1 };
 export const EVENT_OPTIONS: OptionNames<EventOptions> = { kinds: 1, taskId: 1, after: 1, signal: 1 };
 
-const MOST_REMEMBERED = 100;
-const given = new WeakMap<object, Set<string>>(); // by `warn`, so that a call in a loop warns once
-
-export function warnOfUnknownOptions(subject: string, options: object, known: object, warn: (message: string) => void): void {
-  for (const [name, value] of Object.entries(options)) {
-    if (value === undefined || Object.hasOwn(known, name)) continue;
-    const message = `${subject} has no option '${name}'; its options are ${Object.keys(known).sort().join(', ')}`;
-    const earlier = given.get(warn) ?? new Set();
-    if (earlier.has(message)) continue;
-    if (earlier.size < MOST_REMEMBERED) given.set(warn, earlier.add(message));
-    warn(message);
+/** Counts the characters to insert, delete or replace. */
+function editDistance(from: string, to: string): number {
+  let row = Array.from({ length: to.length + 1 }, (_, index) => index);
+  for (const [index, character] of [...from].entries()) {
+    const next = [index + 1];
+    for (let i = 0; i < to.length; i++) {
+      next.push(Math.min(Number(next[i]) + 1, Number(row[i + 1]) + 1, Number(row[i]) + Number(character !== to[i])));
+    }
+    row = next;
   }
+  return Number(row.at(-1));
+}
+
+/** Describes the first option that is not among the `known` ones, if there is one. */
+export function describeUnknownOption(subject: string, options: unknown, known: object): string | undefined {
+  if (typeof options !== 'object' || options === null) return undefined;
+  const [name] = Object.entries(options).find(([each, value]) => value !== undefined && !Object.hasOwn(known, each)) ?? [];
+  if (name === undefined) return undefined;
+  const names = Object.keys(known).sort();
+  const distance = (other: string) => editDistance(name.toLowerCase(), other.toLowerCase());
+  const nearest = names.reduce((best, other) => (distance(other) < distance(best) ? other : best));
+  return `${subject} has no option '${name}'; the nearest is '${nearest}', and its options are ${names.join(', ')}`;
+}
+
+/** Throws for an unknown option. A rollback task only warns, because its undos must run. */
+export function checkOptions(subject: string, options: unknown, known: object): void {
+  const problem = describeUnknownOption(subject, options, known);
+  if (problem === undefined) return;
+  const run = scopes.getStore()?.run;
+  if (!run?.steps.records.assignment.rollbackOf) throw new TypeError(problem);
+  run.advise(problem, problem);
 }

@@ -2,19 +2,17 @@
 
 import type { Assignment, AttemptCounts } from './attempt';
 import type { ChildOptions, Context, DurableSteps, FirstOptions, ItemOption, SignalOptions, StepOptions } from './context';
-import { type OptionNames, warnOfUnknownOptions } from './known-options';
+import { describeUnknownOption, type OptionNames } from './known-options';
 import type { StepCalls } from './step-calls';
 
 /** The attempt behind a context. */
 export interface ContextHost {
   readonly signal: AbortSignal;
   readonly counts: AttemptCounts;
-  readonly steps: { readonly calls: StepCalls; readonly replaying: boolean };
+  readonly steps: { readonly calls: StepCalls; readonly replaying: boolean; refuseOption(problem: string): Error | undefined };
   readonly append: Context['log'];
   readonly progress: Context['progress'];
   revealStop(): void;
-  /** Warns once of each topic for a task type. */
-  advise(topic: string, message: string): void;
 }
 
 type Computed = keyof DurableSteps | keyof AttemptCounts | 'signal';
@@ -29,10 +27,10 @@ const FIRST_OPTIONS: OptionNames<FirstOptions> = { item: 1, signals: 1, children
 const CHILD_OPTIONS: OptionNames<ChildOptions> = { item: 1, undoWithParent: 1 };
 const LOG_OPTIONS: OptionNames<NonNullable<Parameters<Context['log']>[1]>> = { level: 1, data: 1 };
 
-function checkOptions(host: ContextHost, subject: string, options: unknown, known: object): void {
-  if (typeof options !== 'object' || options === null) return;
-  warnOfUnknownOptions(subject, options, known, (message) => host.advise(message, message));
-  if (known === STEP_OPTIONS && 'retry' in options) checkOptions(host, `the retry of ${subject}`, options.retry, BACKOFF_OPTIONS);
+function refusalOf(host: ContextHost, subject: string, options: unknown, known: object): Error | undefined {
+  const retry = known === STEP_OPTIONS && (options as StepOptions<unknown> | undefined)?.retry;
+  const problem = describeUnknownOption(subject, options, known) ?? describeUnknownOption(`the retry of ${subject}`, retry, BACKOFF_OPTIONS);
+  return problem === undefined ? undefined : host.steps.refuseOption(problem);
 }
 
 /**
@@ -43,8 +41,8 @@ const call =
   (method: keyof StepCalls & keyof Context, known?: object, position = 2) =>
   (host: ContextHost) =>
   (...values: unknown[]): unknown => {
-    if (known) checkOptions(host, `ctx.${method}`, values[position], known);
-    return Reflect.apply(host.steps.calls[method], host.steps.calls, values);
+    const refusal = known && refusalOf(host, `ctx.${method}`, values[position], known);
+    return refusal ? Promise.reject(refusal) : Reflect.apply(host.steps.calls[method], host.steps.calls, values);
   };
 
 const COMPUTED: Record<Computed, (host: ContextHost) => unknown> = {
@@ -108,7 +106,8 @@ class AttemptContext implements Omit<Context, Computed> {
     // Not in the assignments; see "Garbage" in the README.
     const progress: Context['progress'] = (percent, message) => host.progress(percent, message);
     const log: Context['log'] = (message, options) => {
-      checkOptions(host, 'ctx.log', options, LOG_OPTIONS);
+      const refusal = refusalOf(host, 'ctx.log', options, LOG_OPTIONS);
+      if (refusal) throw refusal;
       if (!host.steps.replaying) host.append(message, options);
     };
     this.progress = progress;

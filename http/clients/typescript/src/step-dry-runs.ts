@@ -3,6 +3,7 @@
 import { describe, type StepOptions } from './context';
 import { NonRetryableError, OverwatchError } from './errors';
 import { encode } from './json';
+import { clearTimeout, setTimeout } from './real-timers';
 import { readValue } from './schemas';
 import { type DryRun, StepCalls } from './step-calls';
 import { causesOf, ReplayError } from './step-errors';

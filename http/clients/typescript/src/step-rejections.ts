@@ -2,6 +2,7 @@
 // rejection, and with it every other task. Here it concerns only its own attempt.
 
 import { scopes } from './current';
+import { setImmediate } from './real-timers';
 
 /** The rejections of one attempt that have no handler yet. */
 export type Unhandled = Map<unknown, unknown>;

@@ -2,6 +2,7 @@
 // deliveries the handler runs until it awaits again, so what it does depends only on that order.
 
 import { describe } from './context';
+import { clearTimeout, nextTick, setTimeout } from './real-timers';
 import { countLeading } from './sorted';
 import { ReplayError } from './step-errors';
 import { type Entry, Journal } from './step-journal';
@@ -453,7 +454,7 @@ export class Scheduler implements Replay {
   #schedule(): void {
     if (this.#scheduled || this.closed) return;
     this.#scheduled = true;
-    void Promise.resolve().then(() => process.nextTick(() => this.#advance()));
+    void Promise.resolve().then(() => nextTick(() => this.#advance()));
   }
 
   #advance(): void {

@@ -2,6 +2,7 @@
 
 import { AsyncResource } from 'node:async_hooks';
 import { encode } from './json';
+import { clearInterval, setInterval } from './real-timers';
 import type { StepRecords } from './step-records';
 import { TransientMap } from './transient-map';
 

@@ -5,6 +5,7 @@ import { describe, describeFully, SuspendedError } from './context';
 import { InvalidRequestError, NonRetryableError, OverwatchError, TaskCancelledError, TaskFailedError } from './errors';
 import { type Default, findDefaults, stillMissing, withDefaults } from './input-defaults';
 import { encode } from './json';
+import { setImmediate } from './real-timers';
 import { type CallListener, StepCalls } from './step-calls';
 import { findDifferences, rollBack, type StoredRun, type Undone } from './step-dry-runs';
 import { findsChildren } from './step-earlier';
@@ -177,6 +178,7 @@ export class Steps implements CallListener {
    */
   async holdIfMistaken(error: unknown): Promise<boolean> {
     const { records, host } = this;
+    if (this.refusal && !records.loaded && !host.stopped) await this.#preload(); // middleware has made the mistake
     const isMistake = (this.refusal && this.isWorthHolding) || (records.assignment.onExhausted === 'hold' && stemsFromRefusedCall(error));
     if (host.stopped || !isMistake) return false;
     const wait = waitOf(this.refusal);
@@ -220,6 +222,23 @@ export class Steps implements CallListener {
     }
     await records.writeLast(HOOK.name, [hookReport(failure)]);
     record.status = 'completed'; // middleware may run the handler again
+  }
+
+  /** Returns the error for an unknown option. A rollback, and whatever follows the handler, only warn, because they clean up. */
+  refuseOption(problem: string): ReplayError | undefined {
+    if (!this.records.assignment.rollbackOf && !this.#ended) return this.#refuse(problem);
+    this.host.advise(problem, problem);
+    return undefined;
+  }
+
+  /** Ends the handler's run, or fails the attempt if that has not begun. */
+  #refuse(problem: string): ReplayError {
+    const error = new ReplayError(problem);
+    const { listener } = this.calls.scheduler;
+    if (listener === this) this.refusal ??= error;
+    listener.onMismatch(error);
+    listener.onFailure();
+    return error;
   }
 
   /** The handler has submitted a task or workflow outside of its steps. */

@@ -14,7 +14,7 @@ import { Client } from './client';
 import type { Parent } from './context';
 import { NonRetryableError, OverwatchError } from './errors';
 import { decode, encode } from './json';
-import { type OptionNames, warnOfUnknownOptions } from './known-options';
+import { checkOptions, type OptionNames } from './known-options';
 import { type Completed, type Ending, MemorySteps, type Surroundings } from './memory-steps';
 import { isError } from './realms';
 import type { RecordedSubmit } from './recorder';
@@ -78,7 +78,7 @@ const RUN_OPTIONS: OptionNames<RunOptions> = {
  * something unsettled. After a failure, the `stack` of the error names what is unsettled.
  */
 export async function runTask<Result>(app: App, spec: TaskSpec<Result>, options: RunOptions = {}): Promise<Result> {
-  warnOfUnknownOptions('runTask', options, RUN_OPTIONS, app.client.connection.onWarning);
+  checkOptions('runTask', options, RUN_OPTIONS);
   return (await readValue((await runToJson(app, spec, options)).result, 'result', outputOf(spec))) as Result;
 }
 
@@ -194,6 +194,8 @@ export interface LocalNodeOptions {
   dataDir?: string;
 }
 
+const NODE_OPTIONS: OptionNames<LocalNodeOptions> = { args: 1, binary: 1, dataDir: 1 };
+
 function installedBinary(): string {
   try {
     return require.resolve('@overwatch/node/bin/overwatch', { paths: [process.cwd(), __dirname] });
@@ -219,7 +221,9 @@ export class LocalNode {
   ) {}
 
   /** Resolves when the node is ready. Rejects with the node's output if it does not start. */
-  static async start({ args = [], binary, dataDir }: LocalNodeOptions = {}): Promise<LocalNode> {
+  static async start(options: LocalNodeOptions = {}): Promise<LocalNode> {
+    checkOptions('LocalNode.start', options, NODE_OPTIONS);
+    const { args = [], binary, dataDir } = options;
     const program = binary ?? (process.env.OVERWATCH_BINARY || installedBinary());
     const scratch = mkdtempSync(join(tmpdir(), 'overwatch-'));
     const log = join(scratch, 'output');

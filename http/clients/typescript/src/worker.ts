@@ -12,7 +12,7 @@ import { logLossesAtExit } from './exit-log';
 import { FailureLog } from './failure-log';
 import { milliseconds } from './fields';
 import { lookUpHosts } from './host-names';
-import { type OptionNames, warnOfUnknownOptions } from './known-options';
+import { checkOptions, type OptionNames } from './known-options';
 import { OutcomeSender } from './outcome-sender';
 import { supervisorFile } from './own-files';
 import { CHILD_MARK } from './processes';
@@ -80,7 +80,7 @@ export class Worker {
 
   constructor(app: App, options: WorkerOptions = {}) {
     const { concurrency, slots = concurrency ?? 10, taskTypes = [...app.types.keys()], subsystems = [], labels, memoryMb, module } = options;
-    warnOfUnknownOptions('Worker', options, WORKER_OPTIONS, app.client.connection.onWarning);
+    checkOptions('Worker', options, WORKER_OPTIONS);
     if (concurrency !== undefined) checkSlots(concurrency, 'concurrency');
     checkSlots(slots);
     const { prefetch = 0 } = options;
@@ -241,8 +241,8 @@ export class Worker {
    * outlast `drainTimeout`, or all with `now`, are aborted and handed back, which does not count as a failure. A
    * task is handed back earlier, in place of a step that might not end in time.
    */
-  stop(options: { now?: boolean } = {}): Promise<void> {
-    warnOfUnknownOptions('stop', options, { now: 1 }, this.#client.connection.onWarning);
+  async stop(options: { now?: boolean } = {}): Promise<void> {
+    checkOptions('stop', options, { now: 1 });
     const { now = false } = options;
     this.#stopping = true;
     this.#sender?.stopClaiming();

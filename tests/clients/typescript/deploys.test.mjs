@@ -1,0 +1,142 @@
+// A bad deploy repeats no effect and undoes nothing. Each fix follows the error literally.
+
+import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
+import { after, before, describe, test } from 'node:test';
+import { App, Worker } from '@overwatch/client';
+import { LocalNode, runTask } from '@overwatch/client/testing';
+import { defer, PATIENT_NODE, PATIENT_WORKER, until } from './support.mjs';
+
+let node;
+before(async () => {
+  node = await LocalNode.start({ args: PATIENT_NODE });
+});
+after(() => node.stop());
+
+/** One task, whose handler and middleware a test replaces. */
+class Order {
+  effects = [];
+  warnings = [];
+  app = new App({ url: node.url, timeout: '90s', onError() {}, onWarning: (message) => this.warnings.push(message) });
+  voucher = this.app.task(randomUUID(), () => {});
+  middleware = (_, next) => next();
+
+  static async create(t, definition = {}) {
+    const order = new Order();
+    order.task = order.app.task(randomUUID(), { retry: { base: '1ms' }, ...definition }, (ctx, payload) => order.handler(ctx, payload));
+    order.app.use((ctx, next) => order.middleware(ctx, next));
+    const worker = new Worker(order.app, { ...PATIENT_WORKER, taskTypes: [order.task.taskType] });
+    defer(t, () => worker.stop({ now: true }));
+    await worker.start();
+    return order;
+  }
+
+  effect(text) {
+    return () => {
+      this.effects.push(text);
+      return text;
+    };
+  }
+
+  step(ctx, name, options) {
+    return ctx.step(name, this.effect(name), options);
+  }
+
+  charge(ctx) {
+    return this.step(ctx, 'charge', { undoByKey: this.effect('refund') });
+  }
+
+  async submit(handler, payload) {
+    this.handler = handler;
+    this.handle = await this.task.submit(payload);
+  }
+
+  /** Runs the handler until it waits for the signal `go`. */
+  async begin(handler, payload) {
+    await this.submit(handler, payload);
+    await until(async () => (await this.handle.info()).waitsFor === 'signal:go');
+  }
+
+  async wake(handler) {
+    this.handler = handler;
+    await this.handle.signal('go');
+  }
+
+  isHeld(message) {
+    return assert.rejects(this.handle.result(), { name: 'TaskHeldError', message });
+  }
+
+  async retry(handler = this.handler) {
+    this.handler = handler;
+    this.handle = await this.handle.retry();
+  }
+
+  async completes(effects) {
+    await this.handle.result();
+    assert.deepEqual(this.effects, effects);
+  }
+
+  async rollsBack(effects) {
+    assert.equal(await this.handle.waitForRollback(), 'done');
+    assert.deepEqual(this.effects, effects);
+  }
+}
+
+const go = (ctx) => ctx.waitForSignal('go');
+
+/** Returns a handler that awaits the parts in turn. */
+const inTurn = (...parts) => async (ctx) => {
+  for (const part of parts) await part(ctx);
+};
+
+describe('an unknown option', { concurrency: true }, () => {
+  test('holds the task before its step runs, and the nearest one registers the undo', async (t) => {
+    const order = await Order.create(t);
+    const using = (option) => inTurn((ctx) => order.step(ctx, 'reserve'), (ctx) => order.step(ctx, 'charge', { [option]: order.effect('refund') }), go);
+    await order.submit(using('undo_by_key'));
+    await order.isHeld(/no option 'undo_by_key'; the nearest is 'undoByKey'/);
+    await order.retry(using('undoByKey'));
+    await until(async () => (await order.handle.info()).waitsFor === 'signal:go');
+    await order.handle.cancel();
+    await order.rollsBack(['reserve', 'charge', 'refund']);
+  });
+
+  test('of ctx.log in middleware holds the task', async (t) => {
+    const order = await Order.create(t);
+    await order.begin(inTurn((ctx) => order.charge(ctx), go));
+    order.middleware = (ctx) => ctx.log('started', { lvl: 'info' });
+    await order.wake(order.handler);
+    await order.isHeld(/no option 'lvl'/);
+    assert.deepEqual(order.effects, ['charge']);
+  });
+
+  test('only warns in a rollback and its hook', async (t) => {
+    const order = await Order.create(t, { rollback: (ctx) => ctx.log('hook', { lvl: 'info' }) });
+    const undoByKey = () => order.app.client.handle(order.handle.id).result({ timeot: '1s' }).catch(({ name }) => order.effects.push(name));
+    await order.submit(async (ctx) => {
+      await order.step(ctx, 'charge', { undoByKey, tries: ctx.rollingBack ? 2 : undefined });
+      throw new Error('out of stock');
+    });
+    await order.rollsBack(['charge', 'TaskFailedError']);
+    assert.deepEqual(order.warnings.flatMap((message) => /no option '(\w+)'/.exec(message)?.[1] ?? []), ['lvl', 'tries', 'timeot']);
+  });
+});
+
+test('runTask works under fake timers', async (t) => {
+  const app = new App();
+  const undone = [];
+  const task = app.task('order', async (ctx, { waits }) => {
+    const tries = [() => assert.fail('declined'), () => 'paid'];
+    const paid = await ctx.step('charge', () => tries.shift()(), { maxAttempts: 2, timeout: '1m', undo: (result) => undone.push(result) });
+    await Promise.all([ctx.sleep('pack', '1h'), ctx.step('mail', () => Promise.reject(new Error('bounced'))).catch(() => {})]);
+    if (waits) await go(ctx);
+    return paid;
+  });
+  t.mock.timers.enable();
+  t.mock.method(process, 'nextTick', () => {}); // as Jest does
+  const outcomes = await Promise.allSettled([runTask(app, task.spec({ waits: false })), runTask(app, task.spec({ waits: true }))]);
+  t.mock.reset();
+  assert.equal(outcomes[0].value, 'paid');
+  assert.match(outcomes[1].reason.message, /would wait for the signal 'go' forever/);
+  assert.deepEqual(undone, ['paid']);
+});
