@@ -222,7 +222,7 @@ class Context:
         """Returns the data of the next signal with this name, as `type`. Raises `SignalTimeoutError` after `timeout`.
 
         The signal may have come earlier. `item` identifies the wait, and does not select among signals. A second open
-        wait for one name is refused.
+        wait for one name is refused. Data that does not fit `type` holds the task; an integer fits `float`.
         """
         return self._steps.wait_for_signal(name, timeout, Any if type is None else type, item)
 

@@ -245,17 +245,25 @@ class Steps:
         if self.rules.has_plain_values or annotation is Any:
             return data
         refuses = functools.partial(self._refuses_ambiguity, wait, was_delivered) if wait else None
-        reading = Reading(lambda: self.rules.orders_sets(bool(self.uncalled)), refuses, None, self.rules.keeps_strings)
+        is_new_signal = bool(wait) and self.rules.holds_for_signals and not (was_delivered or self._has_passed(wait))
+        orders_sets = functools.partial(self.rules.orders_sets, bool(self.uncalled))
+        reading = Reading(orders_sets, refuses, None, self.rules.keeps_strings, is_new_signal)
         try:
             return self._defaults.read(data, annotation, what, reading, f"{what} {wait}")
         except ConversionError as error:
             if wait and not self.rules.holds_for_signals:
                 raise NonRetryableError(str(error)) from None
-            raise (self._refuse_signal(error, wait, was_delivered) if wait else self._refuse(str(error))) from None
+            raise (self._refuse_signal(error, wait, is_new_signal) if wait else self._refuse(str(error))) from None
 
-    def _refuse_signal(self, error: ConversionError, wait: str, was_delivered: bool) -> Exception:
+    def _has_passed(self, wait: str) -> bool:
+        """Whether an earlier attempt has gone on from the wait, which may have left no entry in the journal."""
+        with self._lock:
+            newest = next(reversed(self.uncalled.values()), 0)
+        return self.order.is_sequential and newest > self.history.records["wait", wait]["number"]
+
+    def _refuse_signal(self, error: ConversionError, wait: str, is_new: bool) -> Exception:
         fix = "deploy a handler that accepts it, then retry the task"
-        if was_delivered or (self.order.is_sequential and self._is_behind):
+        if not is_new:
             return self._refuse(f"{error}. An earlier attempt has accepted the signal; {fix}")
         refusal = self._refuse(
             f"{error}. The signal stays queued; {fix}. If the signal is wrong, retry the task with `force`: that sets "

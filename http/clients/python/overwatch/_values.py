@@ -57,6 +57,7 @@ class Reading(NamedTuple):
     refuses_ambiguity: Callable[[bool], bool] | None = None
     on_generated: Callable[[], object] | None = None  # a default factory has filled in a missing field
     keeps_strings: bool = False  # for paths and pydantic's times outside dataclasses and models, in a lenient task
+    checks_plain_types: bool = False  # such as `int`, which need no conversion
 
 
 _PLAIN_READING = Reading()
@@ -133,9 +134,9 @@ def to_json_as(value: object, annotation: Any, what: str, omits_unset: bool = Fa
 
 def from_json(data: Any, annotation: Any, what: str, reading: Reading = _PLAIN_READING) -> Any:
     """Returns the value that JSON data stands for. Raises `ConversionError`."""
-    if keeps_json(annotation):
+    if keeps_json(annotation) and not reading.checks_plain_types:
         return data
-    return _read(reading, _report, what, _load, data, annotation, False)
+    return _read(reading, _report, what, _load, data, annotation, reading.checks_plain_types)
 
 
 def has_custom_codecs() -> bool:
