@@ -1,11 +1,14 @@
 """A bad deploy repeats no effect and undoes nothing. Each fix follows the error literally."""
 
-from collections.abc import Callable
+import asyncio
+import contextlib
+import uuid
+from collections.abc import Callable, Iterator
 from typing import Any, Literal
 
 from support import WAIT, NodeTestCase, TestCase, eventually, overwatch
 
-from overwatch.testing import FakeContext, run_task  # isort: skip
+from overwatch.testing import FakeContext, record_submits, replay_task, run_task  # isort: skip
 
 Handler = Callable[[Any], object]
 
@@ -38,6 +41,12 @@ class OrderTestCase(NodeTestCase):
 
     def step(self, name: str, **options: Any) -> Handler:
         return lambda ctx: ctx.step(name, self.effect(name), **options)
+
+    def charge(self, ctx: Any) -> object:
+        return ctx.step("charge", self.effect("charge"), undo_by_key=self.effect("refund"))
+
+    def vouchers(self) -> int:
+        return len(list(self.client.list_tasks(task_type=self.voucher.task_type)))
 
     def submit(self, handler: Handler, **options: Any) -> None:
         self.handler = handler
@@ -90,6 +99,77 @@ class SignalTypeTest(OrderTestCase):
         self.assert_held("The signal stays queued")
 
 
+class PlainSubmitTest(OrderTestCase):
+    def test_a_replay_is_held_until_the_submit_is_behind_a_version(self) -> None:
+        def plain(ctx: Any) -> None:
+            with contextlib.suppress(Exception):
+                self.voucher.submit()
+
+        def as_advised(ctx: Any) -> None:
+            if ctx.version("voucher"):
+                ctx.submit("voucher", self.voucher.spec())
+
+        self.begin(in_turn(plain, go, self.step("ship")))
+        self.assertRegex(str(replay_task(self.app, self.handle)), "already submitted")
+        self.wake(self.handler)
+        self.assert_held("this task has already submitted it; put `ctx.submit` behind `ctx.version`")
+        self.retry(in_turn(as_advised, go, self.step("ship")))
+        self.assert_completes("ship")
+        self.assertEqual(self.vouchers(), 1)
+        self.begin(self.handler)
+        self.wake(self.handler)
+        self.assert_completes("ship", "ship")
+        self.assertEqual(self.vouchers(), 2)
+
+    def test_batches_and_workflows(self) -> None:
+        submits: list[Handler] = [
+            lambda _: self.client.submit_many([self.voucher.spec()]),
+            lambda _: self.client.submit_workflow("welcome", {"voucher": self.voucher.spec()}),
+        ]
+        for count, submit in enumerate(submits, 1):
+            self.begin(in_turn(submit, go))
+            self.wake(self.handler)
+            self.assert_held("already submitted")
+            self.assertEqual(self.vouchers(), count)
+
+    def test_a_branch_whose_sibling_has_the_newest_record(self) -> None:
+        async def welcome(ctx: Any) -> None:
+            await ctx.step("greet", self.effect("greet"))
+            await self.app.async_client.submit(self.voucher.task_type)
+            await ctx.wait_for_signal("go")
+
+        def pack() -> None:
+            eventually(lambda: "go" in [x["name"] for x in self.handle.steps()])
+
+        async def handler(ctx: Any) -> None:
+            await asyncio.gather(ctx.step("pack", pack, max_attempts=9, retry={"base": 0.05}), welcome(ctx))
+
+        self.begin(handler)
+        self.wake(handler)
+        self.assert_held("already submitted")
+        self.assertEqual(self.vouchers(), 1)
+
+    def test_submits_that_a_replay_may_make(self) -> None:
+        own_id = str(uuid.uuid4())
+
+        def handler(ctx: Any) -> None:
+            self.voucher.options(id=own_id).submit()
+            self.voucher.options(unique_key="once", unique_for="1h").submit()
+            self.voucher.options(unique_key="entity").with_signal("add", message_id="first").submit()
+            go(ctx)
+            self.voucher.submit()
+
+        self.begin(handler)
+        self.wake(handler)
+        self.assert_completes()
+        self.assertEqual(self.vouchers(), 4)
+
+    def test_a_rollback_finds_the_undo_after_a_submit(self) -> None:
+        self.begin(in_turn(lambda _: self.voucher.submit(), self.charge, go))
+        self.handle.cancel()
+        self.assertEqual((self.handle.wait_for_rollback(WAIT), self.effects), ("done", ["charge", "refund"]))
+
+
 class TestRunnerTest(TestCase):
     def run_handler(self, handler: Handler, **context: Any) -> Any:
         app = overwatch.App()
@@ -115,3 +195,58 @@ class TestRunnerTest(TestCase):
                     self.assertEqual([self.run_handler(wait, signals={"data": x}) for x in fitting], fitting)
                     for data in others:
                         self.assertRaises(overwatch.ReplayError, self.run_handler, wait, signals={"data": data})
+
+    def test_a_plain_submit_before_a_step(self) -> None:
+        app = overwatch.App()
+        handler = in_turn(lambda _: app.client.submit("voucher"), lambda ctx: ctx.sleep("reminder", "1d"))
+        with record_submits(app) as submits:
+            self.assertRaisesRegex(overwatch.ReplayError, "already submitted", self.run_handler, handler)
+        self.assertEqual(len(submits), 1)
+
+    def test_a_step_that_a_cancel_would_skip(self) -> None:
+        effects = []
+
+        def delete() -> None:
+            effects.append("delete")
+
+        def in_finally(ctx: Any) -> None:
+            ctx.sleep("boot", 1)
+            try:
+                ctx.sleep("review", "1d")
+            finally:
+                ctx.step("delete", delete)
+
+        async def in_a_branch(ctx: Any) -> None:
+            try:
+                await asyncio.gather(ctx.step("build", list), ctx.sleep("review", "1d"))
+            finally:
+                await ctx.step("delete", delete)
+
+        @contextlib.contextmanager
+        def server(ctx: Any) -> Iterator[None]:
+            try:
+                yield
+            finally:
+                ctx.step("delete", delete)
+
+        def in_a_manager(ctx: Any) -> None:
+            with server(ctx):
+                ctx.sleep("review", "1d")
+
+        def without_a_wait(ctx: Any) -> None:
+            ctx.sleep("boot", 1)
+            with server(ctx):
+                ctx.step("build", list)
+            ctx.sleep("review", "1d")
+
+        def as_advised(ctx: Any) -> None:
+            ctx.defer("delete", delete)
+            for _ in range(500):
+                ctx.sleep("review", "1d")
+
+        for handler in in_finally, in_a_branch, in_a_manager:
+            with self.assertRaisesRegex(overwatch.ReplayError, "step 'delete' is in a `finally`.*use `ctx.defer`"):
+                self.run_handler(handler)
+        self.run_handler(without_a_wait)
+        self.run_handler(as_advised)
+        self.assertEqual(effects, ["delete"] * 5)

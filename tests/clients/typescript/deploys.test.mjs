@@ -4,8 +4,8 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { after, before, describe, test } from 'node:test';
 import { App, Worker } from '@overwatch/client';
-import { LocalNode, runTask } from '@overwatch/client/testing';
-import { defer, PATIENT_NODE, PATIENT_WORKER, until } from './support.mjs';
+import { LocalNode, recordSubmits, replayTask, runTask } from '@overwatch/client/testing';
+import { collect, defer, PATIENT_NODE, PATIENT_WORKER, until } from './support.mjs';
 
 let node;
 before(async () => {
@@ -44,6 +44,10 @@ class Order {
 
   charge(ctx) {
     return this.step(ctx, 'charge', { undoByKey: this.effect('refund') });
+  }
+
+  async vouchers() {
+    return (await collect(this.app.client.listTasks({ taskType: this.voucher.taskType }))).length;
   }
 
   async submit(handler, payload) {
@@ -119,6 +123,66 @@ describe('an unknown option', { concurrency: true }, () => {
     });
     await order.rollsBack(['charge', 'TaskFailedError']);
     assert.deepEqual(order.warnings.flatMap((message) => /no option '(\w+)'/.exec(message)?.[1] ?? []), ['lvl', 'tries', 'timeot']);
+  });
+});
+
+describe('a plain submit outside a step', { concurrency: true }, () => {
+  test('holds a replay until it is behind a version', async (t) => {
+    const order = await Order.create(t);
+    const ship = (ctx) => order.step(ctx, 'ship');
+    await order.begin(inTurn(() => order.voucher.submit().catch(() => {}), go, ship));
+    assert.match(String(await replayTask(order.app, order.handle)), /already submitted/);
+    await order.wake(order.handler);
+    await order.isHeld(/this task has already submitted it; put ctx.submit behind ctx.version/);
+    await order.retry(inTurn((ctx) => ctx.version('voucher') && ctx.submit('voucher', order.voucher.spec()), go, ship));
+    await order.completes(['ship']);
+    assert.equal(await order.vouchers(), 1);
+    await order.begin(order.handler);
+    await order.wake(order.handler);
+    await order.completes(['ship', 'ship']);
+    assert.equal(await order.vouchers(), 2);
+  });
+
+  test('of a workflow holds a replay', async (t) => {
+    const order = await Order.create(t);
+    await order.begin(inTurn(() => order.app.client.submitWorkflow('welcome', { voucher: order.voucher.spec() }), go));
+    await order.wake(order.handler);
+    await order.isHeld(/already submitted/);
+    assert.equal(await order.vouchers(), 1);
+  });
+
+  test('holds a replay in a branch whose sibling has the newest record', async (t) => {
+    const order = await Order.create(t);
+    const pack = () => until(async () => order.handle && (await collect(order.handle.steps())).some(({ name }) => name === 'go'));
+    const welcome = inTurn((ctx) => order.step(ctx, 'greet'), () => order.voucher.submit(), go);
+    await order.begin((ctx) => Promise.all([ctx.step('pack', pack), welcome(ctx)]));
+    await order.wake(order.handler);
+    await order.isHeld(/already submitted/);
+    assert.equal(await order.vouchers(), 1);
+  });
+
+  test('may have an id, uniqueFor or withSignal, or follow the stored steps', async (t) => {
+    const order = await Order.create(t);
+    const withSignal = { name: 'add', messageId: 'first' };
+    const options = [{ id: randomUUID() }, { uniqueKey: 'once', uniqueFor: '1h' }, { uniqueKey: 'entity', withSignal }];
+    await order.begin(inTurn(...options.map((each) => () => order.voucher.submit({}, each)), go, () => order.voucher.submit()));
+    await order.wake(order.handler);
+    await order.completes([]);
+    assert.equal(await order.vouchers(), 4);
+  });
+
+  test('does not keep a rollback from its undo', async (t) => {
+    const order = await Order.create(t);
+    await order.begin(inTurn(() => order.voucher.submit(), (ctx) => order.charge(ctx), go));
+    await order.handle.cancel();
+    await order.rollsBack(['charge', 'refund']);
+  });
+
+  test('fails runTask', async () => {
+    const app = new App({ onWarning() {} });
+    const task = app.task('welcome', inTurn(() => app.client.submit('voucher'), (ctx) => ctx.sleep('reminder', '1d')));
+    const submits = await recordSubmits(app, () => assert.rejects(runTask(app, task.spec()), { name: 'ReplayError', message: /already submitted/ }));
+    assert.equal(submits.length, 1);
   });
 });
 

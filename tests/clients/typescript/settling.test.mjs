@@ -568,7 +568,7 @@ describe("a handler's own submits", { concurrency: true }, () => {
     const logs = [];
     for (const task of tasks) {
       const handle = await task.submit();
-      await handle.result();
+      await (task.taskType === 'trial-before' ? assert.rejects(handle.result(), { name: 'TaskHeldError' }) : handle.result());
       logs.push(await warnings(handle));
     }
     const warning = "'welcome' is submitted outside a step, so every replay submits it again; use ctx.submit, or submit it inside ctx.step";

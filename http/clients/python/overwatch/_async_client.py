@@ -718,11 +718,14 @@ class AsyncClient:
     async def _submit_fields(self, spec: TaskSpec, parses_payload: bool = True) -> dict[str, Any]:
         """Like `_fields`, for a task that is no child and belongs to no workflow."""
         fields = self._fields(spec, parses_payload)
-        if "id" not in fields and (task_id := await self._id_in_step("tasks", [spec])):
+        may_repeat = bool(fields.get("unique_for") or fields.get("signal"))
+        if "id" not in fields and (task_id := await self._id_in_step("tasks", [spec], may_repeat=may_repeat)):
             fields["id"] = task_id
         return fields
 
-    async def _id_in_step(self, collection: str, specs: Sequence[TaskSpec], content: object = None) -> str | None:
+    async def _id_in_step(
+        self, collection: str, specs: Sequence[TaskSpec], content: object = None, may_repeat: bool = False
+    ) -> str | None:
         """Returns the id that makes the submit of a step idempotent, and reports a submit outside steps.
 
         It passes over the tasks whose failure an earlier try has read, or a step that waits for one could never
@@ -731,7 +734,7 @@ class AsyncClient:
         if not (specs and (ctx := current_context.get())):
             return None
         if not (place := place_in(ctx._steps.history)):
-            ctx._steps.note_submit(specs[0].task_type)
+            ctx._steps.note_submit(specs[0].task_type, may_repeat)
         elif place.key:
             # Times are often computed from the clock, and then differ in each try.
             timeless = [{**task_fields(x), "scheduled_at": 0, "deadline": 0} for x in specs]

@@ -24,7 +24,7 @@ from ._memory_steps import MemorySteps
 from ._records import Unsettled
 from ._registry import Registry
 from ._spec import TaskSpec, check_signal, task_fields
-from ._step_check import check_replay
+from ._step_check import check_finally_blocks, check_replay
 from ._step_errors import ReplayError, is_retryable
 from ._step_history import StepStore
 from ._step_rules import LOGGER, STRICT_MARK
@@ -148,9 +148,10 @@ def run_task(app: Registry, spec: TaskSpec, ctx: FakeContext | None = None, *, a
     failure, the undos run, and deferred functions run at every ending. An async handler gets a new event loop.
     `continue_as_new` starts it again, up to 1,000 times. A task that would be held is not undone.
 
-    A handler that completes is replayed once. `ReplayError` is raised if the replay takes another path, or if a
-    stored step was not reached. Unless `allow_unsettled` is true, a signal that it never took gives a warning, and
-    anything else in `ctx.unsettled` raises `AssertionError`. The error of a failed task gets that list as a note.
+    A handler that completes is replayed. `ReplayError` is raised if the replay takes another path or repeats a plain
+    submit, if a stored step was not reached, or if a cancel during a wait would skip a step in a `finally` block.
+    Unless `allow_unsettled` is true, a signal that it never took gives a warning, and anything else in `ctx.unsettled`
+    raises `AssertionError`. The error of a failed task gets that list as a note.
     """
     if on_event_loop():
         return off_the_loop(lambda: run_task(app, spec, ctx, allow_unsettled=allow_unsettled))
@@ -192,6 +193,7 @@ def run_task(app: Registry, spec: TaskSpec, ctx: FakeContext | None = None, *, a
         export = {"task": {**_fields_of(ctx), "payload": ctx._store.payload}, "steps": ctx._store.records}
         if differences := check_replay(app, export):
             raise ReplayError(f"a replay takes another path: {'; '.join(differences)}; read what changes in a step")
+        check_finally_blocks(app, export)
     if ctx.unsettled and not allow_unsettled:
         message = f"{_describe_unsettled(ctx)}; pass allow_unsettled=True if that is intended"
         if any(x["kind"] != "signal" for x in ctx.unsettled):

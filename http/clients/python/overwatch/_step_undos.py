@@ -11,6 +11,7 @@ from typing import Any
 from ._annotations import signature_of
 from ._step_errors import ReplayError
 from ._step_history import Record
+from ._step_order import Order
 
 _MOST_GUESSES = 1000  # ends a loop of steps that never ran
 _MOST_FUNCTIONS = 100  # that one undo reaches through its variables
@@ -70,6 +71,9 @@ class DryRun:
     def guess(self, step: str) -> Unknown:
         self.guessed.append(step)
         return Unknown(step, self._truth)
+
+    def note_call(self, kind: str, name: str, order: Order, is_main_branch: bool) -> None:
+        """The handler makes a call. A subclass may halt it here."""
 
 
 class FoundUndo:

@@ -14,7 +14,6 @@ import inspect
 import itertools
 import logging
 import math
-import sys
 import threading
 import time
 import weakref
@@ -46,6 +45,7 @@ from ._step_defaults import Defaults
 from ._step_defers import Defers
 from ._step_earlier import SUPPORT_MARK, EarlierChildren
 from ._step_errors import ReplayError, causes, leaves
+from ._step_finally import describe_cut_off, is_cut_off
 from ._step_function import Execution, Policy
 from ._step_history import ABANDONED, History, Key, Record, StepStore, is_refusal, key_of, note_of
 from ._step_mode import choose_rules
@@ -73,7 +73,6 @@ from ._values import Reading, to_json
 
 _DRY_RUN_GRACE_SECONDS = 1.0  # for branches that await something other than a step before they reach their undo
 _LISTED_NAMES = 10
-_EFFECTS = ("run", "submit", "child", "map")  # the kinds of calls that start something
 _HOOK_REGISTRATION = {"kind": "rollback", "name": "rollback", "op": "begin"}
 
 _logger = logging.getLogger("overwatch.worker")
@@ -205,6 +204,18 @@ class Steps:
             newest = next(reversed(self.uncalled.values()), 0)
         return newest > (self._reached if self.order.is_sequential else 0) or self.order.owes_deliveries
 
+    @property
+    def _newest_uncalled(self) -> int:
+        """The number of the newest stored step, sleep, wait or child that the handler has not called, or 0."""
+        with self._lock:
+            return next((number for (kind, _), number in reversed(self.uncalled.items()) if kind != "mark"), 0)
+
+    @property
+    def _repeats_stored_work(self) -> bool:
+        """Whether the caller is before the newest stored record. Another branch may have called that one already."""
+        newest, order = self._newest_uncalled, self.order
+        return newest > self._reached or bool(newest and order.open_calls and order.owes_deliveries)
+
     # For the executor
 
     async def load(self) -> dict[str, Any]:
@@ -257,9 +268,7 @@ class Steps:
 
     def _has_passed(self, wait: str) -> bool:
         """Whether an earlier attempt has gone on from the wait, which may have left no entry in the journal."""
-        with self._lock:
-            newest = next(reversed(self.uncalled.values()), 0)
-        return self.order.is_sequential and newest > self.history.records["wait", wait]["number"]
+        return self.order.is_sequential and self._newest_uncalled > self.history.records["wait", wait]["number"]
 
     def _refuse_signal(self, error: ConversionError, wait: str, is_new: bool) -> Exception:
         fix = "deploy a handler that accepts it, then retry the task"
@@ -601,8 +610,14 @@ class Steps:
             return self.sleep(name, 0, item)
         raise self._refuse(f"sleep_until {name!r} has the time {when!r}; give a datetime with a time zone")
 
-    def note_submit(self, task_type: str) -> None:
-        """The handler submits a task through a client, outside its steps."""
+    def note_submit(self, task_type: str, may_repeat: bool) -> None:
+        """The handler is about to submit a task through a client, outside its steps."""
+        if not (may_repeat or self._attempt.get("rollback_of") or self.order.closed) and self._repeats_stored_work:
+            raise self._refuse(
+                f"the handler submits a task of the type {task_type!r} outside a step, and this task has already "
+                "submitted it; put `ctx.submit` behind `ctx.version`, then retry the task: "
+                f"`if ctx.version({task_type!r}): ctx.submit({task_type!r}, task.spec(...))`"
+            )
         self._loose_submit = task_type
         if self._calls or self._has_steps():
             self._warn_of_submit()
@@ -813,12 +828,10 @@ class Steps:
     def _new_call(self, kind: str, name: str, keys: list[Key]) -> Call:
         if self._loose_submit:
             self._warn_of_submit()
-        if self.order.halted and kind in _EFFECTS and not self._dry_run and _is_unwinding():
-            self._warn(
-                "finally",
-                f"step {name!r} is in a `finally` or `except` block that a suspension has cut off, so it does not run "
-                "if the task is cancelled or misses its deadline while it waits; use `ctx.defer`",
-            )
+        if self._dry_run:
+            self._dry_run.note_call(kind, name, self.order, self._branch() == "main")
+        elif self.order.halted and is_cut_off(kind):
+            self._warn("finally", describe_cut_off(name))
         call = Call(kind, name)
         self._claim(call, keys)
         self._calls += 1
@@ -1131,12 +1144,6 @@ class Steps:
             results.append(errors[key])
         listed = list(errors.values())
         return _Outcome(results, listed[0] if listed and not return_exceptions else None, list(errors))
-
-
-def _is_unwinding() -> bool:
-    """Whether the caller handles `Suspended`, or the cancellation of a branch that it has caused."""
-    error = sys.exc_info()[1]
-    return error is not None and any(isinstance(x, Suspended | asyncio.CancelledError) for x in leaves(error))
 
 
 def _is_of_a_call(record: Record) -> bool:

@@ -37,7 +37,7 @@ export interface Scope {
     readonly signalWaits: SignalWaits | undefined;
     readonly steps: InputKeeper & {
       readonly records: ScopeRecords;
-      noteSubmit(name: string): void;
+      noteSubmit(name: string, mayRepeat: boolean): void;
     };
   };
   /** Names the surroundings if they are not the handler itself, such as a step. */

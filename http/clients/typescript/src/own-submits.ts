@@ -28,7 +28,7 @@ export function idOfOwnSubmit(name: string, tasks: readonly Fields[], read: Read
   const scope = scopes.getStore();
   if (!scope || scope.run.ended) return undefined;
   const { steps } = scope.run;
-  if (!scope.place) steps.noteSubmit(name);
+  if (!scope.place) steps.noteSubmit(name, tasks.every((task) => task.unique_for || task.signal));
   const identity = identityInStep([name, tasks.map(contentOf)]);
   if (identity === undefined) return undefined;
   return chooseId(steps.records, identity, scope.key, read).then((id) => {

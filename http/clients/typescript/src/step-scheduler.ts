@@ -112,6 +112,8 @@ export class Scheduler implements Replay {
   replaying = false;
   /** The labels of the stored records that the handler has not asked for. */
   readonly uncalled = new Set<string>();
+  /** The newest record that another attempt has stored for a call. */
+  newest: StoredStep | undefined;
   readonly names: StepNames;
   /** The next call is refused with it. */
   refusal: ReplayError | undefined;
@@ -168,6 +170,7 @@ export class Scheduler implements Replay {
   learn(record: StoredStep): void {
     if (!isCall(record) || (record.kind === 'sleep' && PAUSE.test(record.name))) return;
     this.uncalled.add(labelOf(record));
+    if (record.number > (this.newest?.number ?? 0)) this.newest = record;
     this.replaying = !this.closed;
   }
 
@@ -315,6 +318,17 @@ export class Scheduler implements Replay {
   /** Whether earlier attempts have come further than this replay. */
   get isBehind(): boolean {
     return this.uncalled.size > 0 || this.journal.isAhead;
+  }
+
+  get isBeforeNewest(): boolean {
+    return this.newest !== undefined && this.uncalled.has(labelOf(this.newest));
+  }
+
+  /** Whether the running code is before the newest stored record. Another branch may have called that one already. */
+  get repeatsStoredWork(): boolean {
+    const { journal } = this;
+    const isOvertaken = this.#open.size > 0 && this.uncalled.size > 0 && journal.expectedAfter(journal.last) !== undefined;
+    return !this.closed && (this.isBeforeNewest || isOvertaken);
   }
 
   /** The call gets no outcome in this attempt. */

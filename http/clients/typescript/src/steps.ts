@@ -241,8 +241,13 @@ export class Steps implements CallListener {
     return error;
   }
 
-  /** The handler has submitted a task or workflow outside of its steps. */
-  noteSubmit(name: string): void {
+  /** The handler is about to submit a task or workflow outside of its steps. Throws if that repeats a submit. */
+  noteSubmit(name: string, mayRepeat: boolean): void {
+    if (!mayRepeat && !this.records.assignment.rollbackOf && this.scheduler?.repeatsStoredWork) {
+      const problem = `'${name}' is submitted outside a step, and this task has already submitted it`;
+      const example = `if (ctx.version('${name}')) await ctx.submit('${name}', task.spec(...))`;
+      throw this.#refuse(`${problem}; put ctx.submit behind ctx.version, then retry the task: ${example}`);
+    }
     this.#submitted = name;
     if (this.#hasCalled) this.#warnOfSubmit();
   }
