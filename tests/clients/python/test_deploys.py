@@ -6,7 +6,7 @@ import uuid
 from collections.abc import Callable, Iterator
 from typing import Any, Literal
 
-from support import WAIT, NodeTestCase, TestCase, eventually, overwatch
+from support import WAIT, NodeTestCase, TestCase, eventually, fail, messages, overwatch
 
 from overwatch.testing import FakeContext, record_submits, replay_task, run_task  # isort: skip
 
@@ -168,6 +168,90 @@ class PlainSubmitTest(OrderTestCase):
         self.begin(in_turn(lambda _: self.voucher.submit(), self.charge, go))
         self.handle.cancel()
         self.assertEqual((self.handle.wait_for_rollback(WAIT), self.effects), ("done", ["charge", "refund"]))
+
+
+class ProgrammingErrorTest(OrderTestCase):
+    def definition(self) -> dict[str, Any]:
+        return {"rollback": lambda *_: self.effects.append("hook"), "retry_on": NameError, "max_attempts": 1}
+
+    def raises(self, error: Exception) -> Handler:
+        return lambda _: fail(error)
+
+    def assert_rolls_back(self, *effects: str) -> None:
+        self.handle.wait_for_rollback(WAIT)
+        self.assertEqual(self.effects, list(effects))
+        self.effects.clear()
+
+    def test_only_the_last_attempt_is_held_and_a_retry_finishes_it(self) -> None:
+        self.begin(in_turn(self.charge, go), max_attempts=3)
+        self.wake(in_turn(self.charge, go, self.raises(NameError("parcle"))))
+        self.assert_held("parcle")
+        self.assertEqual(self.handle.info()["failed_attempts"], 3)
+        self.assertIn("Deploy a fix and retry it, or cancel it", str(messages(self.handle)))
+        self.retry(in_turn(self.charge, go, self.step("ship")))
+        self.assert_completes("charge", "hook", "hook", "ship")
+
+    def test_each_kind_is_held_until_a_cancel_undoes_it(self) -> None:
+        errors = UnboundLocalError(), AttributeError(), ModuleNotFoundError(), TypeError(), KeyError()
+        in_a_step: Handler = lambda ctx: ctx.step("ship", lambda: fail(TypeError()))  # noqa: E731
+        for mistake in (*map(self.raises, errors), in_a_step):
+            self.submit(in_turn(self.charge, mistake))
+            self.assert_held("Error")
+            self.assertEqual(self.effects, ["charge"])
+            self.handle.cancel()
+            self.assert_rolls_back("charge", "hook", "refund")
+
+    def test_an_error_that_is_not_retried_is_held_at_once(self) -> None:
+        self.submit(in_turn(self.charge, self.raises(TypeError())), max_attempts=3)
+        self.assert_held("TypeError")
+        self.assertEqual((self.handle.info()["attempt"], self.effects), (1, ["charge"]))
+
+    def test_other_errors_start_the_undos(self) -> None:
+        def deliberate(_: Any) -> None:
+            raise overwatch.NonRetryableError("no such article") from KeyError()
+
+        in_a_step: Handler = lambda ctx: ctx.step("ship", lambda: fail(KeyError()))  # noqa: E731
+        for failure in self.raises(ValueError()), deliberate, in_a_step:
+            self.submit(in_turn(self.charge, failure))
+            self.assert_rolls_back("charge", "hook", "refund")
+
+    def test_a_task_that_owes_no_undo_fails(self) -> None:
+        def handler(ctx: Any) -> None:
+            ctx.defer("close", self.effect("close"))
+            with contextlib.suppress(overwatch.Refused):
+                ctx.step("charge", lambda: fail(overwatch.Refused()), undo_by_key=self.effect("refund"))
+            ctx.step("mail", self.effect("mail"))
+            raise NameError
+
+        self.submit(handler)
+        self.assert_rolls_back("mail", "hook", "close")
+
+    def test_a_child_to_undo_counts(self) -> None:
+        child: Handler = lambda ctx: ctx.submit("book", self.voucher.spec(), undo_with_parent=True)  # noqa: E731
+        self.submit(in_turn(child, self.raises(NameError("parcle"))))
+        self.assert_held("parcle")
+
+    def test_a_mistake_in_middleware(self) -> None:
+        self.begin(in_turn(self.charge, go))
+
+        @self.app.middleware
+        def broken(ctx: Any) -> Iterator[None]:
+            yield ctx.tenant
+
+        self.wake(self.handler)
+        self.assert_held("tenant")
+        self.assertEqual(self.effects, ["charge"])
+
+    def test_a_rollback_task_is_not_held(self) -> None:
+        undos = [self.effect("refund"), lambda: fail(NameError())]
+        self.begin(in_turn(self.step("charge", undo=lambda: undos.pop()()), go))
+        self.handle.cancel()
+        self.assert_rolls_back("charge", "hook", "refund")
+
+    def test_run_task_does_not_undo(self) -> None:
+        self.handler = in_turn(self.charge, self.raises(NameError()))
+        self.assertRaises(NameError, run_task, self.app, self.task.options(max_attempts=2).spec())
+        self.assertEqual(self.effects, ["charge", "hook"])
 
 
 class TestRunnerTest(TestCase):

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { after, before, describe, test } from 'node:test';
-import { App, Worker } from '@overwatch/client';
+import { App, NonRetryableError, Worker } from '@overwatch/client';
 import { LocalNode, recordSubmits, replayTask, runTask } from '@overwatch/client/testing';
 import { collect, defer, PATIENT_NODE, PATIENT_WORKER, until } from './support.mjs';
 
@@ -183,6 +183,85 @@ describe('a plain submit outside a step', { concurrency: true }, () => {
     const task = app.task('welcome', inTurn(() => app.client.submit('voucher'), (ctx) => ctx.sleep('reminder', '1d')));
     const submits = await recordSubmits(app, () => assert.rejects(runTask(app, task.spec()), { name: 'ReplayError', message: /already submitted/ }));
     assert.equal(submits.length, 1);
+  });
+});
+
+describe('a programming error', { concurrency: true }, () => {
+  const throws = (error) => () => Promise.reject(error);
+  const withHook = async (t, definition) => {
+    const order = await Order.create(t, { ...definition, rollback: () => order.effects.push('hook') });
+    return [order, (ctx) => order.charge(ctx)];
+  };
+
+  test('holds only the last attempt, and a retry finishes the task', async (t) => {
+    const [order, charge] = await withHook(t, { maxAttempts: 3 });
+    await order.begin(inTurn(charge, go));
+    await order.wake(inTurn(charge, go, throws(new ReferenceError('parcle'))));
+    await order.isHeld(/parcle/);
+    assert.equal((await order.handle.info()).failedAttempts, 3);
+    assert.ok((await collect(order.handle.logs())).some(({ message }) => message.includes('Deploy a fix and retry it, or cancel it')));
+    await order.retry(inTurn(charge, go, (ctx) => order.step(ctx, 'ship')));
+    await order.completes(['charge', 'hook', 'hook', 'ship']);
+  });
+
+  for (const [place, mistake] of Object.entries({ handler: (ctx) => ctx.order.id, step: (ctx) => ctx.step('ship', () => ctx.order.id) })) {
+    test(`in a ${place} holds the task until a cancel undoes it`, async (t) => {
+      const [order, charge] = await withHook(t);
+      await order.submit(inTurn(charge, mistake));
+      await order.isHeld(/TypeError/);
+      assert.deepEqual(order.effects, ['charge']);
+      await order.handle.cancel();
+      await order.rollsBack(['charge', 'hook', 'refund']);
+    });
+  }
+
+  test('in middleware holds the task', async (t) => {
+    const [order, charge] = await withHook(t);
+    await order.begin(inTurn(charge, go));
+    order.middleware = (ctx) => ctx.tenant.id;
+    await order.wake(order.handler);
+    await order.isHeld(/TypeError/);
+    assert.deepEqual(order.effects, ['charge']);
+  });
+
+  const offline = new TypeError('fetch failed', { cause: new Error('ECONNREFUSED') });
+  for (const [name, failure] of Object.entries({
+    'a RangeError': throws(new RangeError('too heavy')),
+    'a TypeError with a cause': (ctx) => ctx.step('ship', throws(offline)),
+    'a NonRetryableError': throws(new NonRetryableError('no such article', { cause: new TypeError('id') })),
+  })) {
+    test(`is not ${name}`, async (t) => {
+      const [order, charge] = await withHook(t);
+      await order.submit(inTurn(charge, failure));
+      await order.rollsBack(['charge', 'hook', 'refund']);
+    });
+  }
+
+  test('fails a task that owes only a cleanup', async (t) => {
+    const [order] = await withHook(t);
+    await order.submit(inTurn((ctx) => ctx.defer('close', order.effect('close')), (ctx) => order.step(ctx, 'mail'), (ctx) => ctx.order.id));
+    await order.rollsBack(['mail', 'hook', 'close']);
+  });
+
+  test('holds a task that has a child to undo', async (t) => {
+    const order = await Order.create(t);
+    await order.submit(inTurn((ctx) => ctx.submit('book', order.voucher.spec(), { undoWithParent: true }), (ctx) => ctx.order.id));
+    await order.isHeld(/TypeError/);
+  });
+
+  test('does not hold a rollback task', async (t) => {
+    const order = await Order.create(t);
+    const undos = [order.effect('refund'), throws(new ReferenceError('bank'))];
+    await order.begin(inTurn((ctx) => order.step(ctx, 'charge', { undo: () => undos.pop()() }), go));
+    await order.handle.cancel();
+    await order.rollsBack(['charge', 'refund']);
+  });
+
+  test('starts no undo in runTask', async (t) => {
+    const [order, charge] = await withHook(t);
+    order.handler = inTurn(charge, (ctx) => ctx.order.id);
+    await assert.rejects(runTask(order.app, order.task.spec(), { onStep: ({ name }) => order.effects.push(`stored ${name}`) }), TypeError);
+    assert.deepEqual(order.effects, ['charge', 'stored charge']);
   });
 });
 

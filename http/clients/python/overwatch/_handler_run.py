@@ -13,8 +13,10 @@ from ._errors import ConversionError, NonRetryableError, TaskCancelledError, Tas
 from ._lenient.rules import LenientRules
 from ._lenient.unset_nulls import read_entry
 from ._middleware import run_wrapped
+from ._outcomes import has_no_attempt_left
 from ._registry import FunctionHandler, Handler, Registry, Rollback
-from ._step_errors import ReplayError
+from ._step_errors import ReplayError, RetryOn, is_retryable
+from ._step_mistakes import HOLD_ADVICE
 from ._step_place import inside
 from ._step_rollback import roll_back
 from ._text import encode, shorten
@@ -30,7 +32,15 @@ async def execute(app: Registry, ctx: Context) -> bytes:
     original_payload = await ctx._steps.load()
     if ctx.rolling_back:
         ctx.payload = original_payload
-    return await with_handler(app, ctx, _undo_steps if ctx.rolling_back else _run_handler)
+        return await with_handler(app, ctx, _undo_steps)
+    retry_on = app._types[ctx.task_type].retry_on
+    try:
+        return await with_handler(app, ctx, functools.partial(_run_handler, retry_on))
+    except Exception as error:  # middleware may have raised it, or have replaced that of the handler
+        if ctx._steps.spares_undos(error) and (ctx._read_counts().is_last or not is_retryable(error, retry_on)):
+            await ctx._steps.request_hold()
+            ctx.log(HOLD_ADVICE, level="warning")
+        raise
 
 
 async def with_handler(app: Registry, ctx: Context, action: Callable[[Handler, Context], Awaitable[bytes]]) -> bytes:
@@ -81,7 +91,7 @@ async def _call_owed_hook(hook: Rollback | None, ctx: Context, owed: Mapping[str
     await ctx._steps.history.write("rollback", [report])
 
 
-async def _run_handler(handler: Handler, ctx: Context) -> bytes:
+async def _run_handler(retry_on: RetryOn | None, handler: Handler, ctx: Context) -> bytes:
     ctx._steps.has_hook = _hook_of(handler) is not None
     try:
         result = await ctx._steps.run_handler(functools.partial(handler.execute, ctx))
@@ -97,6 +107,10 @@ async def _run_handler(handler: Handler, ctx: Context) -> bytes:
     except BaseException as error:
         if await ctx._steps.hold_after(error, functools.partial(ctx.log, level="warning")):
             raise
+        if ctx._steps.has_hook and ctx._steps.spares_undos(error):
+            if not is_retryable(error, retry_on) or await has_no_attempt_left(ctx):
+                await ctx._steps.postpone_hook()
+                raise
         if ctx.stop_reason != "stale" and not ctx._steps.suspended:  # if stale, the next attempt may already be running
             await _call_rollback_hook(handler, ctx, error)
         raise

@@ -181,7 +181,7 @@ def run_task(app: Registry, spec: TaskSpec, ctx: FakeContext | None = None, *, a
         except BaseException as error:
             may_retry = is_retryable(error, app._types[spec.task_type].retry_on)
             is_exhausted = may_retry and not ctx.stop_reason and spec.options.get("on_exhausted") == "hold"
-            if not (ctx._store.is_held or is_exhausted or ctx._steps.unreached):
+            if not (ctx._store.is_held or is_exhausted or ctx._steps.unreached or ctx._steps.spares_undos(error)):
                 has_successor = bool(spec._signal) and ctx.stop_reason != "cancelled"
                 _settle(app, spec, ctx, is_undone=True, hands_over=has_successor and _took_signals(ctx, given_signals))
                 if ctx.unsettled and not allow_unsettled:

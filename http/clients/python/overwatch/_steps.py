@@ -48,6 +48,7 @@ from ._step_errors import ReplayError, causes, leaves
 from ._step_finally import describe_cut_off, is_cut_off
 from ._step_function import Execution, Policy
 from ._step_history import ABANDONED, History, Key, Record, StepStore, is_refusal, key_of, note_of
+from ._step_mistakes import is_programming_error, owes_undo
 from ._step_mode import choose_rules
 from ._step_names import Item, changed_arguments, check_name, derived_name
 from ._step_order import Call, Order, current_branch
@@ -73,6 +74,7 @@ from ._values import Reading, to_json
 
 _DRY_RUN_GRACE_SECONDS = 1.0  # for branches that await something other than a step before they reach their undo
 _LISTED_NAMES = 10
+_HOLD = {"kind": "hold", "name": "hold"}
 _HOOK_REGISTRATION = {"kind": "rollback", "name": "rollback", "op": "begin"}
 
 _logger = logging.getLogger("overwatch.worker")
@@ -171,6 +173,7 @@ class Steps:
         self._versions: dict[str, int] = {}
         self._failures: list[_Failure] = []
         self._last_failure: _Failure | None = None  # unless a call was made or delivered since
+        self._missing_keys: list[BaseException] = []  # the errors of that class that steps have raised
         self._continuation: bytes | None = None
 
     def _restart(self, dry_run: DryRun | None) -> None:
@@ -301,13 +304,29 @@ class Steps:
         if not (is_covered or (is_mistake and self._has_steps())):
             return False
         unfit = self._unfit if self._unfit and self._unfit.refusal is self.order.divergence else None
-        writes = unfit.writes if unfit else [{"kind": "hold", "name": "hold"}]
+        writes = unfit.writes if unfit else [_HOLD]
         reply = await history.write_alone("hold", [*self._hook_writes(), *writes])
         if unfit and reply["steps"][-1]["status"] == "waiting":
             log(unfit.describe())
             self.order.divergence = None
             raise self.order.halt() from None
         return True
+
+    def spares_undos(self, error: BaseException) -> bool:
+        """Whether the task is to be held if the error ends its last attempt."""
+        history = self.history
+        if not (is_programming_error(error, self._missing_keys) and owes_undo(list(history.records.values()))):
+            return False
+        return not (self.suspended or self.order.divergence or history.stopping.is_set())
+
+    async def request_hold(self) -> None:
+        """The node ignores it if the task gets another attempt."""
+        await self.history.write_alone("hold", [_HOLD])
+
+    async def postpone_hook(self) -> None:
+        """Leaves the rollback hook to a rollback task."""
+        if writes := self._hook_writes():
+            await self.history.write_alone("rollback", writes)
 
     def _has_steps(self) -> bool:
         return bool(self._earlier) or any(kind != "mark" for kind, _ in list(self.history.records))
@@ -984,6 +1003,8 @@ class Steps:
             self.history.make_final(() if was_final else outcome.failed)
             self._last_failure = _Failure(call, outcome, self._calls, was_final)
             self._failures.append(self._last_failure)
+        if isinstance(outcome.error, KeyError):
+            self._missing_keys.append(outcome.error)
         if outcome.error:
             raise outcome.error
         return outcome.value

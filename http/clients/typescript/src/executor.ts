@@ -8,6 +8,7 @@ import type { Connection } from './connection';
 import { AttemptStoppedError, describe, describeFully, RetryAfterError, type StopReason } from './context';
 import { ApiError, NonRetryableError } from './errors';
 import type { Thrown } from './failure-log';
+import { pathOf } from './fields';
 import { isError } from './realms';
 import { Run, type RunHost } from './run';
 import { noteUnsettledCalls, watchForStalls } from './step-stalls';
@@ -34,7 +35,7 @@ export class Executor {
     private readonly thrown?: Map<string, Thrown>,
   ) {
     this.#steps = new StepWriter(connection);
-    this.#host = { poll };
+    this.#host = { poll, readIsLast: (id) => this.#readIsLast(id) };
   }
 
   /** Those that run and have not been stopped. */
@@ -76,6 +77,13 @@ export class Executor {
     for (const run of this.#running.values()) run.stop(reason);
     this.#waiting.clear();
     clearInterval(this.#stallTimer);
+  }
+
+  /** If the task cannot be read, as with a key of the role `worker`, the claim's count stands. */
+  #readIsLast(id: string): Promise<boolean> {
+    type Counts = { failed_attempts: number; retry: { max_attempts: number } };
+    const isLast = (task: Counts) => task.failed_attempts + 1 >= task.retry.max_attempts;
+    return this.connection.bodyOf<Counts>('GET', pathOf('tasks', id)).then(isLast, () => true);
   }
 
   #refuse(key: string): void {

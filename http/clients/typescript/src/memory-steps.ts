@@ -12,7 +12,7 @@ import { fromJson, toJson } from './values';
 const LONGEST_MS = 3650 * 86_400_000;
 
 interface Write {
-  kind: RecordKind | 'undo' | 'continue';
+  kind: RecordKind | 'undo' | 'continue' | 'hold';
   name: string;
   op?: 'begin' | 'update' | 'abandon' | 'cancel';
   result?: unknown;
@@ -184,7 +184,7 @@ export class MemorySteps implements StepStore {
     if (kind === 'continue') this.#continuation = write.result as Record<string, unknown>;
     if (kind === 'rollback') this.#hookFailed ||= write.error !== undefined;
     if (kind === 'value') this.surroundings.onPublish(name, fromJson(write.result, name));
-    if (kind === 'continue' || kind === 'rollback' || kind === 'value') return [];
+    if (kind === 'continue' || kind === 'hold' || kind === 'rollback' || kind === 'value') return [];
     if (kind === 'undo') {
       this.surroundings.onStep({ kind, name });
       return [Object.assign(this.#steps.get(`run:${name}`) as StoredStep, { undone_at: new Date().toISOString() })];

@@ -42,9 +42,11 @@ function captureConsole(): void {
 export interface RunHost {
   /** Delivers a stop that waits for the event loop. */
   poll(): void;
+  /** Reads whether a failure of the running attempt uses up the task's attempts. */
+  readIsLast(taskId: string): Promise<boolean>;
 }
 
-const NO_WORKER: RunHost = { poll() {} };
+const NO_WORKER: RunHost = { poll() {}, readIsLast: async () => true };
 
 export class Run implements StepHost, ContextHost {
   readonly ctx: RunContext;
@@ -184,7 +186,7 @@ export class Run implements StepHost, ContextHost {
         if (this.steps.suspended) throw new SuspendedError();
         this.steps.abandonCalls();
         const { refusal } = this.steps;
-        if (!(await this.steps.holdIfMistaken(error))) await this.#undo(refusal ?? error);
+        if (!this.#rehearse && !(await this.steps.holdIfMistaken(error, () => this.#isLastAttempt()))) await this.#undo(refusal ?? error);
         throw refusal ?? error;
       } finally {
         this.ended = true;
@@ -246,6 +248,12 @@ export class Run implements StepHost, ContextHost {
       if (!this.steps.suspended) this.failureScope = new AsyncResource('overwatch.Failure');
       throw error;
     }
+  }
+
+  /** For an attempt that is the last by its claim. An entity's count begins anew with each message. */
+  async #isLastAttempt(): Promise<boolean> {
+    const { id, failedAttempts } = this.steps.records.assignment;
+    return !(failedAttempts && this.steps.tookSignal) || this.worker.readIsLast(id);
   }
 
   async #undo(error: unknown): Promise<void> {

@@ -10,6 +10,7 @@ import { type CallListener, StepCalls } from './step-calls';
 import { findDifferences, rollBack, type StoredRun, type Undone } from './step-dry-runs';
 import { findsChildren } from './step-earlier';
 import { originalError, ReplayError, stemsFromRefusedCall } from './step-errors';
+import { HOLD_ADVICE, isProgrammingError, owesUndo } from './step-mistakes';
 import { StepMode } from './step-mode';
 import { isCall, labelOf, type StepHost, StepRecords, type StepStore, type StoredStep } from './step-records';
 import { containRejections, type Unhandled } from './step-rejections';
@@ -20,6 +21,7 @@ import { shorten } from './text';
 const DEFAULTS_MARK = 'input defaults';
 const DEFAULTS_BYTES = 256 << 10;
 const SHOWN_NAMES = 10;
+const HOLD = { kind: 'hold', name: 'hold' } as const;
 const HOOK = { kind: 'rollback', name: 'rollback' } as const;
 
 /** Where one start of the handler reports its end. An attempt that continues the handler replaces the functions. */
@@ -176,17 +178,34 @@ export class Steps implements CallListener {
    * Asks the node to hold the task if the error that ends this attempt is a mistake in the code. Returns whether the
    * `rollback` hook waits for the end of the task. Suspends instead if the node sets aside the signal that is the cause.
    */
-  async holdIfMistaken(error: unknown): Promise<boolean> {
+  async holdIfMistaken(error: unknown, isLastAttempt: () => Promise<boolean>): Promise<boolean> {
     const { records, host } = this;
-    if (this.refusal && !records.loaded && !host.stopped) await this.#preload(); // middleware has made the mistake
+    if (!records.loaded && !host.stopped && (this.refusal || isProgrammingError(error))) await this.#preload(); // middleware has made the mistake
+    if (!this.refusal && this.sparesUndos(error)) return this.#holdIfLast(isLastAttempt);
     const isMistake = (this.refusal && this.isWorthHolding) || (records.assignment.onExhausted === 'hold' && stemsFromRefusedCall(error));
     if (host.stopped || !isMistake) return false;
     const wait = waitOf(this.refusal);
-    const { steps } = await records.writeLast('hold', [...this.#hookWrites(), ...(wait ? holdFor(wait) : [{ kind: 'hold', name: 'hold' }])].map(encode));
+    const { steps } = await records.writeLast('hold', [...this.#hookWrites(), ...(wait ? holdFor(wait) : [HOLD])].map(encode));
     if (!wait || steps.at(-1)?.status !== 'waiting') return true;
     host.log(describeSetAside(wait), 'warning');
     this.suspended = true;
     throw new SuspendedError();
+  }
+
+  /** Whether the task is to be held if the error ends its last attempt. */
+  sparesUndos(error: unknown): boolean {
+    const { records, host } = this;
+    return !host.stopped && !records.assignment.rollbackOf && isProgrammingError(error) && owesUndo(records.all());
+  }
+
+  /** The node ignores the hold if the task gets another attempt. */
+  async #holdIfLast(isLastAttempt: () => Promise<boolean>): Promise<boolean> {
+    const { records, host } = this;
+    if (records.assignment.failedAttempts + 1 < records.assignment.maxAttempts) return false;
+    const hookWaits = this.hasHook && (await isLastAttempt());
+    await records.writeLast('hold', [...(hookWaits ? this.#hookWrites() : []), HOLD].map(encode));
+    host.log(HOLD_ADVICE, 'warning');
+    return hookWaits;
   }
 
   /** Runs the defers of a handler that has returned. It never fails the task: the node gives the rest to a rollback task. */

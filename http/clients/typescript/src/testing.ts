@@ -135,7 +135,7 @@ async function runToJson(app: App, spec: TaskSpec, options: RunOptions): Promise
       }
       if (next) throw new NonRetryableError(`the task has continued as new ${MAX_GENERATIONS} times; let it end in a test`);
       const isFinal = error instanceof NonRetryableError && !stemsFromRefusedCall(error);
-      const isHeld = run.steps.refusal !== undefined || (spec.onExhausted === 'hold' && !isFinal);
+      const isHeld = run.steps.refusal !== undefined || run.steps.sparesUndos(error) || (spec.onExhausted === 'hold' && !isFinal);
       if (!isHeld || signal?.aborted) {
         const ending = signal?.aborted ? 'cancelled' : 'failed';
         const note = (failure: unknown) => noteUnsettled(failure, describeUnsettled(ending));
