@@ -254,6 +254,138 @@ class ProgrammingErrorTest(OrderTestCase):
         self.assertEqual(self.effects, ["charge", "hook"])
 
 
+class RenameTest(OrderTestCase):
+    def deploy(self, old: list[Handler], new: list[Handler]) -> None:
+        self.effects.clear()
+        self.begin(in_turn(*old, go))
+        self.wake(in_turn(*new, go))
+
+    def check(self, **options: Any) -> Handler:
+        """A new step whose result no placeholder can replace."""
+        return lambda ctx: str(self.step("check", **options)(ctx))
+
+    def test_each_way_on_finishes_the_held_task(self) -> None:
+        old, new = self.step("charge"), self.step("charge-card")
+        ways: list[tuple[list[Handler], list[str]]] = [
+            ([old], ["charge"]),
+            ([lambda ctx: (new if ctx.version("card") else old)(ctx)], ["charge"]),
+            ([old, new], ["charge", "charge-card"]),
+        ]
+        for fixed, effects in ways:
+            self.deploy([old], [new])
+            self.assert_held("'charge-card'.*'charge'.*keep the old name.*`ctx.version`.*call the old name first")
+            self.assertEqual([x["name"] for x in self.handle.steps() if x["kind"] == "run"], ["charge"])
+            self.retry(in_turn(*fixed, go))
+            self.assert_completes(*effects)
+
+    def test_renamed_children_and_loops(self) -> None:
+        spec = self.voucher.spec()
+        calls: list[Callable[[str], Handler]] = [
+            lambda name: lambda ctx: ctx.call(name, spec),
+            lambda name: lambda ctx: ctx.submit(name, spec),
+            lambda name: lambda ctx: ctx.map(name, [spec], item=7),
+            lambda name: in_turn(*(self.step(name, item=x) for x in "ab")),
+        ]
+        for call in calls:
+            self.deploy([call("old")], [call("new")])
+            self.assert_held("'new.*'old")
+        self.assertEqual((self.vouchers(), self.effects), (3, ["old", "old"]))
+
+    def test_a_retry_whose_newest_step_is_renamed_in_a_long_loop(self) -> None:
+        outage = in_turn(self.step("charge", item=0), lambda _: fail(OSError()))
+        self.submit(outage)
+        self.assertRaises(overwatch.TaskFailedError, self.handle.result, WAIT)
+        self.retry(in_turn(*(self.step("charge-card", item=x) for x in range(2000))))
+        self.assert_held("'charge-card.0.'.*'charge.0.'")
+        self.assertEqual(self.effects, ["charge"])
+
+    def test_a_new_wait_does_not_hide_a_rename(self) -> None:
+        self.deploy([self.step("charge")], [lambda ctx: ctx.sleep("nap", 0), self.step("charge-card")])
+        self.assert_held("'nap'.*'charge'")
+
+    def test_inserting_reordering_and_removing_stay_free(self) -> None:
+        a, b, c = map(self.step, "abc")
+        for new, added in ([c, a, b], "c"), ([b, c, a], "c"), ([b, a], ""), ([b], ""), ([a], ""):
+            self.deploy([a, b], new)
+            self.assert_completes("a", "b", *added)
+
+    def test_a_new_step_that_guards_the_stored_ones(self) -> None:
+        self.deploy([self.charge], [lambda ctx: ctx.step("is fraud", bool) and fail(OSError()), self.charge])
+        self.assert_completes("charge")
+
+    def test_a_replay_that_needs_the_new_result(self) -> None:
+        self.deploy([self.charge], [self.check(), self.charge])
+        self.assert_held("'check'.*'charge'.*`ctx.version`")
+        self.retry(in_turn(lambda ctx: ctx.version("check") and self.check()(ctx), self.charge, go))
+        self.assert_completes("charge")
+        self.deploy([self.charge], [self.check(item=1), self.charge])
+        self.assert_completes("charge", "check")
+        self.deploy([self.charge], [self.check(item=1), self.step("charge-card")])
+        self.assert_held("'charge-card'.*'charge'")
+
+    def test_a_loop_in_another_order_whose_entries_have_different_steps(self) -> None:
+        def loop(*customers: str) -> Handler:
+            def handler(ctx: Any) -> None:
+                for x in customers:
+                    self.step(f"mail {x}", item=x)(ctx)
+                    if x == "bob":
+                        ctx.wait_for_signal("go", item=x)
+
+            return handler
+
+        self.begin(loop("ann", "bob", "cy"))
+        self.wake(loop("cy", "bob", "ann"))
+        self.assert_completes("mail ann", "mail bob", "mail cy")
+
+    def test_a_new_step_before_concurrent_ones(self) -> None:
+        def handler(*added: str) -> Handler:
+            async def branch(ctx: Any) -> None:
+                for name in "a", "b":
+                    await self.step(name)(ctx)
+                await go(ctx)
+
+            async def run(ctx: Any) -> None:
+                for name in added:
+                    await self.step(name)(ctx)
+                is_last = lambda: self.effects[-1:] == ["b"] and "go" in str(list(self.handle.steps()))  # noqa: E731
+                await asyncio.gather(ctx.step("slow", lambda: eventually(is_last)), branch(ctx))
+
+            return run
+
+        self.begin(handler())
+        self.wake(handler("new"))
+        self.assert_completes("a", "b", "new")
+
+    def test_looking_ahead_sends_and_changes_nothing(self) -> None:
+        tracker = self.app.task(f"{self.name}.tracker")(lambda ctx: None).submit()
+
+        def handler(ctx: Any) -> None:
+            if ctx.attempt > 1 and ctx.step("is fraud", bool):
+                tracker.signal("alarm")
+                self.voucher.options(id=str(uuid.uuid4())).submit()
+                tracker.cancel()
+            self.charge(ctx)
+            go(ctx)
+
+        def mutating(ctx: Any) -> None:
+            items, note = ctx.step("items", lambda: ["a", "b"]), ctx.payload.pop("note")
+            items.pop()
+            if ctx.attempt > 1:
+                self.step("new")(ctx)
+            self.charge(ctx)
+            go(ctx)
+            self.effects.extend([*items, note])
+
+        for each in handler, mutating:
+            self.effects.clear()
+            self.handler, self.handle = each, self.client.submit(self.name, {"note": "fragile"})
+            eventually(lambda: self.handle.info()["waits_for"] == "signal:go")
+            self.wake(each)
+            self.handle.result(WAIT)
+        self.assertEqual(self.effects, ["charge", "new", "a", "fragile"])
+        self.assertEqual((list(tracker.steps()), tracker.info()["status"], self.vouchers()), ([], "queued", 0))
+
+
 class TestRunnerTest(TestCase):
     def run_handler(self, handler: Handler, **context: Any) -> Any:
         app = overwatch.App()
@@ -334,3 +466,7 @@ class TestRunnerTest(TestCase):
         self.run_handler(without_a_wait)
         self.run_handler(as_advised)
         self.assertEqual(effects, ["delete"] * 5)
+
+    def test_supplied_steps_are_no_rename(self) -> None:
+        handler: Handler = lambda ctx: f"{ctx.step('charge', lambda: 'paid')}, {ctx.step('ship', str)}"  # noqa: E731
+        self.assertEqual(self.run_handler(handler, steps={"ship": "shipped"}), "paid, shipped")

@@ -394,7 +394,7 @@ class WithoutNodeTest(TestCase):
         def changed(ctx):
             if not ctx.rolling_back:
                 ctx.step("charge", lambda: 1, undo=print)
-            raise KeyError("gone")
+            raise OSError("gone")
 
         for number, (pattern, handler) in enumerate(
             (
@@ -407,7 +407,7 @@ class WithoutNodeTest(TestCase):
                 ("only inside the function", lambda ctx: overwatch.step_key()),
                 ("wait for 'go' forever", lambda ctx: ctx.wait_for_signal("go")),
                 ("'nap' was not awaited", forgetful),
-                ("cannot find the undo 'print' of step 'charge': the replay ended with KeyError", changed),
+                ("cannot find the undo 'print' of step 'charge': the replay ended with OSError", changed),
             )
         ):
             with self.subTest(pattern), self.assertRaisesRegex(Exception, pattern):

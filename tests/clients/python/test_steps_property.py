@@ -28,10 +28,10 @@ class Declined(Exception):
 class Scenario:
     """A handler as a tree of operations, the faults that it meets, and its ledger."""
 
-    def __init__(self, seed, bug=None, strict=True):
+    def __init__(self, seed, bug=None, strict=True, fate=None):
         self.seed, self.bug, self.strict = seed, bug, strict
         self.random = random.Random(seed)
-        self.fate = FATES[seed % len(FATES)]
+        self.fate = fate or FATES[seed % len(FATES)]
         self.shares_names = (strict or self.fate != "deploy") and self.random.random() < 0.7
         self.messages = list(range(self.random.randint(2, 3)))
         self.program = self.block("p", 2)
@@ -39,6 +39,9 @@ class Scenario:
         if self.fate == "retry":
             self.program.append(("child", "p/last", [self.step("p/last/0"), ("outage", "p/last/1")]))
         self.program.append(("end", "p/end") if self.fate == "cancel" else self.step("p/end"))
+        if self.fate == "rename":  # the task waits here for the deploy
+            self.program.insert(self.random.randint(1, len(self.program) - 1), ("pause", "p/pause"))
+        self.renamed = None  # the path of the step or child that has a new name
         self.kills = self.random.randint(0, 3)
         self.turning_point = self.random.randint(1, 6)  # the number of effects before the cancel or the deploy
         self.ledger = []  # of (event, path, key, what its branch had seen)
@@ -137,6 +140,8 @@ class Interpreter:
         return seen[-len(operations) :]
 
     def name(self, path):
+        if path == self.scenario.renamed:
+            return "renamed"
         return "work" if self.scenario.shares_names else path
 
     def item(self, path):
@@ -148,7 +153,7 @@ class Interpreter:
             options["undo"] = effect.undo
             options["undo_by_key"] = lambda: effect.undo(None)
         result = await self.ctx.step(self.name(path), effect.run, item=self.item(path), **options)
-        if self.ctx.rolling_back and isinstance(result, Unknown):  # reading it would end the search for undos
+        if isinstance(result, Unknown):  # reading it would end the search for undos, or the look-ahead
             return result
         if result != path:
             self.scenario.problems.append(f"{path} got the result of {result}")
@@ -209,13 +214,16 @@ class Interpreter:
                 received.append((await self.ctx.wait_for_first("next", signals=["never", "message"])).value)
             else:
                 received.append(await self.ctx.wait_for_signal("message"))
-        if received != self.scenario.messages:
+        if received != self.scenario.messages and not any(isinstance(x, Unknown) for x in received):
             self.scenario.problems.append(f"received the signals {received}")
         return received
 
     async def outage(self, operation, seen):
         if not self.scenario.repaired:
             raise overwatch.NonRetryableError("outage")
+
+    async def pause(self, operation, seen):
+        await self.ctx.wait_for_signal("deployed")
 
     async def end(self, operation, seen):
         await self.ctx.wait_for_signal("never")
@@ -315,6 +323,8 @@ class GeneratedHandlers(NodeTestCase):
             handle.cancel()
             return self.check_rollbacks(scenario, handle) + scenario.violations()
         try:
+            if scenario.fate == "rename":
+                self.rename(scenario, handle)
             if scenario.fate == "retry":
                 with self.assertRaises(overwatch.TaskFailedError) as failure:
                     handle.result(WAIT)
@@ -328,6 +338,20 @@ class GeneratedHandlers(NodeTestCase):
         else:
             scenario.problems += [f"{x} was not reached" for x in handle.info().get("unreached_steps", ())]
         return scenario.violations()
+
+    def rename(self, scenario, handle):
+        """Renames a finished call outside concurrent branches, and takes that back when it has held the task."""
+        eventually(lambda: (x := handle.info())["waits_for"] == "signal:deployed" or x["held"])
+        passed = scenario.program[: scenario.program.index(("pause", "p/pause"))]
+        paths = [x[1] for x in passed if x[0] in ("step", "flaky", "retried", "child", "map")]
+        paths += [x[3][1] for x in passed if x[0] == "caught" and scenario.events("received", x[3][1])]
+        scenario.renamed = scenario.random.choice(paths) if paths else None
+        handle.signal("deployed")
+        if scenario.renamed:
+            with self.assertRaisesRegex(overwatch.TaskHeldError, "might repeat an effect", msg=scenario.seed):
+                handle.result(WAIT)
+            scenario.renamed, scenario.repaired = None, True
+            handle.retry()
 
     def check_rollbacks(self, scenario, handle):
         problems = [f"the rollback of {handle.id} failed"] if handle.wait_for_rollback(WAIT) == "failed" else []
@@ -352,6 +376,15 @@ class GeneratedHandlers(NodeTestCase):
 class PropertyTest(GeneratedHandlers):
     def test_generated_handlers_keep_the_rule(self):
         self.check_seeds("100:40")
+
+    def test_a_rename_repeats_no_effect(self):
+        first, count = map(int, os.environ.get("STEP_SEEDS", "300:16").split(":"))
+        scenarios = [Scenario(seed, fate="rename") for seed in range(first, first + count)]
+        for scenario in scenarios:
+            scenario.shares_names = False  # the handler would still call the old name
+        results = self.run_all(scenarios)
+        self.assertEqual({x.seed: found for x, found in zip(scenarios, results, strict=True) if found}, {})
+        self.assertGreater(sum(x.repaired for x in scenarios), count // 4)
 
     def test_kept_handlers_keep_the_rule(self):
         """Two workers, so that a handler may find that other attempts have run."""

@@ -391,8 +391,10 @@ class HeldTest(NodeTestCase):
     def test_unreached_steps_show_on_the_task(self):
         @self.app.task
         def reworded(ctx):
-            ctx.step("debit" if self.deployed else "charge", int)
+            if not self.deployed:
+                ctx.step("charge", int)
             ctx.wait_for_signal("go")
+            ctx.step("debit", int)
 
         self.start_worker(self.app)
         renamed = reworded.submit()
@@ -424,9 +426,9 @@ class OfflineTest(TestCase):
                     ctx.step("charge", int, item=number, undo=lambda: refund("closure"))
                 else:
                     ctx.step("charge", int, item=number, undo_by_key=functools.partial(refund, "partial"))
-            raise KeyError
+            raise OSError
 
-        self.assertRaises(KeyError, self.run_strict, handler)
+        self.assertRaises(OSError, self.run_strict, handler)
         self.assertEqual(undone, [(["partial", "closure"][x % 2], x) for x in reversed(range(300))])
         self.assertEqual((runs, count), ([False, True], 300))
 

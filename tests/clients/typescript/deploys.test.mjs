@@ -265,6 +265,149 @@ describe('a programming error', { concurrency: true }, () => {
   });
 });
 
+describe('a deploy', { concurrency: true }, () => {
+  /** `before` and `after` get a function that makes a step, and return the parts of the handler in front of its wait. */
+  async function deploy(t, before, after, payload) {
+    const order = await Order.create(t);
+    const step = (name, options) => (ctx) => order.step(ctx, name, options);
+    const handler = (parts) => inTurn(...parts(step, order), go);
+    await order.begin(handler(before), payload);
+    await order.wake(handler(after));
+    return Object.assign(order, { fix: (parts) => order.retry(handler(parts)) });
+  }
+  const charge = (step) => [step('charge')];
+  /** A new step whose result no placeholder can replace. */
+  const check = (step, options) => async (ctx) => `${await step('check', options)(ctx)}`;
+
+  for (const [way, fixed, effects] of [
+    ['the old name', charge, ['charge']],
+    ['ctx.version', (step) => [(ctx) => step(ctx.version('card') ? 'charge-card' : 'charge')(ctx)], ['charge']],
+    ['the old name first', (step) => [step('charge'), step('charge-card')], ['charge', 'charge-card']],
+  ]) {
+    test(`that renames a step holds the task, which ${way} finishes`, async (t) => {
+      const order = await deploy(t, charge, (step) => [step('charge-card')]);
+      await order.isHeld(/'charge-card'.*'charge'.*keep the old name.*ctx.version.*call the old name first/);
+      assert.deepEqual((await collect(order.handle.steps())).flatMap(({ kind, name }) => (kind === 'run' ? name : [])), ['charge']);
+      await order.fix(fixed);
+      await order.completes(effects);
+    });
+  }
+
+  test('that renames a child or the step of a loop holds the task', async (t) => {
+    const child = (name) => (_, { voucher }) => [(ctx) => ctx.submit(name, voucher.spec())];
+    const parent = await deploy(t, child('old'), child('new'));
+    await parent.isHeld(/'new'.*'old'/);
+    assert.equal(await parent.vouchers(), 1);
+    const loop = (name) => (step) => ['a', 'b'].map((item) => step(name, { item }));
+    const order = await deploy(t, loop('old'), loop('new'));
+    await order.isHeld(/'new.a.'.*'old.a.'/);
+    assert.deepEqual(order.effects, ['old', 'old']);
+  });
+
+  test('that renames the newest step of a long loop holds a retry', async (t) => {
+    const order = await Order.create(t);
+    await order.submit(inTurn((ctx) => order.step(ctx, 'charge', { item: 0 }), () => assert.fail('outage')));
+    await assert.rejects(order.handle.result(), /outage/);
+    await order.retry(inTurn(...Array.from({ length: 2000 }, (_, item) => (ctx) => order.step(ctx, 'charge-card', { item }))));
+    await order.isHeld(/'charge-card.0.'.*'charge.0.'/);
+    assert.deepEqual(order.effects, ['charge']);
+  });
+
+  test('that renames the step after a race holds the task', async (t) => {
+    const parts = (name) => (step) => [(ctx) => Promise.race([step('a')(ctx), step('b')(ctx)]), step(name)];
+    const order = await deploy(t, parts('charge'), parts('charge-card'));
+    await order.isHeld(/'charge-card'.*'charge'/);
+  });
+
+  test('that adds a wait does not hide a rename', async (t) => {
+    const order = await deploy(t, charge, (step) => [(ctx) => ctx.sleep('nap', '0s'), step('charge-card')]);
+    await order.isHeld(/'nap'.*'charge'/);
+  });
+
+  for (const [names, added] of [['cab', 'c'], ['bca', 'c'], ['ba', ''], ['b', ''], ['a', '']]) {
+    test(`may change the steps ab to ${names}`, async (t) => {
+      const order = await deploy(t, (step) => [step('a'), step('b')], (step) => [...names].map((name) => step(name)));
+      await order.completes([...`ab${added}`]);
+    });
+  }
+
+  test('may add a step that guards the stored ones', async (t) => {
+    const order = await deploy(t, charge, (step) => [async (ctx) => assert.ok(!(await ctx.step('is fraud', () => false))), step('charge')]);
+    await order.completes(['charge']);
+  });
+
+  test('whose replay needs a new result holds the task, unless the call has an item or company', async (t) => {
+    const order = await deploy(t, charge, (step) => [check(step), step('charge')]);
+    await order.isHeld(/'check'.*'charge'.*ctx.version/);
+    await order.fix((step) => [(ctx) => ctx.version('check') && check(step)(ctx), step('charge')]);
+    await order.completes(['charge']);
+    const withItem = await deploy(t, charge, (step) => [check(step, { item: 1 }), step('charge')]);
+    await withItem.completes(['charge', 'check']);
+    const concurrent = await deploy(t, charge, (step) => [(ctx) => Promise.all([check(step)(ctx), step('mail')(ctx)]), step('charge')]);
+    await concurrent.completes(['charge', 'check', 'mail']);
+    const renamed = await deploy(t, charge, (step) => [check(step, { item: 1 }), step('charge-card')]);
+    await renamed.isHeld(/'charge-card'.*'charge'/);
+  });
+
+  test('is not suspected of a loop in another order whose entries have different steps', async (t) => {
+    const order = await Order.create(t);
+    const loop = (...customers) => async (ctx) => {
+      for (const item of customers) {
+        await order.step(ctx, `mail ${item}`, { item });
+        if (item === 'bob') await ctx.waitForSignal('go', { item });
+      }
+    };
+    await order.begin(loop('ann', 'bob', 'cy'));
+    await order.wake(loop('cy', 'bob', 'ann'));
+    await order.completes(['mail ann', 'mail bob', 'mail cy']);
+  });
+
+  test('may add a step in front of concurrent ones', async (t) => {
+    const order = await Order.create(t);
+    const step = (name) => (ctx) => order.step(ctx, name);
+    const slow = () => until(async () => order.handle && (await collect(order.handle.steps())).some(({ name }) => name === 'go'));
+    const both = (ctx) => Promise.all([ctx.step('slow', slow), inTurn(step('a'), step('b'), go)(ctx)]);
+    await order.begin(both);
+    await order.wake(inTurn(step('new'), both));
+    await order.completes(['a', 'b', 'new']);
+  });
+
+  test('sends nothing while the library looks ahead', async (t) => {
+    const order = await Order.create(t);
+    const tracker = await order.voucher.submit();
+    const alarm = async (ctx) => {
+      if (ctx.attempt === 1 || !(await ctx.step('is fraud', () => false))) return;
+      await tracker.signal('alarm');
+      await order.voucher.submit({}, { id: randomUUID() });
+      await tracker.cancel();
+    };
+    await order.begin(inTurn(alarm, (ctx) => order.charge(ctx), go));
+    await order.wake(order.handler);
+    await order.completes(['charge']);
+    assert.deepEqual([await collect(tracker.steps()), (await tracker.info()).status, await order.vouchers()], [[], 'queued', 1]);
+  });
+
+  test('leaves the payload, the results and a lock as they were after the library has looked ahead', async (t) => {
+    const order = await Order.create(t);
+    let lock = Promise.resolve();
+    const locked = (action) => {
+      const result = lock.then(action);
+      lock = result.catch(() => {});
+      return result;
+    };
+    await order.begin(async (ctx, { notes }) => {
+      const items = await ctx.step('items', () => ['a', 'b']);
+      const taken = [items.pop(), notes.pop()];
+      if (ctx.attempt > 1) await locked(() => order.step(ctx, 'new')).catch(() => order.step(ctx, 'fallback'));
+      await locked(() => order.charge(ctx));
+      await go(ctx);
+      order.effects.push(...taken);
+    }, { notes: ['fragile'] });
+    await order.wake(order.handler);
+    await order.completes(['charge', 'new', 'b', 'fragile']);
+  });
+});
+
 test('runTask works under fake timers', async (t) => {
   const app = new App();
   const undone = [];

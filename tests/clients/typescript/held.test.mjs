@@ -122,12 +122,11 @@ describe('held tasks', { concurrency: true }, () => {
   });
 
   test('the task names a stored step that its handler did not reach', async (t) => {
-    const handler = (name) => (ctx) => ctx.step(name, () => 1).then(() => ctx.waitForSignal('go'));
-    const { task, worker } = await deploy(t, 'renamed', handler('charge'));
+    const { task, worker } = await deploy(t, 'renamed', (ctx) => ctx.step('charge', () => 1).then(() => ctx.waitForSignal('go')));
     const handle = await task.submit();
     await suspended(handle, 'signal:go');
     await worker.stop();
-    await deploy(t, 'renamed', handler('debit'));
+    await deploy(t, 'renamed', (ctx) => ctx.waitForSignal('go').then(() => ctx.step('debit', () => 1)));
     await handle.signal('go');
     await handle.result();
     assert.deepEqual((await handle.info()).unreachedSteps, ['charge']);

@@ -62,10 +62,19 @@ export function withShuffledLoop(random, statements) {
   return [...statements.slice(0, at), { kind: 'shuffled', body }, ...statements.slice(at)];
 }
 
+/** Adds a call outside concurrent branches that a deploy renames, and a later wait for that deploy. */
+export function withRename(random, statements) {
+  const [at, pause] = [random.below(statements.length + 1), random.below(statements.length + 1)].sort((a, b) => a - b);
+  const renamed = { kind: 'renamed', isChild: random.oneIn(3), hasItem: random.oneIn(2) };
+  return [...statements.slice(0, at), renamed, ...statements.slice(at, pause), { kind: 'pause' }, ...statements.slice(pause)];
+}
+
 /** The outside world of one task and its children. A site is the path of a statement, with its loop counters. */
 export class Ledger {
   violations = [];
   deployed = false;
+  /** The name of the call that a deploy renames. */
+  name = 'old name';
   /** The attempts whose worker has died, as `ID/TOKEN`. */
   dead = new Set();
   /** By signal name: how many the handler has asked for. */
@@ -125,10 +134,12 @@ export function interpret(ctx, ledger, task, statements, childSpec, isRoot = tas
   const itemOf = (site) => (strict ? { item: site } : {});
   const seen = [];
   const received = new Map();
-  const alive = () => !ledger.dead.has(`${ctx.id}/${ctx.token}`) && !ctx.signal.aborted && !ctx.rollingBack;
+  let hasPlaceholder = false; // the library looks ahead, so the handler does not see what the task saw
+  const alive = () => !hasPlaceholder && !ledger.dead.has(`${ctx.id}/${ctx.token}`) && !ctx.signal.aborted && !ctx.rollingBack;
 
   function observe(site, value) {
-    seen.push(`${site}: ${value}`);
+    hasPlaceholder ||= typeof value === 'function';
+    seen.push(`${site}: ${hasPlaceholder ? '' : value}`);
     if (alive()) ledger.observe(task, seen);
   }
 
@@ -182,6 +193,12 @@ export function interpret(ctx, ledger, task, statements, childSpec, isRoot = tas
       await kinds.step(previous, site);
       if (deployed) await ctx.step('added', () => sleep(random.below(30)), itemOf(site));
     },
+    async renamed({ isChild, hasItem }, site) {
+      const options = hasItem ? { item: site } : {};
+      const effect = ({ key }) => alive() && ledger.effect(task, [...seen], site, key, false);
+      await (isChild ? ctx.call(ledger.name, childSpec(site, [{ kind: 'step', name: 'pay' }]), options) : ctx.step(ledger.name, effect, options));
+    },
+    pause: () => ctx.waitForSignal('deployed'),
     versioned: (_, site) => deployed && ctx.version(site) > 0 && ctx.step('versioned', () => {}, itemOf(site)),
     call: async ({ body }, site) => observe(site, await ctx.call('child', childSpec(site, body), itemOf(site))),
     map: async ({ body }, site) => observe(site, await ctx.map('children', [0, 1].map((i) => childSpec(`${site}[${i}]`, body)), itemOf(site))),

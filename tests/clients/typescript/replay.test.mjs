@@ -6,7 +6,7 @@ import { after, before, describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { App, ConflictError, Worker } from '@overwatch/client';
 import { LocalNode } from '@overwatch/client/testing';
-import { generate, interpret, Ledger, Random, withShuffledLoop } from './programs.mjs';
+import { generate, interpret, Ledger, Random, withRename, withShuffledLoop } from './programs.mjs';
 import { collect, defer, lenientProxy, PATIENT_WORKER, serve, stepsProtocol, until } from './support.mjs';
 
 const [firstSeed, lastSeed] = (process.env.SEEDS ?? '1-24').split('-').map(Number);
@@ -82,6 +82,10 @@ async function disturb(handle, ledger, sent, isOver) {
     const askedAt = performance.now();
     const info = await handle.info();
     latencyMs = performance.now() - askedAt;
+    if (info.waitsFor === 'signal:deployed' && !sent.has('deployed')) {
+      ledger.name = 'new name';
+      sent.set('deployed', await handle.signal('deployed'));
+    }
     return (isOver() || info.held || (['completed', 'failed', 'cancelled'].includes(info.status) && info.rollback !== 'running')) && info;
   }, PROGRAM_MS);
   return ended.catch(async (cause) => {
@@ -92,7 +96,7 @@ async function disturb(handle, ledger, sent, isOver) {
 }
 
 /** Starts workers. Returns the function that runs the programs of some seeds at once and returns their violations. */
-async function explorer(t, node, prefix, { change = (write) => [write], strict = true, keepAlive = false } = {}) {
+async function explorer(t, node, prefix, { change = (write) => [write], strict = true, keepAlive = false, renames = false } = {}) {
   const ledgers = new Map();
   const owners = new Map();
   const link = await unreliableLink(t, strict ? node.url : (await lenientProxy(t, node.url)).url, (id) => owners.get(id), change);
@@ -111,13 +115,19 @@ async function explorer(t, node, prefix, { change = (write) => [write], strict =
   async function play(seed, isOver) {
     const random = new Random(seed);
     const payload = { seed, site: '', statements: strict ? withShuffledLoop(random, generate(random)) : generate(random) };
-    const ledger = Object.assign(new Ledger(random), { strict, kills: random.below(4), cancels: Number(random.oneIn(3)) });
+    if (renames) payload.statements = withRename(random, payload.statements);
+    const ledger = Object.assign(new Ledger(random), { strict, kills: random.below(4), cancels: Number(random.oneIn(3) && !renames) });
     ledgers.set(seed, ledger);
-    const options = { maxAttempts: random.pick([1, 20]), retry: { base: '10ms' } };
+    const options = { maxAttempts: renames ? 100 : random.pick([1, 20]), retry: { base: '10ms' } };
     let handle = await client.submit(program.taskType, payload, options);
     const sent = new Map();
     for (let retries = 0; ; retries++) {
-      const { status, rollback, error } = await disturb(handle, ledger, sent, isOver);
+      const { status, held, rollback, error } = await disturb(handle, ledger, sent, isOver);
+      if (ledger.name === 'new name') {
+        ledger.expect(held && /might repeat an effect.*'old name/.test(error.message), `rename: the task is ${status} with ${error?.message}`);
+        ledger.name = 'old name';
+        if (held && (await handle.retry())) continue;
+      }
       if (status === 'completed' || isOver()) break;
       ledger.expect(rollback !== 'failed', 'undo: the rollback failed');
       ledger.expect(!ledger.owed.size, `undo: ${[...ledger.owed.values()]} remain after a rollback that is ${rollback}`);
@@ -149,6 +159,11 @@ describe('generated handlers', { concurrency: true }, () => {
   test('keep the rule through suspensions, kills, cancels, retries and deploys', async (t) => {
     const explore = await explorer(t, node, 'sound');
     assert.deepEqual(await explore(range(firstSeed, lastSeed)), []);
+  });
+
+  test('repeat no effect after a rename', async (t) => {
+    const explore = await explorer(t, node, 'renamed', { renames: true });
+    assert.deepEqual(await explore(range(firstSeed, lastSeed).filter((seed) => seed % 2)), []);
   });
 
   // Each gets a third of the seeds.

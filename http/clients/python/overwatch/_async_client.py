@@ -33,7 +33,7 @@ from ._events import EventReader
 from ._recorder import Recorder
 from ._records import Event, KeyValue, LogEntry, RollbackStatus, SignalReceipt, Step, TaskInfo, Workflow
 from ._spec import Duration, TaskOptions, TaskSpec, Time, api_fields, task_fields, with_declared_options
-from ._step_place import new_message_id, new_task_ids, place_in
+from ._step_place import is_muted, new_message_id, new_task_ids, place_in, refuse_if_muted
 from ._strict_option import check_strict
 from ._submitter import Submission, Submitter
 from ._task_waits import FINAL, TaskWaits
@@ -204,6 +204,8 @@ class AsyncTaskHandle(Generic[R]):
         Raises `ConflictError` if the task ended without the signal.
         """
         body = to_json(data, f"signal {name!r}")
+        if is_muted():
+            return {"existing": False}
         if message_id is None:
             message_id = new_message_id(self.id, name, body)
         path, query = self._path + _path("signals", name), {"message_id": message_id}
@@ -678,6 +680,8 @@ class AsyncClient:
         query: Mapping[str, object] | None = None,
         idempotent: bool = True,
     ) -> Response:
+        if method != "GET":
+            refuse_if_muted(f"{method} {path}")
         parameters = api_fields(query or {})
         if isinstance(parameters.get("context"), dict):
             parameters.update({f"context.{name}": value for name, value in parameters.pop("context").items()})
@@ -731,7 +735,7 @@ class AsyncClient:
         It passes over the tasks whose failure an earlier try has read, or a step that waits for one could never
         succeed. A rollback task cannot store what it has read, so there every failure counts.
         """
-        if not (specs and (ctx := current_context.get())):
+        if not (specs and (ctx := current_context.get())) or is_muted():
             return None
         if not (place := place_in(ctx._steps.history)):
             ctx._steps.note_submit(specs[0].task_type, may_repeat)
@@ -767,6 +771,8 @@ class AsyncClient:
         return AsyncTaskHandle(self, result, spec._result_type)
 
     async def _submit_or_record(self, specs: Sequence[TaskSpec]) -> list[str | OverwatchError]:
+        if is_muted():
+            return [str(spec.options.get("id") or self._io.submitter.new_id()) for spec in specs]
         if self._recorder.is_active:
             return [self._recorder.add(await self._submit_fields(spec)) for spec in specs]
         return await self._submit(specs)

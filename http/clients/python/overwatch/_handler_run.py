@@ -94,7 +94,7 @@ async def _call_owed_hook(hook: Rollback | None, ctx: Context, owed: Mapping[str
 async def _run_handler(retry_on: RetryOn | None, handler: Handler, ctx: Context) -> bytes:
     ctx._steps.has_hook = _hook_of(handler) is not None
     try:
-        result = await ctx._steps.run_handler(functools.partial(handler.execute, ctx))
+        result = await ctx._steps.run_handler(functools.partial(handler.execute, ctx), ctx.payload)
         if ctx._stopping.voids_result:
             raise asyncio.CancelledError
         try:

@@ -116,6 +116,7 @@ class FakeContext(Context):
     def _new_steps(self, attempt: Mapping[str, Any], store: StepStore) -> Steps:
         steps = super()._new_steps(attempt, store)
         steps.clock = self._store.clock
+        steps.renames.is_settled = True  # a test may supply any of the steps
         return steps
 
     def _run_child(self, child_id: str, spec: TaskSpec) -> Any:

@@ -11,6 +11,7 @@ from ._async_client import AsyncClient
 from ._duration import parse_duration
 from ._errors import ApiError, InvalidRequestError, OverwatchError, UnavailableError
 from ._spec import TaskSpec, check_submit
+from ._step_place import refuse_if_muted
 from ._submitter import Submission
 from ._text import encode
 
@@ -34,6 +35,7 @@ async def new_row(client: AsyncClient, spec: TaskSpec) -> Row:
     """Runs the submit hooks and fixes the task's id and times. Only a step's repeated submit sends a request."""
     if not isinstance(spec, TaskSpec):
         raise TypeError(f"expected a TaskSpec, such as send_mail.spec(...), not {spec!r}")
+    refuse_if_muted("a submit through the outbox")
     fields = await client._submit_fields(spec)
     check_submit(fields)
     fields.setdefault("id", client._io.submitter.new_id())

@@ -8,7 +8,7 @@ import traceback
 
 from ._errors import Suspended
 from ._step_errors import leaves
-from ._step_order import Order, current_branch
+from ._step_order import Call, Order, current_branch
 from ._step_undos import DryRun
 
 _EFFECTS = ("run", "submit", "child", "map")  # the kinds of calls that start something
@@ -33,18 +33,20 @@ def describe_cut_off(name: str) -> str:
 class Suspension(DryRun):
     """A replay that suspends the handler at its first wait whose call stack is not in `tried`, and adds that stack."""
 
+    is_muted = True
+
     def __init__(self, tried: set[object]) -> None:
         super().__init__(None, True)
         self.branch: object = None  # in which it has suspended the handler
         self.cut_off = ""  # the first step that the handler has called after that
         self._tried = tried
 
-    def note_call(self, kind: str, name: str, order: Order, is_main_branch: bool) -> None:
+    def note_call(self, call: Call, order: Order, is_main_branch: bool) -> None:
         if order.halted:
             # Any other branch might have ended before a real suspension.
-            if is_cut_off(kind) and (is_main_branch or self.branch == current_branch()):
-                self.cut_off = self.cut_off or name
-        elif kind in _WAITS:
+            if is_cut_off(call.kind) and (is_main_branch or self.branch == current_branch()):
+                self.cut_off = self.cut_off or call.name
+        elif call.kind in _WAITS:
             stack = tuple((frame.f_code, line) for frame, line in traceback.walk_stack(sys._getframe()))
             if stack not in self._tried:
                 self._tried.add(stack)

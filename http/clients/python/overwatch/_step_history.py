@@ -197,6 +197,18 @@ class History:
             self._read_up_to = max([self._read_up_to, *(step["number"] for step in page["steps"])])
         return payload
 
+    async def reload(self) -> None:
+        """Reads everything again, as the next attempt would. The handler may have changed the results that it got."""
+        await self.flush()
+        self._read_up_to = 0
+        await self.read_on()
+        self._add_entries(self._journal_in(self.records.values()))
+
+    def has_seen(self, label: str, keys: Iterable[Key]) -> bool:
+        """Whether an earlier attempt has made the call. A retry keeps its key or its entry without its record."""
+        is_stored = any(key in self.records or (key[0] == "run" and key[1] in self._scopes) for key in keys)
+        return is_stored or label in self.entries or label in self.left_open
+
     def scope_of(self, name: str, registers_undo: bool = True) -> str:
         """Returns the first part of a step's idempotency key.
 

@@ -44,6 +44,7 @@ class Call:
         self.name = name
         self.label = f"{kind}:{name}"
         self.branch = current_branch()
+        self.note: Record | None = None  # of a step, child, sleep or wait; it has the name without the item
         self.keys: list[Key] = []  # the records that hold its outcome
         self.awaited: dict[Key, Record] = {}  # the writes that wait for those that have not ended
         self.needs_all = True  # otherwise the first record to end decides
@@ -111,6 +112,11 @@ class Order:
 
     def is_open(self, call: Call) -> bool:
         return call in self._open
+
+    def is_alone(self, call: Call) -> bool:
+        """Whether every other open call is one that the handler cancels, such as the loser of a race."""
+        with self._lock:
+            return all(x is call or (x.entry and x.entry.detail == ABANDONED) for x in self._open)
 
     def raise_if_ended(self) -> None:
         if self.divergence:

@@ -8,8 +8,10 @@ import threading
 import uuid
 from collections.abc import Iterator
 from contextvars import ContextVar
+from dataclasses import dataclass
 from typing import NamedTuple
 
+from ._errors import OverwatchError
 from ._submitter import task_id as format_task_id
 from ._text import digest
 
@@ -22,8 +24,16 @@ class Place(NamedTuple):
     task_ids: set[str]  # of the tasks and workflows that it has submitted, until it reads their failure
 
 
+@dataclass
+class HandlerRun:
+    """One run of a handler from its top."""
+
+    place: Place  # its key is the scope of the task's idempotency keys
+    is_muted: bool  # it may take a path that the task does not, so clients send nothing for it
+
+
 _place: ContextVar[Place | None] = ContextVar("overwatch_place", default=None)
-_handler: ContextVar[Place | None] = ContextVar("overwatch_handler", default=None)
+_handler: ContextVar[HandlerRun | None] = ContextVar("overwatch_handler", default=None)
 _counting = threading.Lock()
 
 
@@ -38,11 +48,10 @@ def inside(owner: object, description: str | None, key: str | None = None) -> It
 
 
 @contextlib.contextmanager
-def in_handler(owner: object, scope: str) -> Iterator[None]:
-    """Marks one run of a handler from its top. `scope` is that of its task's idempotency keys."""
-    token = _handler.set(Place(owner, "handler", scope, {}, set()))
+def in_handler(run: HandlerRun) -> Iterator[None]:
+    token = _handler.set(run)
     try:
-        with inside(owner, None):
+        with inside(run.place.owner, None):
             yield
     finally:
         _handler.reset(token)
@@ -51,6 +60,22 @@ def in_handler(owner: object, scope: str) -> Iterator[None]:
 def place_in(owner: object) -> Place | None:
     place = _place.get()
     return place if place and place.owner is owner else None
+
+
+def run_of(owner: object) -> HandlerRun | None:
+    """Returns the run that has started the calling code, which may have outlived it."""
+    run = _handler.get()
+    return run if run and run.place.owner is owner else None
+
+
+def is_muted() -> bool:
+    run = _handler.get()
+    return bool(run and run.is_muted and not _place.get())
+
+
+def refuse_if_muted(what: str) -> None:
+    if is_muted():
+        raise OverwatchError(f"{what} is outside a step, and this replay sends nothing")
 
 
 def step_key() -> str:
@@ -67,7 +92,8 @@ def step_key() -> str:
 
 def new_message_id(task_id: str, signal: str, data: object) -> str:
     """A step may run twice and a handler is replayed, so their signals get their ids from the step's key or scope."""
-    place = _place.get() or _handler.get()
+    run = _handler.get()
+    place = _place.get() or (run.place if run else None)
     if place is None or place.key is None:
         return uuid.uuid4().hex
     return _next_send(place, task_id, signal, data)

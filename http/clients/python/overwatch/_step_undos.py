@@ -11,7 +11,7 @@ from typing import Any
 from ._annotations import signature_of
 from ._step_errors import ReplayError
 from ._step_history import Record
-from ._step_order import Order
+from ._step_order import Call, Order
 
 _MOST_GUESSES = 1000  # ends a loop of steps that never ran
 _MOST_FUNCTIONS = 100  # that one undo reaches through its variables
@@ -50,6 +50,8 @@ class Unknown:
 class DryRun:
     """What a replay that runs no step looks for, and what it has found."""
 
+    is_muted = False  # see `HandlerRun`
+
     def __init__(
         self, wanted: set[str] | None, truth: bool, ends_early: bool = False, skips_unfinished: bool = False
     ) -> None:
@@ -72,8 +74,12 @@ class DryRun:
         self.guessed.append(step)
         return Unknown(step, self._truth)
 
-    def note_call(self, kind: str, name: str, order: Order, is_main_branch: bool) -> None:
+    def note_call(self, call: Call, order: Order, is_main_branch: bool) -> None:
         """The handler makes a call. A subclass may halt it here."""
+
+    def stops_at(self, call: Call) -> bool:
+        """Whether the call gets no outcome, although that may be stored."""
+        return False
 
 
 class FoundUndo:

@@ -19,7 +19,6 @@ import time
 import weakref
 from collections.abc import Awaitable, Callable, Iterable, Iterator, Mapping, Sequence
 from concurrent.futures import Future
-from contextvars import ContextVar
 from dataclasses import dataclass, field
 from datetime import datetime, timedelta, timezone
 from typing import Any, Literal, NamedTuple
@@ -52,7 +51,8 @@ from ._step_mistakes import is_programming_error, owes_undo
 from ._step_mode import choose_rules
 from ._step_names import Item, changed_arguments, check_name, derived_name
 from ._step_order import Call, Order, current_branch
-from ._step_place import in_handler, place_in
+from ._step_place import HandlerRun, Place, in_handler, place_in, run_of
+from ._step_renames import LookAhead, RenameCheck, Suspect, copy_of_json, may_have_had_effect
 from ._step_rules import Branch, Rules, warn_once
 from ._step_run import StepRun
 from ._step_signals import Signals, UnfitSignal
@@ -78,7 +78,6 @@ _HOLD = {"kind": "hold", "name": "hold"}
 _HOOK_REGISTRATION = {"kind": "rollback", "name": "rollback", "op": "begin"}
 
 _logger = logging.getLogger("overwatch.worker")
-_rehearsal: ContextVar[DryRun | None] = ContextVar("overwatch_rehearsal", default=None)  # of `choose_values`
 
 
 @dataclass(frozen=True)
@@ -141,6 +140,7 @@ class Steps:
         self.clock: Callable[[], float] = time.time
         self.rules: Rules  # `choose_rules` sets it
         self.unreached: list[Key] = []  # the stored steps that the handler has ended without
+        self.renames = RenameCheck(self.history)
         self._owed_marks: list[Record] = []  # they are stored only if the handler makes a call
         self._defaults = Defaults(self.history, self._owed_marks)
         self._attempt = attempt
@@ -162,6 +162,7 @@ class Steps:
         self._arguments: Arguments | None = None
         self._earlier = EarlierChildren(records) if SUPPORT_MARK in records else None
         self._dry_run = dry_run
+        self._run: HandlerRun | None = None
         self._main_branch: object = None
         self._main_thread = 0
         self._repeats = bool(self.uncalled)
@@ -240,11 +241,7 @@ class Steps:
             records, arguments = copy.deepcopy(self.history.records), dict(payload)  # the handler may change them
             with contextlib.suppress(TypeError):  # middleware has added what cannot be copied
                 payload.update(copy.deepcopy(payload))
-            token = _rehearsal.set(dry_run := DryRun(None, True, ends_early=True))
-            try:
-                await self.replay(handler, dry_run)
-            finally:
-                _rehearsal.reset(token)
+            await self.replay(handler, DryRun(None, True, ends_early=True))
             count = len(self.uncalled)
             self.history.records.update(records)
             payload.clear()
@@ -365,27 +362,65 @@ class Steps:
             self.history.hold(name, ended)
         self.order.wake_all()
 
-    async def run_handler(self, handler: Callable[[], object]) -> Any:
+    async def run_handler(self, handler: Callable[[], object], payload: dict[str, Any]) -> Any:
         """Runs the handler, and then waits until every step that it has started is stored."""
-        order = self.order
         try:
-            result = await self._call_handler(handler)
+            result = await self._call_checked(handler, payload)
         except BaseException as error:
             await self._end(error)
             raise
-        order.divergence = order.divergence or order.suspicion
+        self.order.divergence = self.order.divergence or self.order.suspicion
         await self._end(None)
         for call in self._unawaited:
             raise self._refuse(f"step {call.name!r} was not awaited; on an event loop, write `await` before the call")
         await self._report_unreached()
         return result
 
+    async def _call_checked(self, handler: Callable[[], object], payload: dict[str, Any]) -> Any:
+        """Starts the handler again after each call that had to be checked for a rename."""
+        original = copy_of_json(payload) if self.uncalled else None
+
+        async def rewind() -> None:
+            await self.history.until_idle()
+            await self.history.reload()
+            if original is not None:
+                payload.clear()
+                payload.update(copy_of_json(original))
+
+        while True:
+            try:
+                result = await self._call_handler(handler)
+            except BaseException:
+                if not self.renames.suspect:
+                    raise
+            if not (suspect := self.renames.suspect):
+                return result
+            await self._look_ahead(suspect, handler, rewind)
+
+    async def _look_ahead(
+        self, suspect: Suspect, handler: Callable[[], object], rewind: Callable[[], Awaitable[None]]
+    ) -> None:
+        async def replay(run: LookAhead) -> None:
+            await rewind()
+            await self.replay(handler, run)
+            run.is_halted = self.order.halted
+            self.history.raise_if_stopped()
+
+        try:
+            if not (problem := await self.renames.look_ahead(suspect, replay)):
+                await rewind()
+        finally:
+            self.renames.suspect = None
+            self._restart(None)
+        if problem:
+            raise self._refuse(problem)
+
     async def _report_unreached(self) -> None:
         """A step whose name or item has changed has had its effect twice."""
         history = self.history
         if history.stopping.voids_result:
             return
-        self.unreached = [key for key in self.uncalled if _may_have_had_effect(history.records[key])]
+        self.unreached = [key for key in self.uncalled if may_have_had_effect(history.records[key])]
         if self.unreached:
             _logger.warning("%s", self.describe_unreached())
             await history.write("", [{"kind": x, "name": name, "op": "unreached"} for x, name in self.unreached])
@@ -404,7 +439,9 @@ class Steps:
             return await awaitable
 
         self._main_branch, self._main_thread = current_branch(), threading.get_ident()
-        with in_handler(self.history, self.history.scope):
+        place = Place(self.history, "handler", self.history.scope, {}, set())
+        self._run = HandlerRun(place, bool(self._dry_run and self._dry_run.is_muted))
+        with in_handler(self._run):
             value = handler()
             return await call_any(resolve, value) if inspect.isawaitable(value) else value
 
@@ -499,7 +536,7 @@ class Steps:
             fix = "assign it before the step, or let `undo` take the step's result as its argument"
             raise self._refuse(f"the undo of step {name!r} reads {variable!r}, which has no value yet; {fix}")
         name, note = self._name_step(name, item, function, is_defer=False)
-        call, records, key = self._new_call("run", name, [("run", name)]), self.history.records, ("run", name)
+        call, records, key = self._new_call("run", name, [("run", name)], note), self.history.records, ("run", name)
         error: Exception | None = None
 
         def result() -> Any:
@@ -643,11 +680,12 @@ class Steps:
 
     def sleep(self, name: str, duration: Duration, item: Item) -> Any:
         name, note = self._name("sleep", name, item)
-        return self._wait(self._new_call("sleep", name, []), [self._timer("sleep", name, duration, note)], _Outcome)
+        call = self._new_call("sleep", name, [], note)
+        return self._wait(call, [self._timer("sleep", name, duration, note)], _Outcome)
 
     def wait_for_signal(self, signal: str, timeout: Duration | None, annotation: Any, item: Item) -> Any:
         write = self._signal_wait(*self._name("wait", signal, item), signal, timeout)
-        call = self._new_call("wait", write["name"], [])
+        call = self._new_call("wait", write["name"], [], note_of(write))
         return self._wait(call, [write], lambda: self._received(call, call.keys[0], signal, annotation))
 
     def wait_for_first(
@@ -667,7 +705,7 @@ class Steps:
             writes.append(self._signal_wait(wait, {"first": True, **base}, signal, None))
         if timeout is not None:
             writes.append(self._timer("sleep", name, timeout, note))
-        call, records, order = self._new_call("first", name, []), self.history.records, self.order
+        call, records, order = self._new_call("first", name, [], note), self.history.records, self.order
         call.needs_all = False
 
         def outcome() -> _Outcome:
@@ -691,7 +729,7 @@ class Steps:
 
     def submit(self, name: str, spec: TaskSpec, item: Item, undo_with_parent: bool) -> Any:
         write, spec, changes = self._new_child(name, spec, item, undo_with_parent)
-        call = self._new_call("submit", write["name"], [key := ("child", write["name"])])
+        call = self._new_call("submit", write["name"], [key := ("child", write["name"])], write["note"])
 
         async def prepare() -> None:
             call.keys = []  # it does not wait for the child
@@ -710,7 +748,7 @@ class Steps:
         write, spec, changes = self._new_child(name, spec, item, undo_with_parent)
         child = Child("", write["name"], spec._result_type)
         write |= self._child_wait(child.name, next(self._groups))
-        call = self._new_call("child", child.name, [])
+        call = self._new_call("child", child.name, [], write["note"])
         return self._wait(call, [write], lambda: self._result(child), [spec], changes)
 
     def map(
@@ -731,7 +769,7 @@ class Steps:
         notes = ({**note, "args": fingerprint} for fingerprint in fingerprints)
         writes = [{**self._child_wait(x, group), **undo, "note": y} for x, y in zip(names, notes, strict=True)]
         children = [Child("", x, spec._result_type) for x, spec in zip(names, specs, strict=True)]
-        call = self._new_call("map", name, [])
+        call = self._new_call("map", name, [], note)
         return self._wait(call, writes, lambda: self._results(children, return_exceptions), specs, changes)
 
     def wait_for_child(self, child: Child) -> Any:
@@ -783,7 +821,7 @@ class Steps:
     # Calls
 
     def _check_place(self, name: str, writes: bool = True) -> None:
-        if _rehearsal.get() not in (None, self._dry_run):  # a branch that has outlived it must have no effect
+        if (run := run_of(self.history)) and run is not self._run:  # a branch that has outlived it must have no effect
             raise asyncio.CancelledError
         if place := place_in(self.history):
             raise self._refuse(f"step {name!r} is called inside {place.description}; call it from the handler")
@@ -844,14 +882,15 @@ class Steps:
                 raise ReplayError(f"{name!r} is stored as a {'step' if is_defer else 'defer'}; use another name")
         return name, note
 
-    def _new_call(self, kind: str, name: str, keys: list[Key]) -> Call:
+    def _new_call(self, kind: str, name: str, keys: list[Key], note: Record | None = None) -> Call:
         if self._loose_submit:
             self._warn_of_submit()
-        if self._dry_run:
-            self._dry_run.note_call(kind, name, self.order, self._branch() == "main")
-        elif self.order.halted and is_cut_off(kind):
-            self._warn("finally", describe_cut_off(name))
         call = Call(kind, name)
+        call.note = note
+        if self._dry_run:
+            self._dry_run.note_call(call, self.order, self._branch() == "main")
+        elif self.order.halted and not self.renames.suspect and is_cut_off(kind):
+            self._warn("finally", describe_cut_off(name))
         self._claim(call, keys)
         self._calls += 1
         self._last_failure = None
@@ -905,6 +944,8 @@ class Steps:
         order.open(call)
         self.history.release()
         try:
+            if self.uncalled and is_main and not dry_run:
+                self._check_for_rename(call)
             if dry_run and is_unknown:
                 is_added = call.label not in self.history.left_open
                 has_goal = dry_run.wanted or (self._is_behind if dry_run.defers else self.uncalled)
@@ -916,6 +957,10 @@ class Steps:
                 call.is_stuck = not call.comes_last
             elif dry_run and dry_run.defers and self._was_cut_off(call):
                 call.is_stuck = True  # the code after it must not change the variables of the deferred functions
+            elif dry_run and dry_run.stops_at(call):
+                call.is_stuck = True
+                if order.is_sequential:  # no other branch is worth waiting for
+                    raise order.halt()
             at_once = is_main and not (on_event_loop() and self._had_company(call))
             is_worth_keeping = self.keeper and not dry_run and len(self.history.records) >= FEWEST_RECORDS
             await order.wait_for_turn(call, at_once, self._wait_in_memory if is_worth_keeping else None)
@@ -938,6 +983,14 @@ class Steps:
             raise
         finally:
             order.close(call)
+
+    def _check_for_rename(self, call: Call) -> None:
+        """Ends the run if the call may replace a stored one. A lenient task numbers its names, and is not checked."""
+        is_before_newest = self._newest_uncalled > self._reached or self.renames.newest in self.uncalled
+        if self._run and self.rules.allows_reordering and is_before_newest and self.order.is_alone(call):
+            if self.renames.suspects(call, self.uncalled):
+                self._run.is_muted = True
+                raise self.order.halt()
 
     def _is_unfinished(self, call: Call) -> bool:
         """Whether no attempt has gone on from the call."""
@@ -1171,8 +1224,3 @@ def _is_of_a_call(record: Record) -> bool:
     if record["kind"] == "mark":
         return bool(record["name"].startswith("version "))
     return record["kind"] != "continue" and not (record["kind"] == "sleep" and note_of(record).get("backoff"))
-
-
-def _may_have_had_effect(record: Record) -> bool:
-    has_run = record["status"] in ("completed", "started") or record.get("in_doubt")
-    return bool(record["kind"] == "child" or (record["kind"] == "run" and has_run))

@@ -1,4 +1,5 @@
 import { Connection } from './connection';
+import { isMuted } from './current';
 import { AccessDeniedError } from './errors';
 import { openEvents } from './events';
 import { checkDuration, type Fields, fromApi, pathOf, taskFields, toApi } from './fields';
@@ -75,6 +76,7 @@ export class Client {
     const spec = Object.assign({}, options, { taskType, payload }); // several times faster than a spread
     const { connection } = this;
     const fields = connection.taskFields(spec);
+    if (isMuted()) return new TaskHandle(connection, (fields.id as string | undefined) ?? newId(), outputOf(spec));
     const id = this.idOfTaskInStep(fields);
     if (this.recorder.isActive) return new TaskHandle(connection, this.recorder.add(fields, id && (await id)), outputOf(spec));
     return new TaskHandle(connection, await connection.submitter.submit(fields, id), outputOf(spec));

@@ -4,6 +4,7 @@ import { ApiError, InvalidRequestError, NotFoundError } from './errors';
 import { type Fields, fromApi, mergeOptions, pathOf, taskFields, toApi, withQuery } from './fields';
 import { encode } from './json';
 import { currentContext } from './context';
+import { isMuted, mutedError } from './current';
 import { checkStrict } from './strict-option';
 import { Submitter } from './submitter';
 import { Semaphore } from './sync';
@@ -89,6 +90,7 @@ export class Connection {
 
   /** Sends and returns the API's own field names. */
   send<T>(method: string, path: string, { body, query = {}, idempotent }: Call = {}): Promise<Reply<T>> {
+    if (method !== 'GET' && isMuted()) return Promise.reject(mutedError(`${method} ${path}`));
     const options = { body: body === undefined ? undefined : encode(body), idempotent };
     return this.#requests.run(() => this.transport.request<T>(method, withQuery(path, query), options));
   }

@@ -44,6 +44,13 @@ export interface Scope {
   readonly place: string | undefined;
   /** The idempotency key of the step or undo. */
   readonly key?: string;
+  /** The `StepCalls` of a run of the handler that may take a path which the task does not. Clients send nothing for it. */
+  muted?: object;
 }
 
 export const scopes = new AsyncLocalStorage<Scope>();
+
+export const isMuted = (): boolean => scopes.getStore()?.muted !== undefined;
+
+/** Returns the error for an effect of a muted run that cannot be left out. */
+export const mutedError = (what: string): Error => new Error(`${what} is outside a step, and this replay sends nothing`);

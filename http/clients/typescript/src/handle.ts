@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Connection } from './connection';
-import { scopes } from './current';
+import { isMuted, scopes } from './current';
 import { ConflictError, NotFoundError, TaskCancelledError, TaskFailedError, TaskHeldError } from './errors';
 import { type Fields, fromApi, milliseconds, pathOf, toApi } from './fields';
 import { checkOptions, type OptionNames, RETRY_OPTIONS } from './known-options';
@@ -183,6 +183,7 @@ export class TaskHandle<Result = unknown> {
   async signal(name: string, data: unknown = null, options: SendOptions = {}): Promise<SignalReceipt> {
     checkOptions('signal', options, SEND_OPTIONS);
     const body = toJson(data, 'data');
+    if (isMuted()) return { existing: false } as SignalReceipt;
     const id = options.messageId ?? newMessageId(this.id, name, body);
     const path = this.#path + pathOf('signals', name);
     const { existing = false } = await this.#connection.bodyOf<{ existing?: boolean }>('POST', path, { body, query: { message_id: id } });

@@ -1,5 +1,6 @@
 import { inspect } from 'node:util';
 import { App } from './app';
+import { isMuted, mutedError } from './current';
 import { lengthOf } from './fields';
 import { newId } from './ids';
 import { encode } from './json';
@@ -36,6 +37,7 @@ export class Outbox {
   async submit(query: OutboxQuery, spec: TaskSpec): Promise<string> {
     if (typeof query !== 'function') throw new TypeError(`query is ${brief(query)}; give a function such as ${QUERY_EXAMPLE}`);
     if (typeof spec?.taskType !== 'string' || 'submit' in spec) throw new TypeError(`spec is ${brief(spec)}; use task.spec(payload)`);
+    if (isMuted()) throw mutedError('a submit through the outbox');
     const { client, types } = this.#app;
     const fields = client.connection.taskFields(spec);
     checkSubmit(fields);

@@ -26,7 +26,7 @@ function contentOf({ context: _context, scheduled_at: _start, deadline: _deadlin
  */
 export function idOfOwnSubmit(name: string, tasks: readonly Fields[], read: Read): Promise<string> | undefined {
   const scope = scopes.getStore();
-  if (!scope || scope.run.ended) return undefined;
+  if (!scope || scope.run.ended || scope.muted) return undefined;
   const { steps } = scope.run;
   if (!scope.place) steps.noteSubmit(name, tasks.every((task) => task.unique_for || task.signal));
   const identity = identityInStep([name, tasks.map(contentOf)]);

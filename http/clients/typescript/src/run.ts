@@ -240,7 +240,7 @@ export class Run implements StepHost, ContextHost {
 
   async #runHandler(execute: () => unknown): Promise<unknown> {
     try {
-      const result = await this.steps.runHandler(execute);
+      const result = await this.steps.runHandler(execute, this.ctx);
       this.worker.poll();
       if (this.discardsResult) this.throwIfStopped();
       return result;

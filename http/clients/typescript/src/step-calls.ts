@@ -2,7 +2,7 @@
 // `catch` can swallow a suspension and no `finally` mistakes it for the end of the task.
 
 import { inspect } from 'node:util';
-import type { Child, ChildOptions, FirstOptions, ItemOption, SignalOptions, StepInfo, StepOptions } from './context';
+import { type Child, type ChildOptions, type FirstOptions, type ItemOption, type SignalOptions, type StepInfo, type StepOptions, SuspendedError } from './context';
 import { scopes } from './current';
 import { digest } from './ids';
 import { encode } from './json';
@@ -20,12 +20,19 @@ import { Waits } from './step-waits';
 import type { Duration, TaskSpec } from './types';
 import { isPlain, toJson } from './values';
 
+/** `base` is the name without the item, if it has one. */
+export type NamedCall = Pick<Call, 'kind' | 'name' | 'base'>;
+
 export interface CallListener extends SchedulerListener {
   /** The handler has called `continueAsNew`. `payload` is JSON. */
   onContinue(payload: string): void;
   /** The handler is about to make a call. Returns the writes that must be durable before its effect. */
   onCall?(): object[];
+  /** The call comes while stored ones have not been made. The listener may close the scheduler. */
+  onEarlyCall?(call: NamedCall): void;
 }
+
+const NO_LISTENER: CallListener = { onBlocked() {}, onContinue() {}, onFailure() {}, onMismatch() {} };
 
 /** Follows a replay that runs no step and writes nothing. */
 export interface DryRun {
@@ -33,6 +40,8 @@ export interface DryRun {
   readonly skipsFailures?: boolean;
   /** A defer counts as a step with `undoByKey`. */
   onStep(name: string, options: StepOptions<unknown>): void;
+  /** Sees each call that has claimed its records. Returns whether it gets no outcome, although that may be stored. */
+  stopsAt?(call: Call): boolean;
   /** Returns the outcome for a call that has none stored, or nothing to block it. */
   onUnknown(call: Call): Outcome | undefined;
 }
@@ -53,7 +62,7 @@ export class StepCalls {
 
   constructor(
     private readonly records: StepRecords,
-    private readonly listener: CallListener,
+    public listener: CallListener,
     private readonly dryRun?: DryRun,
   ) {
     this.scheduler = new Scheduler(records, dryRun !== undefined, listener);
@@ -76,6 +85,14 @@ export class StepCalls {
     return true;
   }
 
+  /** Ends a run that another one replaces. Its steps reject, so that the handler releases what it holds. */
+  discard(): void {
+    this.listener = NO_LISTENER;
+    void this.scheduler.close();
+    this.scheduler.journal.discard();
+    this.scheduler.abandon(new SuspendedError());
+  }
+
   #learn(records: readonly StoredStep[]): void {
     for (const record of records) {
       for (const part of [this.scheduler, this.#children, this.waits, this.#naming]) part.learn(record);
@@ -94,14 +111,15 @@ export class StepCalls {
   }
 
   defer(name: string, cleanup: (step: StepInfo) => unknown, options?: ItemOption): Promise<unknown> {
-    return this.#call('run', name, options, true, async (call) => {
+    const register: Body = async (call) => {
       if (typeof cleanup !== 'function') throw new TypeError(`the defer '${call.name}' must be a function, such as () => close(session)`);
       this.#claimStep(call, true);
       if (this.dryRun) this.dryRun.onStep(call.name, { undoByKey: cleanup });
       else await this.defers.register(call, cleanup);
       const record = this.records.get('run', call.name);
       return record && { record, read: () => {} };
-    });
+    };
+    return this.#call('run', name, options, true, register, true);
   }
 
   publish(name: string, value: unknown): Promise<void> {
@@ -287,13 +305,19 @@ export class StepCalls {
     for (const write of this.listener.onCall?.() ?? []) this.scheduler.journal.add(write);
   }
 
-  #call(kind: string, given: string, options: ItemOption | undefined, plain: boolean, body: Body): Promise<unknown> {
+  #call(kind: string, given: string, options: ItemOption | undefined, plain: boolean, body: Body, isDefer = false): Promise<unknown> {
     const { records, scheduler } = this;
     const complete = async (call: Call) => {
       if (!records.loaded) await records.load();
-      return (await body(call)) ?? this.dryRun?.onUnknown(call) ?? scheduler.block<Outcome>(call);
+      const outcome = body(call);
+      if (this.dryRun?.stopsAt?.(call)) return outcome.then(() => scheduler.block<Outcome>(call));
+      return (await outcome) ?? this.dryRun?.onUnknown(call) ?? scheduler.block<Outcome>(call);
     };
-    return this.#enter(given, plain, () => scheduler.call(kind, this.#naming.take(kind, given, options?.item), plain, complete));
+    return this.#enter(given, plain, () => {
+      const identity = this.#naming.take(kind, given, options?.item);
+      if (scheduler.uncalled.size && !isDefer) this.listener.onEarlyCall?.({ kind, name: identity.name, base: identity.base });
+      return scheduler.closed ? scheduler.lateCall(plain) : scheduler.call(kind, identity, plain, complete);
+    });
   }
 
   /** Runs `start` if the handler may go on. Any error becomes a rejection. */

@@ -13,14 +13,15 @@ import { TryInfo } from './step-runner';
 import type { Call, Outcome } from './step-scheduler';
 
 const GRACE_MS = 1000; // for branches that await something other than a step
-const MAX_PLACEHOLDERS = 1000;
+export const MAX_PLACEHOLDERS = 1000;
 const MAX_REORDERED_PLACEHOLDERS = 50_000; // a reordered loop may put as many calls as a task can have in front of a stored one
 
 type Ending = { how: string; error?: unknown };
 
 /** Stands for the result of a call that a deploy has added. It is truthy, and throws where it would become data. */
-function placeholder(name: string): unknown {
+export function placeholder(name: string, onUse = () => {}): unknown {
   const refuse = () => {
+    onUse();
     throw new OverwatchError(`'${name}' has no result, because the task ran before this call was added`);
   };
   const conversions: unknown[] = [Symbol.toPrimitive, Symbol.iterator, 'toJSON'];
@@ -32,7 +33,7 @@ function placeholder(name: string): unknown {
 }
 
 /** One replay of a handler. */
-class Rehearsal {
+export class Rehearsal {
   readonly calls: StepCalls;
   #end: (ending: Ending, now: boolean) => void = () => {};
 

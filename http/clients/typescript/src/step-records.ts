@@ -150,6 +150,11 @@ export class StepRecords {
     return this.#scopes.get(name) ?? (announced ? undefined : this.#scopes.get(null)) ?? this.scope;
   }
 
+  /** Whether the step has begun before a retry that has dropped its record. */
+  hasKeptKey(name: string): boolean {
+    return this.#scopes.has(name);
+  }
+
   /** Returns the record unless it is still waiting. */
   ended(kind: RecordKind, name: string): StoredStep | undefined {
     const record = this.get(kind, name);
@@ -181,6 +186,14 @@ export class StepRecords {
     const added: StoredStep[] = [];
     await this.readNewer(added);
     return this.scope === scope && Number(this.#total) >= highestNumber ? added : undefined;
+  }
+
+  /** Reads everything again, as the next attempt would. The handler may have changed the results that it got. */
+  async reload(): Promise<void> {
+    await this.settled();
+    this.#stored.clear();
+    this.#unmeasured.length = this.#resultBytes = this.#readUpTo = 0;
+    await this.readNewer();
   }
 
   /** `added` gets the records that are new to this copy. */

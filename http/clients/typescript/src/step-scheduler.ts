@@ -320,15 +320,20 @@ export class Scheduler implements Replay {
     return this.uncalled.size > 0 || this.journal.isAhead;
   }
 
-  get isBeforeNewest(): boolean {
-    return this.newest !== undefined && this.uncalled.has(labelOf(this.newest));
+  get hasOpenCalls(): boolean {
+    return this.#open.size > 0;
+  }
+
+  /** Whether an open call still lacks its outcome. */
+  get awaitsOutcomes(): boolean {
+    return this.#open.size > this.#recorded.length + this.#fresh.length;
   }
 
   /** Whether the running code is before the newest stored record. Another branch may have called that one already. */
   get repeatsStoredWork(): boolean {
-    const { journal } = this;
-    const isOvertaken = this.#open.size > 0 && this.uncalled.size > 0 && journal.expectedAfter(journal.last) !== undefined;
-    return !this.closed && (this.isBeforeNewest || isOvertaken);
+    const { journal, newest, uncalled } = this;
+    if (this.closed || !newest || !uncalled.size) return false;
+    return uncalled.has(labelOf(newest)) || (this.hasOpenCalls && journal.expectedAfter(journal.last) !== undefined);
   }
 
   /** The call gets no outcome in this attempt. */

@@ -2,18 +2,20 @@
 
 import type { Assignment } from './attempt';
 import { describe, describeFully, SuspendedError } from './context';
+import { isMuted, type Scope, scopes } from './current';
 import { InvalidRequestError, NonRetryableError, OverwatchError, TaskCancelledError, TaskFailedError } from './errors';
 import { type Default, findDefaults, stillMissing, withDefaults } from './input-defaults';
 import { encode } from './json';
 import { setImmediate } from './real-timers';
-import { type CallListener, StepCalls } from './step-calls';
+import { type CallListener, type NamedCall, StepCalls } from './step-calls';
 import { findDifferences, rollBack, type StoredRun, type Undone } from './step-dry-runs';
 import { findsChildren } from './step-earlier';
 import { originalError, ReplayError, stemsFromRefusedCall } from './step-errors';
 import { HOLD_ADVICE, isProgrammingError, owesUndo } from './step-mistakes';
 import { StepMode } from './step-mode';
-import { isCall, labelOf, type StepHost, StepRecords, type StepStore, type StoredStep } from './step-records';
+import { isCall, labelOf, type StepHost, StepRecords, type StepStore } from './step-records';
 import { containRejections, type Unhandled } from './step-rejections';
+import { copyOfJson, mayHaveHadEffect, RenameCheck, type Suspect } from './step-renames';
 import type { Scheduler } from './step-scheduler';
 import { describeSetAside, holdFor, waitOf } from './step-unfit-signals';
 import { shorten } from './text';
@@ -30,9 +32,6 @@ interface Ending {
   /** Also ends the run of a handler that itself stays blocked. */
   reject(reason: unknown): void;
 }
-
-const mayHaveHadEffect = ({ kind, status, in_doubt }: StoredStep) =>
-  kind === 'child' || (kind === 'run' && (status === 'completed' || status === 'started' || in_doubt === true));
 
 export class Steps implements CallListener {
   suspended = false;
@@ -59,6 +58,11 @@ export class Steps implements CallListener {
   #submitted: string | undefined;
   /** What has ended the handler's last run, unless that was a refusal, which it must not catch. */
   #failure: { cause: unknown } | undefined;
+  /** Of the handler's latest run. */
+  #scope: Scope | undefined;
+  #renames: RenameCheck | undefined;
+  /** The call that has ended the handler's latest run. */
+  #suspect: Suspect | undefined;
 
   constructor(
     private readonly host: StepHost,
@@ -69,6 +73,8 @@ export class Steps implements CallListener {
   }
 
   get calls(): StepCalls {
+    const scope = this.#renames && scopes.getStore();
+    if (scope?.muted && scope.run.steps === this) return scope.muted as StepCalls; // it may have outlived its run
     this.#calls ??= new StepCalls(this.records, this);
     if (this.#ended) void this.#calls.scheduler.close();
     return this.#calls;
@@ -81,6 +87,7 @@ export class Steps implements CallListener {
 
   get replaying(): boolean {
     const { scheduler } = this;
+    if (this.#renames && isMuted()) return true;
     return scheduler !== undefined && !scheduler.closed && (scheduler.dry || scheduler.replaying) && !this.host.place;
   }
 
@@ -100,7 +107,7 @@ export class Steps implements CallListener {
   }
 
   /** Runs the handler until it ends or is blocked, and then until every step that it has started is stored. */
-  async runHandler(handler: () => unknown): Promise<unknown> {
+  async runHandler(handler: () => unknown, ctx: { payload: unknown }): Promise<unknown> {
     if (this.suspended) throw new SuspendedError();
     const { records } = this;
     if (!records.loaded) await this.#preload();
@@ -108,7 +115,12 @@ export class Steps implements CallListener {
     this.refusal = undefined;
     this.#failure = undefined;
     try {
-      const result = await new Promise((resolve, reject) => this.#begin(handler, { resolve, reject }));
+      const payload = records.size && !this.canContinue ? copyOfJson(ctx.payload) : ctx.payload;
+      let result = await this.#start(handler);
+      while (this.#suspect) {
+        await this.#lookAhead(this.#suspect, handler, () => Object.assign(ctx, { payload: copyOfJson(payload) }));
+        result = await this.#start(handler);
+      }
       if (this.host.drain.hasPostponed) throw new SuspendedError(); // for a step that the handler has not awaited
       this.#ended = true;
       if (this.#calls) await this.#finishSteps(this.#calls);
@@ -135,6 +147,23 @@ export class Steps implements CallListener {
     return error;
   }
 
+  #start(handler: () => unknown): Promise<unknown> {
+    return new Promise((resolve, reject) => this.#begin(handler, { resolve, reject }));
+  }
+
+  async #lookAhead(suspect: Suspect, handler: () => unknown, restorePayload: () => void): Promise<void> {
+    const rewind = async () => {
+      await this.records.reload();
+      restorePayload();
+    };
+    this.onFailure(); // a placeholder may fail a branch that nothing awaits yet
+    try {
+      await this.#renames?.lookAhead(suspect, handler, this.#attach, rewind);
+    } finally {
+      this.#suspect = this.#calls = undefined;
+    }
+  }
+
   #begin(handler: () => unknown, ending: Ending): void {
     const { records } = this;
     const continues = this.canContinue;
@@ -152,7 +181,11 @@ export class Steps implements CallListener {
       if (this.#ending === ending) this.#waiting = false;
       ending[how](value);
     };
-    Promise.resolve(this.host.within(undefined, handler)).then(settle('resolve'), settle('reject'));
+    const start = () => {
+      this.#scope = scopes.getStore();
+      return handler();
+    };
+    Promise.resolve(this.host.within(undefined, start)).then(settle('resolve'), settle('reject'));
   }
 
   /** Returns the output of the input schema, with the defaults that the task's first run got. */
@@ -253,7 +286,7 @@ export class Steps implements CallListener {
   /** Ends the handler's run, or fails the attempt if that has not begun. */
   #refuse(problem: string): ReplayError {
     const error = new ReplayError(problem);
-    const { listener } = this.calls.scheduler;
+    const { listener } = this.calls;
     if (listener === this) this.refusal ??= error;
     listener.onMismatch(error);
     listener.onFailure();
@@ -333,6 +366,16 @@ export class Steps implements CallListener {
     if (Buffer.byteLength(encode(result)) <= DEFAULTS_BYTES) return [{ kind: 'mark', name: DEFAULTS_MARK, result }];
     this.host.advise('defaults', 'the defaults of the input schema exceed 256 KiB, so a replay computes them again; submit them');
     return [];
+  }
+
+  onEarlyCall(call: NamedCall): void {
+    const calls = this.#calls as StepCalls;
+    this.#renames ??= new RenameCheck(this.records);
+    this.#suspect = this.#renames.suspect(call, calls.scheduler);
+    if (!this.#suspect) return;
+    Object.assign(this.#scope ?? {}, { muted: calls });
+    calls.discard();
+    this.#ending?.resolve(undefined);
   }
 
   onFailure(): void {
