@@ -8,6 +8,7 @@ from typing import Any, Literal
 
 from support import WAIT, NodeTestCase, TestCase, eventually, fail, messages, overwatch
 
+from overwatch._text import digest  # isort: skip
 from overwatch.testing import FakeContext, record_submits, replay_task, run_task  # isort: skip
 
 Handler = Callable[[Any], object]
@@ -384,6 +385,48 @@ class RenameTest(OrderTestCase):
             self.handle.result(WAIT)
         self.assertEqual(self.effects, ["charge", "new", "a", "fragile"])
         self.assertEqual((list(tracker.steps()), tracker.info()["status"], self.vouchers()), ([], "queued", 0))
+
+
+class SentSignalTest(OrderTestCase):
+    def setUp(self) -> None:
+        super().setUp()
+        self.tracker = self.app.task(f"{self.name}.tracker")(lambda ctx: None).submit()
+
+    def send(self, state: str) -> Handler:
+        return lambda _: self.tracker.signal("state", state)
+
+    def received(self) -> list[str]:
+        return [x["result"] for x in self.tracker.steps()]
+
+    def test_without_steps_each_attempt_and_retry_sends_again(self) -> None:
+        handler = in_turn(lambda ctx: ctx.publish("state", 1), self.send("busy"), lambda ctx: 1 / (ctx.attempt - 1))
+        self.submit(handler, max_attempts=2)
+        self.assert_completes()
+        self.retry(handler)
+        self.assert_completes()
+        self.handler = self.send("busy")
+        self.assertEqual(replay_task(self.app, self.handle), [])
+        self.assertEqual(self.received(), ["busy"] * 4)
+
+    def test_the_run_that_stores_the_first_step_fixes_the_ids(self) -> None:
+        def handler(*last: Handler) -> Handler:
+            outage: Handler = lambda ctx: ctx.attempt == 1 and not last and fail(OSError())  # noqa: E731
+            return in_turn(self.send("busy"), outage, self.step("pack"), self.send("packed"), go, *last)
+
+        self.begin(handler(), max_attempts=2)
+        self.wake(handler(lambda _: fail(OSError())))
+        self.assertRaises(overwatch.TaskFailedError, self.handle.result, WAIT)
+        self.retry(handler(self.charge, lambda _: fail(overwatch.NonRetryableError())))
+        self.assertEqual(self.handle.wait_for_rollback(WAIT), "done")
+        self.assertEqual((self.effects, self.received()), (["pack", "charge", "refund"], ["busy", "busy", "packed"]))
+
+    def test_a_task_of_the_previous_release_keeps_its_ids(self) -> None:
+        self.begin(go)
+        earlier_id = digest([self.handle.id, "handler", self.tracker.id, "state", "busy"]) + "-1"
+        self.tracker.signal("state", "busy", message_id=earlier_id)
+        self.wake(in_turn(self.send("busy"), go))
+        self.assert_completes()
+        self.assertEqual(self.received(), ["busy"])
 
 
 class TestRunnerTest(TestCase):

@@ -1,7 +1,7 @@
 // A bad deploy repeats no effect and undoes nothing. Each fix follows the error literally.
 
 import assert from 'node:assert/strict';
-import { randomUUID } from 'node:crypto';
+import { createHash, randomUUID } from 'node:crypto';
 import { after, before, describe, test } from 'node:test';
 import { App, NonRetryableError, Worker } from '@overwatch/client';
 import { LocalNode, recordSubmits, replayTask, runTask } from '@overwatch/client/testing';
@@ -405,6 +405,48 @@ describe('a deploy', { concurrency: true }, () => {
     }, { notes: ['fragile'] });
     await order.wake(order.handler);
     await order.completes(['charge', 'new', 'b', 'fragile']);
+  });
+});
+
+describe('a signal outside a step', { concurrency: true }, () => {
+  async function tracked(t) {
+    const order = await Order.create(t, { maxAttempts: 2 });
+    const tracker = await order.voucher.submit();
+    const received = async () => (await collect(tracker.steps())).map(({ result }) => result);
+    return { order, tracker, received, send: (state) => () => tracker.signal('state', state) };
+  }
+  const failsOnce = (ctx) => assert.notEqual(ctx.attempt, 1);
+
+  test('is sent again in each attempt and retry of a handler without steps', async (t) => {
+    const { order, send, received } = await tracked(t);
+    await order.submit(inTurn((ctx) => ctx.publish('state', 1), send('busy'), failsOnce));
+    await order.completes([]);
+    await order.retry();
+    await order.completes([]);
+    order.handler = send('busy');
+    assert.deepEqual(await replayTask(order.app, order.handle), []);
+    assert.deepEqual(await received(), ['busy', 'busy', 'busy', 'busy']);
+  });
+
+  test('keeps the id of the run that has stored the first step', async (t) => {
+    const { order, send, received } = await tracked(t);
+    const rest = [(ctx) => order.step(ctx, 'pack'), send('packed'), go];
+    await order.begin(inTurn(send('busy'), failsOnce, ...rest));
+    await order.wake(inTurn(send('busy'), ...rest, () => assert.fail('outage')));
+    await assert.rejects(order.handle.result(), /outage/);
+    await order.retry(inTurn(send('busy'), ...rest, (ctx) => order.charge(ctx), () => assert.fail('outage')));
+    await order.rollsBack(['pack', 'charge', 'refund']);
+    assert.deepEqual(await received(), ['busy', 'busy', 'packed']);
+  });
+
+  test('keeps its id in a task of the previous release', async (t) => {
+    const { order, tracker, send, received } = await tracked(t);
+    await order.begin(go);
+    const digest = createHash('sha256').update(JSON.stringify([order.handle.id, null, tracker.id, 'state', 'busy'])).digest('base64url');
+    await tracker.signal('state', 'busy', { messageId: `${digest}.1` });
+    await order.wake(inTurn(send('busy'), go));
+    await order.completes([]);
+    assert.deepEqual(await received(), ['busy']);
   });
 });
 

@@ -204,10 +204,10 @@ class AsyncTaskHandle(Generic[R]):
         Raises `ConflictError` if the task ended without the signal.
         """
         body = to_json(data, f"signal {name!r}")
-        if is_muted():
-            return {"existing": False}
         if message_id is None:
             message_id = new_message_id(self.id, name, body)
+        if message_id is None or is_muted():
+            return {"id": self.id, "name": name, "status": "pending", "existing": False}
         path, query = self._path + _path("signals", name), {"message_id": message_id}
         return cast(SignalReceipt, await self._client._object("POST", path, body, query=query))
 

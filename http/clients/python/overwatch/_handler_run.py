@@ -13,7 +13,7 @@ from ._errors import ConversionError, NonRetryableError, TaskCancelledError, Tas
 from ._lenient.rules import LenientRules
 from ._lenient.unset_nulls import read_entry
 from ._middleware import run_wrapped
-from ._outcomes import has_no_attempt_left
+from ._outcomes import is_exhausted
 from ._registry import FunctionHandler, Handler, Registry, Rollback
 from ._step_errors import ReplayError, RetryOn, is_retryable
 from ._step_mistakes import HOLD_ADVICE
@@ -108,7 +108,7 @@ async def _run_handler(retry_on: RetryOn | None, handler: Handler, ctx: Context)
         if await ctx._steps.hold_after(error, functools.partial(ctx.log, level="warning")):
             raise
         if ctx._steps.has_hook and ctx._steps.spares_undos(error):
-            if not is_retryable(error, retry_on) or await has_no_attempt_left(ctx):
+            if not is_retryable(error, retry_on) or await is_exhausted(ctx):
                 await ctx._steps.postpone_hook()
                 raise
         if ctx.stop_reason != "stale" and not ctx._steps.suspended:  # if stale, the next attempt may already be running

@@ -47,7 +47,7 @@ async def _failure(ctx: Context, end: BaseException, execution_time: float, retr
         elif reason in EXCUSED_STOPS:
             _logger.info("attempt %d of task %s (%s) was %s", ctx.attempt, ctx.name, ctx.id, message)
     if not (ctx._is_failure_logged or (was_stopped and reason in EXCUSED_STOPS)):
-        is_last = reason not in EXCUSED_STOPS and (not retryable or reason == "deadline" or await has_no_attempt_left(ctx))
+        is_last = reason not in EXCUSED_STOPS and (not retryable or reason == "deadline" or await is_exhausted(ctx))
         log_failure(ctx.attempt, ctx.name, ctx.id, message, end if is_last else None)
     with suppress(BaseException):  # a subclass may have no valid delay
         if delays := [x.delay for x in errors if isinstance(x, RetryAfterError)]:
@@ -55,7 +55,7 @@ async def _failure(ctx: Context, end: BaseException, execution_time: float, retr
     return failure(message, retryable=retryable, execution_time=execution_time)
 
 
-async def has_no_attempt_left(ctx: Context) -> bool:
+async def is_exhausted(ctx: Context) -> bool:
     counts = ctx._read_counts()
     may_count_anew = counts.failed_attempts and ctx._steps.took_signal  # an entity does, with each message
     if not (counts.is_last and may_count_anew and ctx._reader):

@@ -30,6 +30,15 @@ class HandlerRun:
 
     place: Place  # its key is the scope of the task's idempotency keys
     is_muted: bool  # it may take a path that the task does not, so clients send nothing for it
+    is_dry: bool
+    lacks_steps: bool  # the task has none, and this run has not called one
+    sender: str  # part of the ids of its signals; without steps, each run has its own
+
+    def note_step(self) -> str:
+        """Returns the sender if that has to be stored with this call, which is the task's first."""
+        with _counting:
+            is_first, self.lacks_steps = self.lacks_steps, False
+        return self.sender if is_first else ""
 
 
 _place: ContextVar[Place | None] = ContextVar("overwatch_place", default=None)
@@ -90,13 +99,19 @@ def step_key() -> str:
     return place.key
 
 
-def new_message_id(task_id: str, signal: str, data: object) -> str:
-    """A step may run twice and a handler is replayed, so their signals get their ids from the step's key or scope."""
-    run = _handler.get()
-    place = _place.get() or (run.place if run else None)
-    if place is None or place.key is None:
-        return uuid.uuid4().hex
-    return _next_send(place, task_id, signal, data)
+def new_message_id(task_id: str, signal: str, data: object) -> str | None:
+    """A step may run twice and a handler is replayed, so their signals get their ids from the step's key or scope.
+
+    Returns None in a replay that cannot know the ids of the task's own runs.
+    """
+    if (place := _place.get()) or not (run := _handler.get()):
+        return _next_send(place, task_id, signal, data) if place and place.key else uuid.uuid4().hex
+    if run.is_dry and run.lacks_steps:
+        return None
+    with _counting:
+        if run.lacks_steps and not run.sender:
+            run.sender = uuid.uuid4().hex
+    return _next_send(run.place, task_id, signal, data, *filter(None, [run.sender]))
 
 
 def new_task_ids(place: Place, content: object) -> Iterator[str]:

@@ -139,7 +139,8 @@ class RenameCheck:
         keys = [key for key in list(uncalled) if key[0] != "mark"]
         effects = [x for key in keys if may_have_had_effect(x := history.records[key]) and not x.get("defer")]
         if effects:
-            self.newest = self.newest if self.newest in uncalled else keys[-1]
+            if self.newest is None or self.newest not in uncalled:
+                self.newest = keys[-1]
             self.suspect = Suspect(call.name, identity, history.records[self.newest], effects)
         return bool(effects)
 

@@ -74,6 +74,7 @@ from ._values import Reading, to_json
 
 _DRY_RUN_GRACE_SECONDS = 1.0  # for branches that await something other than a step before they reach their undo
 _LISTED_NAMES = 10
+_SENDER_MARK = "mark", "sender"  # see `HandlerRun`
 _HOLD = {"kind": "hold", "name": "hold"}
 _HOOK_REGISTRATION = {"kind": "rollback", "name": "rollback", "op": "begin"}
 
@@ -439,8 +440,10 @@ class Steps:
             return await awaitable
 
         self._main_branch, self._main_thread = current_branch(), threading.get_ident()
-        place = Place(self.history, "handler", self.history.scope, {}, set())
-        self._run = HandlerRun(place, bool(self._dry_run and self._dry_run.is_muted))
+        place, dry_run = Place(self.history, "handler", self.history.scope, {}, set()), self._dry_run
+        sender = self.history.records.get(_SENDER_MARK, {}).get("result", "")
+        lacks_steps = not (sender or self._has_steps())
+        self._run = HandlerRun(place, bool(dry_run and dry_run.is_muted), bool(dry_run), lacks_steps, sender)
         with in_handler(self._run):
             value = handler()
             return await call_any(resolve, value) if inspect.isawaitable(value) else value
@@ -891,6 +894,8 @@ class Steps:
             self._dry_run.note_call(call, self.order, self._branch() == "main")
         elif self.order.halted and not self.renames.suspect and is_cut_off(kind):
             self._warn("finally", describe_cut_off(name))
+        elif self._run and (sender := self._run.note_step()):
+            self.history.defer({"kind": "mark", "name": _SENDER_MARK[1], "result": sender})
         self._claim(call, keys)
         self._calls += 1
         self._last_failure = None

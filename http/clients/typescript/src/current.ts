@@ -37,6 +37,7 @@ export interface Scope {
     readonly signalWaits: SignalWaits | undefined;
     readonly steps: InputKeeper & {
       readonly records: ScopeRecords;
+      chooseSender(): string | undefined;
       noteSubmit(name: string, mayRepeat: boolean): void;
     };
   };

@@ -183,8 +183,8 @@ export class TaskHandle<Result = unknown> {
   async signal(name: string, data: unknown = null, options: SendOptions = {}): Promise<SignalReceipt> {
     checkOptions('signal', options, SEND_OPTIONS);
     const body = toJson(data, 'data');
-    if (isMuted()) return { existing: false } as SignalReceipt;
     const id = options.messageId ?? newMessageId(this.id, name, body);
+    if (id === undefined || isMuted()) return { existing: false } as SignalReceipt;
     const path = this.#path + pathOf('signals', name);
     const { existing = false } = await this.#connection.bodyOf<{ existing?: boolean }>('POST', path, { body, query: { message_id: id } });
     return { existing } as SignalReceipt;

@@ -27,7 +27,7 @@ export interface CallListener extends SchedulerListener {
   /** The handler has called `continueAsNew`. `payload` is JSON. */
   onContinue(payload: string): void;
   /** The handler is about to make a call. Returns the writes that must be durable before its effect. */
-  onCall?(): object[];
+  onCall?(isStep: boolean): object[];
   /** The call comes while stored ones have not been made. The listener may close the scheduler. */
   onEarlyCall?(call: NamedCall): void;
 }
@@ -295,14 +295,14 @@ export class StepCalls {
   }
 
   /** Throws if the caller may not make durable calls. */
-  #admit(given: string): void {
+  #admit(given: string, isStep = false): void {
     const { place } = this.records.host;
     if (place) {
       const error = new ReplayError(`step '${given}' is called inside ${place}; call it from the handler itself`);
       this.listener.onMismatch(error);
       throw error;
     }
-    for (const write of this.listener.onCall?.() ?? []) this.scheduler.journal.add(write);
+    for (const write of this.listener.onCall?.(isStep) ?? []) this.scheduler.journal.add(write);
   }
 
   #call(kind: string, given: string, options: ItemOption | undefined, plain: boolean, body: Body, isDefer = false): Promise<unknown> {
@@ -313,18 +313,19 @@ export class StepCalls {
       if (this.dryRun?.stopsAt?.(call)) return outcome.then(() => scheduler.block<Outcome>(call));
       return (await outcome) ?? this.dryRun?.onUnknown(call) ?? scheduler.block<Outcome>(call);
     };
-    return this.#enter(given, plain, () => {
+    const start = () => {
       const identity = this.#naming.take(kind, given, options?.item);
       if (scheduler.uncalled.size && !isDefer) this.listener.onEarlyCall?.({ kind, name: identity.name, base: identity.base });
       return scheduler.closed ? scheduler.lateCall(plain) : scheduler.call(kind, identity, plain, complete);
-    });
+    };
+    return this.#enter(given, plain, start, kind !== 'now');
   }
 
   /** Runs `start` if the handler may go on. Any error becomes a rejection. */
-  #enter<T>(given: string, plain: boolean, start: () => Promise<T>): Promise<T> {
+  #enter<T>(given: string, plain: boolean, start: () => Promise<T>, isStep = false): Promise<T> {
     const { records, scheduler } = this;
     try {
-      this.#admit(given);
+      this.#admit(given, isStep);
       if (scheduler.closed) return scheduler.lateCall(plain);
       records.host.throwIfStopped();
       if (scheduler.refusal) throw scheduler.refusal;

@@ -1,5 +1,6 @@
 // The durable steps of one attempt: how its handler starts, suspends, fails or continues as a new task.
 
+import { randomUUID } from 'node:crypto';
 import type { Assignment } from './attempt';
 import { describe, describeFully, SuspendedError } from './context';
 import { isMuted, type Scope, scopes } from './current';
@@ -22,6 +23,7 @@ import { shorten } from './text';
 
 const DEFAULTS_MARK = 'input defaults';
 const DEFAULTS_BYTES = 256 << 10;
+const SENDER_MARK = 'sender';
 const SHOWN_NAMES = 10;
 const HOLD = { kind: 'hold', name: 'hold' } as const;
 const HOOK = { kind: 'rollback', name: 'rollback' } as const;
@@ -54,6 +56,9 @@ export class Steps implements CallListener {
   /** What the input schema has added to the payload, until the first call stores it. */
   #defaults: Default[] = [];
   #hasCalled = false;
+  /** Whether the handler has called a step, sleep, wait or child. */
+  #hasCalledStep = false;
+  #sender: string | undefined;
   /** What the handler has submitted with a client, outside of its steps. */
   #submitted: string | undefined;
   /** What has ended the handler's last run, unless that was a refusal, which it must not catch. */
@@ -276,6 +281,18 @@ export class Steps implements CallListener {
     record.status = 'completed'; // middleware may run the handler again
   }
 
+  /**
+   * Returns a part of the ids of the signals outside steps, which may be empty. Each attempt without steps has its own, and the
+   * task's first step stores it. A dry run of a task without steps gets nothing.
+   */
+  chooseSender(): string | undefined {
+    this.#sender ??= this.records.get('mark', SENDER_MARK)?.result as string | undefined;
+    if (this.#hasCalledStep || this.#sender !== undefined) return this.#sender ?? '';
+    if (this.isWorthHolding) this.#sender = '';
+    else if (!this.scheduler?.dry) this.#sender = randomUUID();
+    return this.#sender;
+  }
+
   /** Returns the error for an unknown option. A rollback, and whatever follows the handler, only warn, because they clean up. */
   refuseOption(problem: string): ReplayError | undefined {
     if (!this.records.assignment.rollbackOf && !this.#ended) return this.#refuse(problem);
@@ -357,10 +374,16 @@ export class Steps implements CallListener {
     this.#ending?.reject(error);
   }
 
-  onCall(): object[] {
+  onCall(isStep: boolean): object[] {
     this.#waiting = false; // a call between two attempts is lost
     if (!this.#hasCalled && this.#submitted !== undefined) this.#warnOfSubmit();
     this.#hasCalled = true;
+    const storesSender = isStep && !this.#hasCalledStep && this.#sender && !this.records.get('mark', SENDER_MARK);
+    this.#hasCalledStep ||= isStep;
+    return storesSender ? [...this.#takeDefaults(), { kind: 'mark', name: SENDER_MARK, result: this.#sender }] : this.#takeDefaults();
+  }
+
+  #takeDefaults(): object[] {
     if (!this.#defaults.length) return [];
     const result = this.#defaults.splice(0);
     if (Buffer.byteLength(encode(result)) <= DEFAULTS_BYTES) return [{ kind: 'mark', name: DEFAULTS_MARK, result }];
