@@ -51,7 +51,7 @@ class FormsTest(TestCase):
         def order(ctx, error):
             ctx.step("charge", lambda: effects.append("charge"), undo=lambda: effects.append("refund"))
             ctx.log(f"child: {ctx.call('child', flaky.spec(2))}")
-            raise {"listed": OSError, "other": KeyError}[error]("lost")
+            raise {"listed": OSError, "other": ValueError}[error]("lost")
 
         for error, attempts in (("listed", 4), ("other", 1)):
             effects.clear()
