@@ -357,6 +357,24 @@ class RenameTest(OrderTestCase):
         self.wake(handler("new"))
         self.assert_completes("a", "b", "new")
 
+    def test_a_new_step_before_a_branch_that_has_failed(self) -> None:
+        async def branch(ctx: Any) -> None:
+            await asyncio.sleep(0.1)
+            await self.step("pack")(ctx)
+
+        def mail() -> None:
+            eventually(lambda: self.effects)
+            if "new" not in self.effects:
+                raise OSError
+
+        async def handler(ctx: Any) -> None:
+            if ctx.attempt > 1:
+                await self.step("new")(ctx)
+            await asyncio.gather(ctx.step("mail", mail, undo_by_key=print), branch(ctx))
+
+        self.submit(handler, max_attempts=2)
+        self.assert_completes("pack", "new")
+
     def test_looking_ahead_sends_and_changes_nothing(self) -> None:
         tracker = self.app.task(f"{self.name}.tracker")(lambda ctx: None).submit()
 

@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import { createHash, randomUUID } from 'node:crypto';
 import { after, before, describe, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { App, NonRetryableError, Worker } from '@overwatch/client';
 import { LocalNode, recordSubmits, replayTask, runTask } from '@overwatch/client/testing';
 import { collect, defer, PATIENT_NODE, PATIENT_WORKER, until } from './support.mjs';
@@ -370,6 +371,15 @@ describe('a deploy', { concurrency: true }, () => {
     await order.begin(both);
     await order.wake(inTurn(step('new'), both));
     await order.completes(['a', 'b', 'new']);
+  });
+
+  test('may add a step in front of a branch that has failed', async (t) => {
+    const order = await Order.create(t, { maxAttempts: 2 });
+    const mail = () => until(() => order.effects.length).then(() => order.effects.includes('new') || Promise.reject(new Error('bounced')));
+    const branch = inTurn(() => sleep(100), (ctx) => order.step(ctx, 'pack'));
+    const both = (ctx) => Promise.all([ctx.step('mail', mail, { undoByKey() {} }), branch(ctx)]);
+    await order.submit(inTurn((ctx) => ctx.attempt > 1 && order.step(ctx, 'new'), both));
+    await order.completes(['pack', 'new']);
   });
 
   test('sends nothing while the library looks ahead', async (t) => {

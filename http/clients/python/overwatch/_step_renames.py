@@ -72,7 +72,10 @@ class Suspect(NamedTuple):
 
 
 class LookAhead(DryRun):
-    """It ends when it has called every name that the suspect might replace, or at the newest stored record."""
+    """It ends when it has called every name that the suspect might replace, or at the newest stored record.
+
+    Other branches go on, because they may have stored calls behind a new one.
+    """
 
     is_muted = True
 
@@ -83,10 +86,6 @@ class LookAhead(DryRun):
         self._families = {_identity_of(x).family for x in suspect.uncalled}
         self._items = {""}
         self._has_reached_newest = False
-
-    @property
-    def may_guess(self) -> bool:
-        return super().may_guess and not self._has_reached_newest
 
     @property
     def missing(self) -> list[Record]:
@@ -109,10 +108,11 @@ class LookAhead(DryRun):
             if not self._families:
                 order.halt()
 
-    def stops_at(self, call: Call) -> bool:
+    def stops_at(self, call: Call, is_unfinished: Callable[[Call], bool]) -> bool:
+        """An error that is not final would end the handler before its other branches have made their calls."""
         is_newest = bool(call.number == self._suspect.newest["number"])
         self._has_reached_newest |= is_newest
-        return is_newest
+        return is_newest or bool(call.number and is_unfinished(call))
 
 
 class RenameCheck:

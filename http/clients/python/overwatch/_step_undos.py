@@ -77,7 +77,7 @@ class DryRun:
     def note_call(self, call: Call, order: Order, is_main_branch: bool) -> None:
         """The handler makes a call. A subclass may halt it here."""
 
-    def stops_at(self, call: Call) -> bool:
+    def stops_at(self, call: Call, is_unfinished: Callable[[Call], bool]) -> bool:
         """Whether the call gets no outcome, although that may be stored."""
         return False
 

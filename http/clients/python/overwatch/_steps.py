@@ -962,7 +962,7 @@ class Steps:
                 call.is_stuck = not call.comes_last
             elif dry_run and dry_run.defers and self._was_cut_off(call):
                 call.is_stuck = True  # the code after it must not change the variables of the deferred functions
-            elif dry_run and dry_run.stops_at(call):
+            elif dry_run and dry_run.stops_at(call, self._is_unfinished):
                 call.is_stuck = True
                 if order.is_sequential:  # no other branch is worth waiting for
                     raise order.halt()

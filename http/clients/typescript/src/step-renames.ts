@@ -47,7 +47,10 @@ export interface Suspect {
   readonly hasCompany: boolean;
 }
 
-/** A replay that ends when it has called every name that the suspect might replace, or at the newest stored record. */
+/**
+ * A replay that ends when it has called every name that the suspect might replace, or at the newest stored record. Other
+ * branches go on, because they may have stored calls behind a new one.
+ */
 class LookAhead {
   /** Whether the handler has tried to turn a placeholder into data. */
   needsResult = false;
@@ -75,7 +78,7 @@ class LookAhead {
       stopsAt: (call) => this.#stopsAt(call),
       onUnknown: (call) => {
         const isUnfinished = call.stored || (call.journaled && call.contested);
-        if (isUnfinished || this.#newestCall || ++this.#answered > MAX_PLACEHOLDERS) return undefined;
+        if (isUnfinished || ++this.#answered > MAX_PLACEHOLDERS) return undefined;
         return { read: () => (call.kind === 'now' ? new Date() : answer(call.name)) };
       },
     });
