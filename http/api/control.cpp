@@ -28,8 +28,7 @@ response stop_dispatch(service& s, const request& x) {
   x.parameters.read_boolean("now", cancel_running, errors);
   if (!errors.empty())
     return error_response(errors);
-  return cancel_running ? asks<dispatch_request, dispatch_response, false, true>(s, x)
-                        : asks<dispatch_request, dispatch_response, false>(s, x);
+  return single_request::send<dispatch_response>(s, x, dispatch_request{false, cancel_running});
 }
 
 // Tasks of this type also list, verify, restore and prune.

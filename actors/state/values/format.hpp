@@ -76,7 +76,6 @@ inline constexpr uint32_t backoff_locks_format = 17; ///< a task keeps its exclu
 inline constexpr uint32_t descendants_format = 17;   ///< a task's descendants do the work of its workflow
 inline constexpr uint32_t versions_format = 17;      ///< tasks are pinned to versions; workers are retired or drained
 inline constexpr uint32_t overload_format = 17;      ///< an attempt that never arrived is no start; batches yield
-inline constexpr uint32_t stall_setting_format = 17; ///< stalls are settings; an older leader would never remove them
 inline constexpr uint32_t signal_lists_format = 17;  ///< a suspended task lists all signals that it waits for
 inline constexpr uint32_t kept_arrival_format = 18;  ///< the rules of `lock_fields.hpp`
 inline constexpr uint32_t newest_format = 18;

@@ -10,20 +10,16 @@
 
 namespace overwatch::cli {
 
-boost::json::value& member_at(boost::json::object& body, std::string_view field) {
+std::pair<boost::json::object&, std::string_view> owner_of_field(boost::json::object& body, std::string_view field) {
   const auto dot = field.find('.');
-  return dot == std::string_view::npos ? body[field]
-                                       : member_at(object_at(body, field.substr(0, dot)), field.substr(dot + 1));
+  if (dot == std::string_view::npos)
+    return {body, field};
+  return owner_of_field(object_at(body, field.substr(0, dot)), field.substr(dot + 1));
 }
 
-boost::json::object& object_at(boost::json::object& body, std::string_view field) {
-  auto& x = member_at(body, field);
-  return x.is_object() ? x.get_object() : x.emplace_object();
-}
-
-boost::json::array& array_at(boost::json::object& body, std::string_view field) {
-  auto& x = member_at(body, field);
-  return x.is_array() ? x.get_array() : x.emplace_array();
+boost::json::value& member_at(boost::json::object& body, std::string_view field) {
+  const auto [owner, name] = owner_of_field(body, field);
+  return owner[name];
 }
 
 body_flags::body_flags(CLI::App* command, const command_context& context)
@@ -51,8 +47,12 @@ CLI::Option* body_flags::source(const std::string& flag, std::string_view field,
 CLI::Option* body_flags::object_file(const std::string& flag, std::string_view field, const std::string& meaning,
                                      size_t max_bytes, const char* example) {
   return apply(flag, meaning, "FILE|-", [=, in = in_](boost::json::object& body, const std::string& file) {
-    (field.empty() ? body : object_at(body, field)) = object_argument(
-      read_text_source(file, flag.c_str(), max_bytes, *in), flag.c_str(), std::string{", such as "} + example);
+    auto content = object_argument(read_text_source(file, flag.c_str(), max_bytes, *in), flag.c_str(),
+                                   std::string{", such as "} + example);
+    if (field.empty())
+      body = std::move(content);
+    else
+      member_at(body, field) = std::move(content);
   });
 }
 
@@ -101,7 +101,8 @@ CLI::Option* body_flags::comma_list(const std::string& flag, std::string_view fi
 CLI::Option* body_flags::labels(std::string_view field, const std::string& meaning) {
   return apply_each("--label", meaning, "NAME=VALUE", [field](boost::json::object& body, const std::string& x) {
     const auto [name, label] = split_setting(x, "--label", "NAME=VALUE, such as disk=ssd");
-    object_at(body, field)[name] = label;
+    const auto [owner, member] = owner_of_field(body, field);
+    object_at(owner, member)[name] = label;
   });
 }
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "config/text/json_member.hpp"
 #include "runtime/cli/client/arguments.hpp"
 #include "runtime/cli/client/command.hpp"
 
@@ -10,16 +11,16 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 namespace overwatch::cli {
 
-/// The value at `field`, such as `retry.max_attempts`. Creates it, and the objects around it.
-boost::json::value& member_at(boost::json::object& body, std::string_view field);
+/// The object that has `field`, such as `retry.max_attempts`, and its name there. Creates the objects on the way.
+std::pair<boost::json::object&, std::string_view> owner_of_field(boost::json::object& body, std::string_view field);
 
-/// Likewise; a value of another type is replaced by an empty one.
-boost::json::object& object_at(boost::json::object& body, std::string_view field);
-boost::json::array& array_at(boost::json::object& body, std::string_view field);
+/// The value at `field`, which is null if it is new.
+boost::json::value& member_at(boost::json::object& body, std::string_view field);
 
 /// Adds flags to a command, and binds each to a field of the request that the command sends.
 ///
@@ -95,8 +96,10 @@ public:
   template <class Convert>
   CLI::Option* list(const std::string& flag, std::string_view field, const std::string& meaning, const char* type,
                     Convert convert) {
-    return apply_each(flag, meaning, type,
-                      [=](auto& body, const auto& x) { array_at(body, field).emplace_back(convert(x, flag.c_str())); });
+    return apply_each(flag, meaning, type, [=](boost::json::object& body, const std::string& x) {
+      const auto [owner, name] = owner_of_field(body, field);
+      array_at(owner, name).emplace_back(convert(x, flag.c_str()));
+    });
   }
 
   /// `--label NAME=VALUE`, as the members of an object.

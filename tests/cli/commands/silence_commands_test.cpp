@@ -82,7 +82,7 @@ TEST(SilenceTest, ANameThatNoMonitorHasSelectsItsSchedule) {
   node.on("POST /silences", {200, on_sundays});
   EXPECT_EQ(run_command({"silence", "add", "offsite", "--for", "2h", "--reason", "move", "--url", node.url()}).code, 0);
   const auto sent = node.last("POST /silences").body;
-  EXPECT_THAT(sent, HasSubstr(R"("resource_id":"offsite","resource_type":"schedule")"));
+  EXPECT_THAT(sent, HasSubstr(R"("resource_type":"schedule","resource_id":"offsite")"));
   EXPECT_THAT(sent, testing::Not(HasSubstr("monitor")));
 }
 

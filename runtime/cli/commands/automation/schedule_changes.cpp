@@ -1,6 +1,6 @@
 #include "runtime/cli/commands/automation/schedule_changes.hpp"
 
-#include "config/text/json.hpp"
+#include "config/text/json_member.hpp"
 #include "messages/fields/tables.hpp"
 #include "messages/front_bytes.hpp"
 #include "runtime/cli/render/json_fields.hpp"
@@ -24,10 +24,8 @@ void resolve_task_aliases(json::object& task) {
     task["payload"] = std::move(payload);
   for (const auto& [alias, member] :
        {std::pair{"cpu_requirement", "cpu"}, {"memory_requirement", "memory_mb"}, {"io_requirement", "io"}})
-    if (auto value = take(alias); !value.is_null()) {
-      auto& resources = task["resources"];
-      (resources.is_object() ? resources.get_object() : resources.emplace_object())[member] = std::move(value);
-    }
+    if (auto value = take(alias); !value.is_null())
+      object_at(task, "resources")[member] = std::move(value);
 }
 
 json::object without_aliases(json::object body) {

@@ -185,7 +185,7 @@ json::array pushed_values(json::object common, const std::vector<std::string>& v
       one.insert(limits->get_object().begin(), limits->get_object().end());
     result.push_back(std::move(one));
   }
-  if (result.empty()) { // a sign of life
+  if (result.empty()) { // a heartbeat
     common.erase("unit");
     result.push_back(std::move(common));
   }

@@ -17,10 +17,8 @@ namespace {
 constexpr size_t max_repair_bytes = 2 * task_limits::payload_bytes;
 constexpr uint32_t most_repairs = 60; // per hour; the node's own limit
 
-// A metric's name may have dots.
 boost::json::object& threshold_of(boost::json::object& body, const std::string& metric) {
-  auto& value = object_at(body, "thresholds")[metric];
-  return value.is_object() ? value.get_object() : value.emplace_object();
+  return object_at(object_at(body, "thresholds"), metric);
 }
 
 void add_kind_option(boost::json::object& body, const std::string& text) {

@@ -80,7 +80,7 @@ void select_schedule(json::object& silence, const std::string& name) {
 // `--for` counts from the start.
 void set_end_of_silence(json::object& silence, const std::string& text) {
   const milliseconds lasting{static_cast<int64_t>(seconds_of(text, "--for") * 1000)};
-  const auto begin = text_of(silence, "starts_at");
+  const auto begin = text_in(silence, "starts_at");
   if (const auto start = parse_api_time(begin))
     silence["ends_at"] = format_time(*start + lasting);
   else if (begin.empty())
@@ -112,9 +112,9 @@ json::object with_resolved_name(const command_context& context, const json::obje
     return given;
   auto resource = given;
   resource.erase("monitor");
-  resource["resource_id"] = given.at("monitor");
   auto schedule = resource;
-  schedule["resource_type"] = "schedule";
+  select_schedule(schedule, text_in(given, "monitor"));
+  resource["resource_id"] = given.at("monitor");
   if (matched_kinds(context, schedule) == kinds{"schedule"})
     return schedule;
   return matched_kinds(context, resource) == kinds{"resource"} ? resource : given;
