@@ -235,6 +235,8 @@ class SelectionTest(unittest.TestCase):
         expected = {**body, "cron": None, "interval": 3600, "task": task}
         self.assertEqual({name: stored[name] for name in expected}, expected)
         self.assertIn("at least one setting", self.cli("schedules", "update", "updated", status=2).stderr)
+        unset = self.cli("schedules", "update", "updated", "--concurrency-key", "", status=2)
+        self.assertIn("at least one setting", unset.stderr)
 
 
 if __name__ == "__main__":

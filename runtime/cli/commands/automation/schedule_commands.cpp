@@ -258,7 +258,7 @@ exit_code update_schedule(const command_context& context, const std::string& nam
   if (changes.contains("cron") && changes.contains("interval"))
     throw usage_failure("schedules update: pass at most one of --cron and --every");
   auto& task = changes["task"].get_object();
-  if (flags.command()->count("--concurrency-key") > flags.command()->count("--concurrency-limit"))
+  if (task.contains("concurrency") && flags.command()->count("--concurrency-limit") == 0)
     object_at(task, "concurrency").erase("limit"); // the stored one stays
   if (changes.size() == 1 && task.empty())
     throw usage_failure("schedules update: name at least one setting, such as --cron");
