@@ -39,7 +39,7 @@ readonly sanitized_apart=(actors simulation)
 # are here because the sanitized build has none. In the folders of `sanitized`, all of these have the label `release`.
 readonly unsanitized='backup\.(LargeTest|CrashTest|ManyFilesTest|CreateTest\.KeepsManyRandomTrees)|storage\.ReplacementCrashTest|user_task\.UserTaskTest\.(Flood|HugeLine)|simulation\.NodeSimulationTest($|\.Finds|\.Runs)|mcp\.AgentTest|mcp\.FaultyServerNodeTest'
 # A commit of main that has passed CI. --ci looks more closely at what differs from it. Raise it when CI grows.
-readonly passed_commit=145bfcf6
+readonly passed_commit=206ae05d
 readonly threaded=(messages actors http handlers system health user_task)
 # Of these, what needs threads of CAF's: their synchronisation is invisible to it, so its reports would be false.
 # A case can be named here only if it is a test of its own, which RELEASE makes it.
