@@ -2,6 +2,7 @@ overwatch_library(actors_front
   SOURCES
     access_answers.cpp
     actor_probe.cpp
+    answer.cpp
     cluster_answers.cpp
     drive_answers.cpp
     gate_checks.cpp

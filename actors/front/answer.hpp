@@ -9,7 +9,6 @@
 #include <expected>
 #include <functional>
 #include <memory>
-#include <optional>
 #include <utility>
 #include <vector>
 
@@ -20,30 +19,66 @@
 /// `co_await`. clang-tidy checks the first two rules.
 namespace overwatch {
 
-/// The part of an `answer` that does not depend on its type.
+/// What an `answer` and its source share. It does not know the value's type, so that it is compiled only once.
 class answer_state {
 public:
-  virtual ~answer_state() = default;
-  virtual void fail(caf::error why) = 0;
+  /// Gets the value, or null and the error. It may move from both.
+  using waiter = std::move_only_function<void(void* value, caf::error& why)>;
 
-  caf::local_actor* self = nullptr; ///< set while the answer is pending
-};
+  static std::shared_ptr<answer_state> make(caf::local_actor* self = nullptr);
 
-/// Owns a suspended coroutine, and destroys it unless it has been resumed.
-class suspended_frame {
-public:
-  explicit suspended_frame(std::coroutine_handle<> frame) : frame_{frame.address()} {}
-
-  void resume() {
-    std::coroutine_handle<>::from_address(frame_.get()).resume(); // an exception leaves the frame to this object
-    std::ignore = frame_.release();
+  /// Moves from `x`.
+  template <class T>
+  void succeed(T& x) {
+    if (then_)
+      notify(&x);
+    else
+      early_ = {new T(std::move(x)), [](void* y) { delete static_cast<T*>(y); }};
   }
 
+  void fail(caf::error why);
+  void on_end(waiter f);
+
+  /// Makes the end of this pending answer the response to the request that its actor is handling.
+  void respond_later(caf::message (*to_message)(void* value));
+
+  bool has_ended() const { return early_ || has_failed_; }
+  void* early_value() const { return early_.get(); } ///< of an answer that ended before anybody waited for it
+  caf::error& early_error() { return why_; }
+
+  caf::local_actor* self = nullptr; ///< set while the answer is pending
+
 private:
-  struct destroyer {
-    void operator()(void* frame) const { std::coroutine_handle<>::from_address(frame).destroy(); }
-  };
-  std::unique_ptr<void, destroyer> frame_;
+  void notify(void* value);
+
+  std::unique_ptr<void, void (*)(void*)> early_{nullptr, nullptr};
+  caf::error why_;
+  bool has_failed_ = false;
+  waiter then_;
+};
+
+/// The part of `co_await` that does not depend on the value's type.
+class answer_awaiter {
+public:
+  answer_awaiter(std::shared_ptr<answer_state> from, bool yields_error)
+    : from_{std::move(from)}, yields_error_{yields_error} {}
+
+  bool await_ready();
+
+  template <class Promise>
+  void await_suspend(std::coroutine_handle<Promise> frame) {
+    suspend(frame, *frame.promise().own);
+  }
+
+protected:
+  void* value_ = nullptr; ///< valid until the coroutine has taken it
+  caf::error why_;
+
+private:
+  void suspend(std::coroutine_handle<> frame, answer_state& waiting);
+
+  std::shared_ptr<answer_state> from_; // null while the coroutine is suspended
+  bool yields_error_;
 };
 
 /// A value or an error, which may still be on its way. It is the result of a request, and that of a coroutine.
@@ -54,65 +89,18 @@ private:
 /// coroutines along with its pending requests. Not thread-safe: an answer stays in one actor.
 template <class T>
 class [[nodiscard]] answer {
-public:
-  using result = std::expected<T, caf::error>;
-
-private:
-  struct state final : answer_state {
-    void fail(caf::error why) override { end(std::unexpected{std::move(why)}); }
-
-    void end(result x) {
-      if (then)
-        std::exchange(then, nullptr)(x);
-      else
-        early = std::move(x);
-    }
-
-    void on_end(std::move_only_function<void(result&)> f) {
-      if (early)
-        f(*early);
-      else
-        then = std::move(f);
-    }
-
-    std::optional<result> early;
-    std::move_only_function<void(result&)> then;
+  struct value_awaiter : answer_awaiter {
+    using answer_awaiter::answer_awaiter;
+    T await_resume() { return std::move(*static_cast<T*>(value_)); }
   };
 
-  template <bool YieldsError>
-  struct awaiter {
-    bool await_ready() {
-      if (from->early && (YieldsError || *from->early))
-        got = std::move(from->early);
-      return got.has_value();
+  struct result_awaiter : answer_awaiter {
+    using answer_awaiter::answer_awaiter;
+    std::expected<T, caf::error> await_resume() {
+      if (value_ == nullptr)
+        return std::unexpected{std::move(why_)};
+      return std::move(*static_cast<T*>(value_));
     }
-
-    template <class Promise>
-    void await_suspend(std::coroutine_handle<Promise> frame) {
-      suspend(frame, *frame.promise().own);
-    }
-
-    void suspend(std::coroutine_handle<> frame, answer_state& waiting) {
-      waiting.self = from->self;
-      std::exchange(from, nullptr)->on_end([this, &waiting, owner = suspended_frame{frame}](result& x) mutable {
-        if (YieldsError || x) {
-          got = std::move(x);
-          owner.resume();
-        } else {
-          waiting.fail(std::move(x.error()));
-        }
-      });
-    }
-
-    auto await_resume() {
-      if constexpr (YieldsError)
-        return std::move(*got);
-      else
-        return std::move(**got);
-    }
-
-    std::shared_ptr<state> from;
-    std::optional<result> got{};
   };
 
 public:
@@ -120,42 +108,42 @@ public:
     answer get_return_object() { return answer{own}; }
     std::suspend_never initial_suspend() noexcept { return {}; }
     std::suspend_never final_suspend() noexcept { return {}; }
-    void return_value(T x) { own->end(std::move(x)); }
+    void return_value(T x) { own->succeed(x); }
     void return_value(caf::error why) { own->fail(std::move(why)); }
     void unhandled_exception() { throw; }
 
-    std::shared_ptr<state> own = std::make_shared<state>();
+    std::shared_ptr<answer_state> own = answer_state::make();
   };
 
   /// Ends a pending answer from a callback. Call it at most once, inside the actor.
   class source {
   public:
-    explicit source(caf::local_actor* self) { state_->self = self; }
+    explicit source(caf::local_actor* self) : state_{answer_state::make(self)} {}
 
     answer pending() const { return answer{state_}; }
-    void operator()(T& x) const { state_->end(std::move(x)); }
+    void operator()(T& x) const { state_->succeed(x); }
     void fail(caf::error why) const { state_->fail(std::move(why)); }
 
   private:
-    std::shared_ptr<state> state_ = std::make_shared<state>();
+    std::shared_ptr<answer_state> state_;
   };
 
-  answer(T x) { state_->end(std::move(x)); }
+  answer(T x) { state_->succeed(x); }
   answer(caf::error why) { state_->fail(std::move(why)); }
   answer(answer&&) noexcept = default;
   answer& operator=(answer&&) noexcept = default;
 
-  awaiter<false> operator co_await() && { return {std::move(state_)}; }
-  awaiter<true> or_error() && { return {std::move(state_)}; }
+  value_awaiter operator co_await() && { return {std::move(state_), false}; }
+  result_awaiter or_error() && { return {std::move(state_), true}; }
 
   /// For the frequent requests, which need no coroutine: calls `done` with a `T&`, or `failed` with a `caf::error&`.
   template <class Done, class Failed>
   void then(Done done, Failed failed) && {
-    state_->on_end([done = std::move(done), failed = std::move(failed)](result& x) mutable {
-      if (x)
-        done(*x);
+    state_->on_end([done = std::move(done), failed = std::move(failed)](void* x, caf::error& why) mutable {
+      if (x != nullptr)
+        done(*static_cast<T*>(x));
       else
-        failed(x.error());
+        failed(why);
     });
   }
 
@@ -167,17 +155,18 @@ public:
 
   /// The response to the request that the actor is handling.
   operator caf::result<T>() && {
-    if (auto& x = state_->early)
-      return *x ? caf::result<T>{std::move(**x)} : caf::result<T>{std::move(x->error())};
-    auto promise = state_->self->template make_response_promise<T>();
-    std::move(*this).then([promise](T& x) mutable { promise.deliver(std::move(x)); }, promise);
-    return promise;
+    if (auto* x = state_->early_value())
+      return std::move(*static_cast<T*>(x));
+    if (state_->has_ended())
+      return std::move(state_->early_error());
+    state_->respond_later([](void* x) { return caf::make_message(std::move(*static_cast<T*>(x))); });
+    return caf::delegated<T>{};
   }
 
 private:
-  explicit answer(std::shared_ptr<state> x) : state_{std::move(x)} {}
+  explicit answer(std::shared_ptr<answer_state> x) : state_{std::move(x)} {}
 
-  std::shared_ptr<state> state_ = std::make_shared<state>();
+  std::shared_ptr<answer_state> state_ = answer_state::make();
 };
 
 /// The value of an answer that only tells when something has happened.
