@@ -1,5 +1,6 @@
 #pragma once
 
+#include "messages/codec.hpp"
 #include "messages/inspect_std.hpp"
 #include "messages/time.hpp"
 
@@ -47,10 +48,16 @@ struct access_key {
   std::string by;                   ///< who made it
   timestamp created_at;
   std::optional<timestamp> expires_at; ///< none: never
+  /// Whether the unique, cache and rate keys of its tasks get a prefix, if it is limited. The node decides that. It is
+  /// stored, but does not travel between programs.
+  bool has_prefix = true;
 };
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, access_key& x) {
-  return f(x.name, x.role, x.limits, x.requests_per_minute, x.hash, x.by, x.created_at, x.expires_at);
+  if constexpr (std::is_same_v<Inspector, encoder> || std::is_same_v<Inspector, decoder>)
+    return f(x.name, x.role, x.limits, x.requests_per_minute, x.hash, x.by, x.created_at, x.expires_at, x.has_prefix);
+  else
+    return f(x.name, x.role, x.limits, x.requests_per_minute, x.hash, x.by, x.created_at, x.expires_at);
 }
 
 /// Whether who comes from another machine needs a key. A cluster that was made before there were keys is open until its

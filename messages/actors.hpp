@@ -106,6 +106,8 @@ using cluster_requests = caf::typed_actor<
   // Attached workers that get less work.
   caf::replies_to<retire_version_request>::with<retire_version_reply>,
   caf::replies_to<drain_worker_request>::with<drain_worker_reply>,
+  // What an attached worker declares.
+  caf::replies_to<declare_request>::with<declare_reply>,
   // Reads and changes live settings.
   caf::replies_to<settings_request>::with<settings_reply>,
   // Creates the periodic tasks now.

@@ -13,7 +13,7 @@
 #include <string>
 #include <vector>
 
-/// Gates: named switches that tasks require to be open when they start. A gate that nobody declared is open.
+/// Gates: named switches that tasks require to be open when they start. A gate that nobody declared is closed.
 namespace overwatch {
 
 enum class gate_kind : uint8_t {

@@ -62,6 +62,10 @@ inline std::string with_guard(std::string name, std::string_view fingerprint) {
   return name;
 }
 
+/// A put without a condition cannot end the pause of a schedule, monitor or rule, because a struct cannot tell that
+/// from omitting it. The gateway passes such a request on with this in place of a fingerprint.
+inline constexpr std::string_view keeps_pause_guard = "pause";
+
 /// The condition of a request. Its owner checks it when no other change of the definition is in progress.
 class definition_guard {
 public:
@@ -75,10 +79,12 @@ public:
     return result;
   }
 
+  bool keeps_pause() const { return expected_ == keeps_pause_guard; }
+
   /// `current`: a pointer or an optional; empty if there is no such definition.
   template <class Nullable>
   [[nodiscard]] failure check(const Nullable& current) const {
-    if (!expected_ || *expected_ == (current ? fingerprint_of(*current) : std::string{}))
+    if (!expected_ || keeps_pause() || *expected_ == (current ? fingerprint_of(*current) : std::string{}))
       return {};
     return {ec::conflict, std::string{precondition_field}, "the definition changed while the request was in progress"};
   }

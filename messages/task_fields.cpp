@@ -1,6 +1,7 @@
 #include "messages/task_fields.hpp"
 
 #include "messages/compensation.hpp"
+#include "messages/declarations.hpp"
 #include "messages/earlier_failures.hpp"
 #include "messages/edge.hpp"
 #include "messages/exclusive_names.hpp"
@@ -16,9 +17,11 @@
 #include "messages/retry_obstacle.hpp"
 #include "messages/schedule_home.hpp"
 #include "messages/settlement.hpp"
+#include "messages/shared_keys.hpp"
 #include "messages/task_history.hpp"
 #include "messages/task_rank.hpp"
 #include "messages/task_waits.hpp"
+#include "messages/type_constraints.hpp"
 #include "messages/undo_start.hpp"
 #include "messages/worker_versions.hpp"
 #include "messages/workflow_ancestor.hpp"
@@ -224,6 +227,11 @@ std::vector<task_row> make_task_rows() {
     described(once | templates, conflict_field<&conflict_rule::max_delay>(
                                   "max_delay", "How long replacements can postpone the start in total.")
                                   .between(0ms, month)),
+    described(
+      option,
+      extension_field<share_keys>("share_keys", "The unique key and the cache key also match tasks of other types.")
+        .if_set(),
+      share_keys.number),
     with_own_code(submits | clients, "signal",
                   "A signal (name, data, message_id) for the holder of the unique key, or else for the new task.",
                   submit_signal.number),
@@ -310,6 +318,9 @@ std::vector<task_row> make_task_rows() {
     internal("pin_is_due", pin_is_due.number),
     internal("accepts_pins", accepts_pins.number),
     internal("checks_gates", checks_gates.number, submits),
+    internal("added_gates", added_gates.number, retries),
+    internal("undeclared_since", undeclared_since.number),
+    internal("limited_submitter", limited_submitter.number, carried),
     internal("resumes_locks", resumes_locks.number),
     internal("cancel_requested_at", cancel_requested_at.number),
 
@@ -386,6 +397,7 @@ option_access plain_access_to(std::string_view name) {
     {"on_dependency_failure", access_to_member<&task_spec::on_dependency_failure>()},
     {"keep_locks", access_to_extension<keep_locks>()},
     {"keep_order", access_to_extension<keep_order>()},
+    {"share_keys", access_to_extension<share_keys>()},
     {"fairness_key", access_to_member<&task_spec::fairness_key>()},
     {"keep_snapshot", access_to_member<&task_spec::keep_snapshot>()},
   };

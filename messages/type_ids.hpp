@@ -5,6 +5,7 @@
 #include "messages/alert.hpp"
 #include "messages/cluster.hpp"
 #include "messages/control.hpp"
+#include "messages/declarations.hpp"
 #include "messages/delivery.hpp"
 #include "messages/drive.hpp"
 #include "messages/edge.hpp"
@@ -258,6 +259,8 @@ OVERWATCH_MESSAGE(overwatch_second, overwatch::retire_version_request)
 OVERWATCH_MESSAGE(overwatch_second, overwatch::retire_version_reply)
 OVERWATCH_MESSAGE(overwatch_second, overwatch::drain_worker_request)
 OVERWATCH_MESSAGE(overwatch_second, overwatch::drain_worker_reply)
+OVERWATCH_MESSAGE(overwatch_second, overwatch::declare_request)
+OVERWATCH_MESSAGE(overwatch_second, overwatch::declare_reply)
 CAF_END_TYPE_ID_BLOCK(overwatch_second)
 
 namespace caf {

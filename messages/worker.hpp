@@ -111,6 +111,7 @@ struct attach_request {
   std::string key_tag{}; ///< identifies the access key of an HTTP worker, in hexadecimal digits; not serialized either
   std::string host{};    ///< of an HTTP worker, at most 128 bytes; not serialized. See `worker_identity.hpp`.
   std::string version{}; ///< likewise; empty: it has none
+  std::string declarations{}; ///< likewise
 };
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, attach_request& x) {

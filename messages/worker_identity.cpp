@@ -6,9 +6,9 @@
 #include <charconv>
 #include <format>
 
-/// The marker is `~<name>~<host>~<version>`. Nodes of 0.8.0 find the other parts of an id by ':', '.', '-' and 'k', and
-/// an id is a part of URLs, so all bytes but the other letters and the digits are written as '_' and two hexadecimal
-/// digits. A default name begins with the host, which is then written as `_n` and its length.
+/// The marker is `~<name>~<host>~<version>[~<declarations>]`. Nodes of 0.8.0 find the other parts of an id by ':', '.',
+/// '-' and 'k', and an id is a part of URLs, so all bytes but the other letters and the digits are written as '_' and
+/// two hexadecimal digits. A default name begins with the host, which is then written as `_n` and its length.
 namespace overwatch {
 
 namespace {
@@ -73,7 +73,9 @@ bool is_worker_version(std::string_view x) {
 std::string identity_marker(const worker_identity& x) {
   const auto host = !x.host.empty() && x.name.starts_with(x.host) ? std::format("{}{}", host_in_name, x.host.size())
                                                                   : escaped_for_id(x.host);
-  return std::format("{0}{1}{0}{2}{0}{3}", identity_separator, escaped_for_id(x.name), host, escaped_for_id(x.version));
+  const auto declarations = x.declarations.empty() ? "" : identity_separator + escaped_for_id(x.declarations);
+  return std::format("{0}{1}{0}{2}{0}{3}{4}", identity_separator, escaped_for_id(x.name), host,
+                     escaped_for_id(x.version), declarations);
 }
 
 worker_identity identity_of(std::string_view worker) {
@@ -90,11 +92,12 @@ worker_identity identity_of(std::string_view worker) {
                   ? result.name.substr(0, leading_number(host.substr(host_in_name.size()), decimal))
                   : unescaped_from_id(host);
   result.version = unescaped_from_id(take_identity_field(rest));
+  result.declarations = unescaped_from_id(take_identity_field(rest));
   return result;
 }
 
 std::string describe_worker(std::string_view worker) {
-  auto [text, host, version] = identity_of(worker);
+  auto [text, host, version, declarations] = identity_of(worker);
   if (!host.empty())
     text += " on " + host;
   if (!version.empty())

@@ -10,7 +10,8 @@ namespace overwatch {
 struct worker_identity {
   std::string name{};
   std::string host{};
-  std::string version{}; ///< empty: it has none
+  std::string version{};      ///< empty: it has none
+  std::string declarations{}; ///< see `messages/declarations.hpp`; empty: it states none, and names no app
 
   bool operator==(const worker_identity&) const = default;
 };

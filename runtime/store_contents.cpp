@@ -34,6 +34,7 @@ bool is_users_document(document_kind kind, std::string_view name, const std::str
   case document_kind::key:
     return !begins_with(machine_report_prefix);
   case document_kind::alert:
+  case document_kind::declarations:
     return false;
   case document_kind::monitor:
     return !begins_with("/") || begins_with(pushed_document_prefix);

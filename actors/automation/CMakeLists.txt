@@ -1,6 +1,9 @@
 overwatch_library(actors_automation
   SOURCES
+    app_schedules.cpp
     cron.cpp
+    declaration_book.cpp
+    declaration_keeper.cpp
     document_changes.cpp
     gate_condition.cpp
     gate_manager.cpp

@@ -58,7 +58,7 @@ std::string skipped_nodes_note(const std::vector<std::string>& nodes) {
 }
 
 fan_out::fan_out(schedule_change change, const std::vector<schedule_target>& targets, const failure& fault,
-                 const unfinished_retries& retries, timestamp now)
+                 const unfinished_retries& retries, const node_histories& histories, timestamp now)
   : change_{std::move(change)}, slot_{change_.node_slots.back()}, now_{now} {
   auto& record = *change_.record;
   for (const auto& x : targets)
@@ -77,20 +77,29 @@ fan_out::fan_out(schedule_change change, const std::vector<schedule_target>& tar
   else
     for (const auto& x : targets)
       if (is_for_cluster(x))
-        add(x, retries);
+        add(x, retries, histories);
 }
 
-void fan_out::add(const schedule_target& target, const unfinished_retries& retries) {
+void fan_out::add(const schedule_target& target, const unfinished_retries& retries, const node_histories& histories) {
   const auto& record = *change_.record;
-  const auto policy = slot_.by_hand ? overlap_policy::allow : record.definition.overlap;
-  const auto retry =
-    policy == overlap_policy::allow ? std::nullopt : retries.first_begun({record.name, target.node}, now_);
+  const auto policy = record.definition.overlap;
+  node_task task{target, node_task_id(record.name, slot_, target.node)};
+  if (policy == overlap_policy::allow) {
+    waiting_.push_back(std::move(task));
+    return;
+  }
+  const auto retry = retries.first_begun({record.name, target.node}, now_);
   if (retry)
     awaited_retries_.emplace(target.node, *retry);
-  if (retry && policy == overlap_policy::skip)
+  auto known = histories.list(record.name, target.node);
+  auto history = known.empty() ? std::vector<schedule_slot>{} : std::move(known.front().history);
+  if (slot_.by_hand) {
+    task.history = std::move(history);
+  } else if (policy == overlap_policy::skip && (retry || has_unfinished_manual_run(history))) {
     skip(target.node);
-  else
-    waiting_.push_back({target, node_task_id(record.name, slot_, target.node)});
+    return;
+  }
+  waiting_.push_back(std::move(task));
 }
 
 void fan_out::skip(const std::string& node) {
@@ -119,7 +128,8 @@ submission fan_out::task_for(const node_task& x) const {
   spec->placement = {node, {}};
   spec->further.take(on_each_node);
   spec->unique_for.reset(); // the key must be free once the task has ended
-  if (!slot_.by_hand && record.definition.overlap == overlap_policy::queue)
+  start_after_runs(*spec, x.history);
+  if (record.definition.overlap == overlap_policy::queue)
     spec->resources.exclusive.push_back(node_key(record.name, "queue", node));
   if (awaited_retries_.contains(node))
     spec->resources.exclusive.push_back(retry_lock_of({record.name, node}));

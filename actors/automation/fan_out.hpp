@@ -1,5 +1,6 @@
 #pragma once
 
+#include "actors/automation/node_histories.hpp"
 #include "actors/automation/schedule_book.hpp"
 #include "actors/automation/schedule_targets.hpp"
 #include "actors/automation/unfinished_retries.hpp"
@@ -24,7 +25,8 @@ std::string skipped_nodes_note(const std::vector<std::string>& nodes);
 /// - `queue`: they share `max_queued_slots` keys, and an exclusive name starts them in order.
 ///
 /// A retry of a run has none of these keys. While a node has one, `skip` leaves that node out, and with `queue` its
-/// task also takes the exclusive name of the retries.
+/// task also takes the exclusive name of the retries. A manual run has none of the keys either. It depends on the
+/// unfinished runs in its node's history, and that history shows it to a later run with `skip`.
 class fan_out {
 public:
   static constexpr size_t max_batch_tasks = 1'000;
@@ -33,7 +35,7 @@ public:
 
   /// `targets`: sorted by name. `fault`: why the schedule's task is not acceptable now, if so.
   fan_out(schedule_change change, const std::vector<schedule_target>& targets, const failure& fault,
-          const unfinished_retries& retries, timestamp now);
+          const unfinished_retries& retries, const node_histories& histories, timestamp now);
 
   /// The next tasks to submit; empty when all nodes are done. Call `submitted` before the next call.
   std::vector<command> next_batch();
@@ -57,10 +59,11 @@ private:
   struct node_task {
     schedule_target target;
     task_id id;
-    uint32_t probes = 0; // keys of the node's queue that were taken
+    uint32_t probes = 0;                  // keys of the node's queue that were taken
+    std::vector<schedule_slot> history{}; // of the node, for a manual run that must wait
   };
 
-  void add(const schedule_target& target, const unfinished_retries& retries);
+  void add(const schedule_target& target, const unfinished_retries& retries, const node_histories& histories);
   void skip(const std::string& node);
   bool queues(const node_task& x) const;
   submission task_for(const node_task& x) const;

@@ -7,6 +7,7 @@
 #include "actors/events/all_stats.hpp"
 #include "actors/state/documents/gate_setting.hpp"
 #include "actors/state/documents/stored_gate.hpp"
+#include "config/text/nearest_name.hpp"
 #include "messages/codec.hpp"
 #include "messages/guarded_name.hpp"
 
@@ -14,6 +15,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <ranges>
 
 namespace overwatch {
 
@@ -36,8 +38,9 @@ bool is_of_machines(const gate_definition& x) {
          !is_resource_metric(x.closes_while.metric);
 }
 
-caf::error no_such_gate(const std::string& name) {
-  return make_error(ec::not_found, "there is no gate \"" + name.substr(0, max_gate_name_bytes) + '"');
+caf::error no_such_gate(const std::string& name, const std::set<std::string>& declared) {
+  return make_error(ec::not_found, "there is no gate \"" + name.substr(0, max_gate_name_bytes) + '"' +
+                                     strings::nearest_name_hint(name, declared));
 }
 
 } // namespace
@@ -213,7 +216,7 @@ void gate_manager_state::remove_now(const remove_gate_request& x, gate_promise p
   const auto& name = x.name;
   auto found = gates_.find(name);
   if (found == gates_.end()) {
-    promise.deliver(no_such_gate(name));
+    promise.deliver(no_such_gate(name, std::ranges::to<std::set>(std::views::keys(gates_))));
     return;
   }
   store(name, std::nullopt, [this, promise, record = found->second.record](const caf::error& fault) mutable {

@@ -6,6 +6,7 @@
 #include "actors/seams/actor_list.hpp"
 #include "actors/state/documents/alert_document.hpp"
 #include "actors/state/documents/declared_types.hpp"
+#include "actors/state/values/format.hpp"
 #include "actors/state/values/submission_rules.hpp"
 #include "actors/state/documents/stored_gate.hpp"
 #include "config/log/log.hpp"
@@ -14,6 +15,7 @@
 #include <caf/event_based_actor.hpp>
 #include <caf/typed_response_promise.hpp>
 
+#include <ranges>
 #include <utility>
 
 namespace overwatch {
@@ -44,6 +46,7 @@ void generator_state::set_up(pointer self, generator_options options, scheduler_
   ids_ = task_id_generator{options_.seed};
   const auto links = make_schedule_links();
   schedules_.emplace(links);
+  declarations_.emplace(make_declaration_links(), *schedules_);
   rules_.emplace(make_rule_links());
   std::set<std::string> built_in;
   for (const auto& x : options_.default_rules) {
@@ -182,6 +185,22 @@ void generator_state::ask_nodes(const census_taker& done) {
   });
 }
 
+declaration_links generator_state::make_declaration_links() {
+  declaration_links x{make_links(), {}, {}};
+  x.ask_workers = [this](const std::function<void(caf::expected<std::vector<std::string>>)>& done) {
+    const scheduler_status_request without_settings{{std::string{format_setting}}, true};
+    self_->request(scheduler_, load_timeout, without_settings)
+      .then(
+        [done](const scheduler_status& status) { done(std::ranges::to<std::vector>(std::views::keys(status.pools))); },
+        [done](caf::error& error) { done(std::move(error)); });
+  };
+  x.wake = [this](milliseconds delay) {
+    declaration_timer_ = ++last_timer_;
+    self_->delayed_send(self_, delay, caf::tick_atom::value, declaration_timer_);
+  };
+  return x;
+}
+
 rule_links generator_state::make_rule_links() {
   rule_links x{make_links(), options_.node, {}, {}, {}, {}, {}, {}};
   x.judge = [this](judge_request request, std::function<void(caf::expected<judge_reply>)> done) {
@@ -246,9 +265,9 @@ void generator_state::load() {
     interval_ = generation_setting.in(settings).value_or(interval_);
     declare_types(declared_types(settings));
     for (const auto& [key, value] : settings)
-      schedules_->set_setting(key, value);
-    load_all(
-      {document_kind::schedule, document_kind::rule, document_kind::gate, document_kind::edge, document_kind::node});
+      take_setting(key, value);
+    load_all({document_kind::schedule, document_kind::rule, document_kind::gate, document_kind::edge,
+              document_kind::node, document_kind::declarations});
   };
   self_->request(scheduler_, load_timeout, settle_request{})
     .then(
@@ -259,6 +278,12 @@ void generator_state::load() {
           load_later();
       },
       [this](const caf::error&) { load_later(); });
+}
+
+void generator_state::take_setting(const std::string& key, const std::string& value) {
+  schedules_->set_setting(key, value);
+  declarations_->book().set_setting(key, value);
+  constraints_.set(key, value);
 }
 
 void generator_state::load_later() {
@@ -292,6 +317,8 @@ void generator_state::take_document(document_kind kind, const document& x) {
     schedules_->load_edge(x.name, *x.value);
   else if (kind == document_kind::node)
     removed_->load(x.name, x.value.get());
+  else if (kind == document_kind::declarations)
+    declarations_->book().set_document(x.name, x.value.get());
   else if (kind == document_kind::gate)
     rules_->load(read_gate(x.name, *x.value));
   else if (kind == document_kind::rule && decode(*x.value, rule))
@@ -307,6 +334,7 @@ void generator_state::go() {
   arm_interval();
   rules_->begin();
   schedules_->begin();
+  declarations_->begin();
   removed_->catch_up();
 }
 
@@ -318,7 +346,9 @@ void generator_state::applied(const applied_entry& entry) {
     schedules_are_due |= schedules_->task_changed(change, entry.partition);
   if (entry.partition == control_partition) { // the others have copies of its settings
     for (const auto& [key, value] : entry.settings) {
-      schedules_->set_setting(key, value);
+      take_setting(key, value);
+      if (is_exclusion_setting(key))
+        declarations_->look();
       if (key == generation_setting.name && value.empty())
         set_interval(options_.interval);
       const auto type = declared_type(key);
@@ -332,7 +362,10 @@ void generator_state::applied(const applied_entry& entry) {
       }
     }
     for (const auto& x : entry.documents)
-      schedules_->applied(x);
+      if (x.kind == document_kind::declarations)
+        declarations_->book().set_document(x.name, x.value.get());
+      else
+        schedules_->applied(x);
     removed_->applied(entry);
   }
   if (schedules_are_due)
@@ -341,7 +374,7 @@ void generator_state::applied(const applied_entry& entry) {
 }
 
 failure generator_state::check_task(const submission& x) const {
-  return check_submission(x, types_, options_.snapshot_roots);
+  return check_submission(as_checked(x, constraints_), types_, options_.snapshot_roots);
 }
 
 void generator_state::declare_types(const std::set<std::string>& declared) {
@@ -358,6 +391,8 @@ void generator_state::timer(uint64_t number) {
     load();
   else if (number == slot_timer_)
     schedules_->look();
+  else if (number == declaration_timer_)
+    declarations_->look();
   else if (number == census_timer_)
     for (const auto& done : std::exchange(census_takers_, {}))
       ask_nodes(done);
@@ -413,6 +448,17 @@ generator_actor::behavior_type generator(generator_state::pointer self, generato
   auto by_schedules = [self, &schedules](auto what, const auto& x) {
     return answer_later<schedule_record>(self, [&](auto done) { (schedules.*what)(x, done); });
   };
+  auto unless_declared = [self, &schedules](auto what, const auto& x, const schedule_definition* definition) {
+    return answer_later<schedule_record>(self, [&](auto done) {
+      self->state.declarations().check_change(x.name, definition,
+                                              [&schedules, what, x, done](const failure& fault) mutable {
+                                                if (fault)
+                                                  done(make_error(fault));
+                                                else
+                                                  (schedules.*what)(x, done);
+                                              });
+    });
+  };
   auto by_rules = [self, &rules](auto what, const auto& x) {
     return answer_later<rule_record>(self, [&](auto done) { (rules.*what)(x, done); });
   };
@@ -422,14 +468,21 @@ generator_actor::behavior_type generator(generator_state::pointer self, generato
     },
     [&schedules](const schedules_request&) -> caf::result<schedules_reply> { return schedules.list(); },
     [&schedules](const schedule_request& x) -> caf::result<schedule_record> { return schedules.find(x.name); },
-    [=](const put_schedule_request& x) { return by_schedules(&schedule_keeper::put, x); },
-    [=](const remove_schedule_request& x) { return by_schedules(&schedule_keeper::remove, x); },
+    [=](const put_schedule_request& x) { return unless_declared(&schedule_keeper::put, x, &x.definition); },
+    [=](const remove_schedule_request& x) { return unless_declared(&schedule_keeper::remove, x, nullptr); },
     [=](const control_schedule_request& x) { return by_schedules(&schedule_keeper::control, x); },
     [&schedules](const next_slots_request& x) -> caf::result<next_slots_reply> { return schedules.next_slots(x); },
     [&schedules](const schedule_nodes_request& x) -> caf::result<schedule_nodes_reply> { return schedules.nodes(x); },
     [=](const run_schedule_on_node_request& x) { return by_schedules(&schedule_keeper::run_on_node, x); },
     [self, &schedules](const edge_slots_request& x) {
       return answer_later<edge_receipt>(self, [&](auto done) { schedules.take_slots(x, done); });
+    },
+    [=](declare_request& x) {
+      return answer_later<declare_reply>(self, [&](auto done) {
+        self->state.declarations().declare(std::move(x), [done](const failure& fault) mutable {
+          done(fault ? caf::expected<declare_reply>{make_error(fault)} : declare_reply{});
+        });
+      });
     },
     [&rules](const rules_request&) -> caf::result<rules_reply> { return rules.list(); },
     [&rules](const rule_request& x) -> caf::result<rule_record> { return rules.find(x.name); },

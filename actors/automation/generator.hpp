@@ -1,5 +1,6 @@
 #pragma once
 
+#include "actors/automation/declaration_keeper.hpp"
 #include "actors/automation/generator_options.hpp"
 #include "actors/automation/removed_servers.hpp"
 #include "actors/automation/rule_keeper.hpp"
@@ -12,7 +13,8 @@ namespace overwatch {
 
 /// Creates tasks by itself: schedules and rules, which it loads from the documents of the control partition. It gives
 /// both the way to the log and the time, knows the task types, and has the rules judged at the interval; the rest is
-/// done by `schedule_keeper` and `rule_keeper`, which know nothing of each other.
+/// done by `schedule_keeper` and `rule_keeper`, which know nothing of each other. The `declaration_keeper` turns
+/// what workers declare into schedules and constraints.
 ///
 /// Hears what is applied of all partitions, from the replicas of its node; those that do not lead may be behind.
 ///
@@ -31,6 +33,7 @@ public:
 
   schedule_keeper& schedules() { return *schedules_; }
   rule_keeper& rules() { return *rules_; }
+  declaration_keeper& declarations() { return *declarations_; }
 
 private:
   using census_taker = std::function<void(caf::expected<node_census>)>;
@@ -41,7 +44,9 @@ private:
   void read_retry(const task_id& id, const std::function<void(caf::expected<std::optional<schedule_retry>>)>& done);
   void ask_servers(const std::function<void(caf::expected<std::vector<std::string>>)>& done);
   void ask_nodes(const census_taker& done);
+  declaration_links make_declaration_links();
   rule_links make_rule_links();
+  void take_setting(const std::string& key, const std::string& value);
   void start_worker();
   void load();
   void load_later();
@@ -59,6 +64,7 @@ private:
   rule_worker_actor worker_;
   task_id_generator ids_{1};
   std::optional<schedule_keeper> schedules_;
+  std::optional<declaration_keeper> declarations_;
   std::optional<rule_keeper> rules_;
   std::optional<removed_servers> removed_;
   std::chrono::seconds interval_{60}; // in force
@@ -68,6 +74,8 @@ private:
   uint64_t interval_timer_ = 0;
   uint64_t slot_timer_ = 0;
   uint64_t census_timer_ = 0;
+  uint64_t declaration_timer_ = 0;
+  type_constraint_table constraints_;
   caf::actor_clock::time_point started_;
   std::vector<census_taker> census_takers_; // that wait for the labels of a server
   std::set<std::string> declared_types_;    // by settings

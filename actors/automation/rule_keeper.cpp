@@ -4,6 +4,7 @@
 #include "actors/state/values/task_template.hpp"
 #include "config/log/log.hpp"
 #include "messages/codec.hpp"
+#include "messages/definition_pause.hpp"
 #include "messages/guarded_name.hpp"
 #include "messages/machine_tasks.hpp"
 #include "messages/rule_trial.hpp"
@@ -556,7 +557,10 @@ void rule_keeper::enqueue(Request x, void (rule_keeper::*change)(const Request&,
     return;
   }
   const auto guard = definition_guard::take_from(x.name);
-  run([this, x = std::move(x), guard, change, done = std::move(done)] {
+  run([this, x = std::move(x), guard, change, done = std::move(done)] mutable {
+    if constexpr (saves_pause<Request>)
+      if (const auto* stored = book_.find(x.name); stored != nullptr && guard.keeps_pause())
+        keep_pause(x.definition, stored->definition);
     if (auto fault = guard.check(book_.find(x.name))) {
       done(make_error(fault));
       end_turn();

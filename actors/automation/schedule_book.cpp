@@ -2,9 +2,11 @@
 
 #include "actors/automation/schedule_slots.hpp"
 #include "actors/automation/schedule_targets.hpp"
+#include "actors/state/documents/run_retry.hpp"
 #include "actors/state/values/described_checks.hpp"
 #include "actors/state/values/document_name.hpp"
 #include "actors/state/values/wrong_clock.hpp"
+#include "messages/declarations.hpp"
 #include "messages/fields/tables.hpp"
 
 #include <algorithm>
@@ -53,6 +55,16 @@ caf::expected<schedule_definition> checked(schedule_definition definition, times
   return definition;
 }
 
+bool have_same_times(const schedule_definition& x, const schedule_definition& y) {
+  return std::tie(x.cron, x.interval, x.time_zone, x.starts_at) ==
+         std::tie(y.cron, y.interval, y.time_zone, y.starts_at);
+}
+
+// Those of a schedule that runs on each node hold up only their own nodes.
+bool awaits_manual_run(const schedule_record& x) {
+  return !runs_on_each_node(x.definition) && has_unfinished_manual_run(x.history);
+}
+
 } // namespace
 
 void refuse_task(schedule_change& change, task_id id, const std::string& why) {
@@ -83,9 +95,10 @@ void schedule_book::index(entry& x) {
     return;
   if (!x.ended.empty() || x.refusal_unstored)
     x.due = timestamp{};
-  else if (!x.slots || record.definition.paused)
+  else if (!x.slots || is_suspended(record.definition))
     return;
-  else if (!record.queued.empty() && !x.last_task_unfinished) // not after it was handled, unless the clock went back
+  else if (!record.queued.empty() && !x.last_task_unfinished && !awaits_manual_run(record))
+    // Not after it was handled, unless the clock went back.
     x.due = std::min(record.queued.front(), record.handled.value_or(record.queued.front()));
   else
     x.due = record.next;
@@ -168,8 +181,14 @@ schedule_change schedule_book::begin(entry& x, schedule_change change) {
   return change;
 }
 
+failure schedule_book::check(const std::string& name, const schedule_definition& definition, timestamp now) {
+  schedule_book empty{nullptr};
+  const auto change = empty.put(name, definition, now);
+  return change ? failure{} : describe(change.error());
+}
+
 caf::expected<schedule_change> schedule_book::put(const std::string& name, schedule_definition definition,
-                                                  timestamp now) {
+                                                  timestamp now, bool keeps_due_runs) {
   if (auto fault = check_document_name(name, max_schedule_name_bytes))
     return make_error(fault);
   auto fit = checked(std::move(definition), now);
@@ -189,11 +208,13 @@ caf::expected<schedule_change> schedule_book::put(const std::string& name, sched
     record.name = name;
     record.created_at = now;
   }
+  keeps_due_runs &= present && (undeclared_time_of(record.definition) || have_same_times(record.definition, *fit));
   record.definition = std::move(*fit);
   auto slots = slot_series::make(record.definition, record.created_at);
   if (!slots)
     return slots.error();
-  record.handled = std::max(record.handled.value_or(now), now);
+  if (!keeps_due_runs)
+    record.handled = std::max(record.handled.value_or(now), now);
   set_next(record, *slots);
   if (record.definition.overlap != overlap_policy::queue || runs_on_each_node(record.definition))
     skip_queued(record);
@@ -243,6 +264,13 @@ caf::expected<schedule_change> schedule_book::run_now(const std::string& name, t
   auto id = ids_(now);
   auto key = "schedule:" + name + ":hand-" + std::to_string(now.time_since_epoch().count());
   auto task = task_of_slot(record, now, id, now, std::move(key));
+  if (record.definition.overlap != overlap_policy::allow) {
+    auto spec = std::make_shared<task_spec>(*task.spec);
+    start_after_runs(*spec, record.history);
+    if (begun_retry_ && begun_retry_(name, now))
+      spec->resources.exclusive.push_back(retry_lock_of({name, {}}));
+    task.spec = std::move(spec);
+  }
   note_slot(record, {now, slot_outcome::submitted, true, id, 1, {}});
   return begin(**found, {name, {std::move(task)}, std::move(record)});
 }
@@ -299,9 +327,9 @@ schedule_change schedule_book::take(entry& x, timestamp now) {
     else
       note_slot(record, std::get<schedule_slot>(one));
   x.recording = x.ended.size();
-  if (!x.slots || definition.paused)
+  if (!x.slots || is_suspended(definition))
     return change;
-  auto unfinished = x.last_task_unfinished;
+  auto unfinished = x.last_task_unfinished || awaits_manual_run(record);
   auto submit = [&](timestamp slot) {
     auto kept = x.kept_ids.find(slot);
     auto id = kept == x.kept_ids.end() ? ids_(now) : kept->second;
@@ -475,6 +503,14 @@ std::vector<schedule_record> schedule_book::list() const {
   for (const auto& [name, x] : entries_)
     if (x->stored)
       result.push_back(x->record);
+  return result;
+}
+
+std::vector<const schedule_record*> schedule_book::with_prefix(const std::string& prefix) const {
+  std::vector<const schedule_record*> result;
+  for (auto i = entries_.lower_bound(prefix); i != entries_.end() && i->first.starts_with(prefix); ++i)
+    if (i->second->stored)
+      result.push_back(&i->second->record);
   return result;
 }
 

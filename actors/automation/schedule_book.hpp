@@ -65,11 +65,16 @@ public:
   /// Creates or replaces. `invalid` names the field below the definition, as `/cron`; of the task only its deadline is
   /// looked at: tasks get one that is as far away as this one is from `now`. `conflict`, here and below: a change is
   /// under way, see `busy`.
-  caf::expected<schedule_change> put(const std::string& name, schedule_definition definition, timestamp now);
+  /// With `keeps_due_runs`, the runs that are due follow `missed`, unless an active schedule gets other times.
+  caf::expected<schedule_change> put(const std::string& name, schedule_definition definition, timestamp now,
+                                     bool keeps_due_runs = false);
+
+  /// What `put` would find wrong with the name or the definition.
+  static failure check(const std::string& name, const schedule_definition& definition, timestamp now);
   caf::expected<schedule_change> remove(const std::string& name);
   caf::expected<schedule_change> pause(const std::string& name);
   caf::expected<schedule_change> resume(const std::string& name, timestamp now);
-  /// One task now, whatever the overlap policy says; the slots stay as they are.
+  /// Submits one task now; the slots stay as they are. Unless runs may overlap, it waits for the unfinished ones.
   caf::expected<schedule_change> run_now(const std::string& name, timestamp now);
 
   // -- what time brings ------------------------------------------------------------------------------------------
@@ -109,6 +114,7 @@ public:
 
   const schedule_record* find(const std::string& name) const;
   std::vector<schedule_record> list() const; ///< by name
+  std::vector<const schedule_record*> with_prefix(const std::string& prefix) const;
 
   /// Slots after `now`, or after what is handled if that is later; also of a paused schedule: as if it went on now.
   caf::expected<std::vector<timestamp>> next_slots(const std::string& name, size_t count, timestamp now) const;

@@ -1,8 +1,10 @@
 #include "actors/automation/schedule_keeper.hpp"
 
+#include "actors/automation/app_schedules.hpp"
 #include "actors/automation/schedule_slots.hpp"
 #include "config/log/log.hpp"
 #include "messages/codec.hpp"
+#include "messages/definition_pause.hpp"
 #include "messages/guarded_name.hpp"
 #include "messages/retry.hpp"
 
@@ -292,7 +294,7 @@ void schedule_keeper::propose(schedule_change change, std::function<void(const f
     }
     const auto& definition = change.record->definition;
     submit_on_nodes(std::make_shared<fan_out>(change, targets_.of(definition, *nodes),
-                                              links_.check_task(definition.task), retries_, links_.clock()),
+                                              links_.check_task(definition.task), retries_, nodes_, links_.clock()),
                     done);
   });
 }
@@ -392,18 +394,47 @@ caf::expected<next_slots_reply> schedule_keeper::next_slots(const next_slots_req
   return next_slots_reply{std::move(*slots)};
 }
 
+failure schedule_keeper::check_template(const schedule_definition& x) const {
+  auto fault = x.task.spec ? links_.check_task(x.task) : failure{};
+  if (fault)
+    fault.field = "/task" + fault.field;
+  return fault;
+}
+
+failure schedule_keeper::check(const std::string& name, const schedule_definition& x) const {
+  const auto fault = check_template(x);
+  return fault ? fault : schedule_book::check(name, x, links_.clock());
+}
+
 void schedule_keeper::put(const put_schedule_request& x, answer done) {
-  if (x.definition.task.spec) {
-    if (auto fault = links_.check_task(x.definition.task)) {
-      fault.field = "/task" + fault.field;
-      done(make_error(fault));
-      return;
-    }
+  if (const auto fault = check_template(x.definition)) {
+    done(make_error(fault));
+    return;
   }
-  auto make = [this, definition = x.definition](const std::string& name) {
-    return book_.put(name, with_allowed_home(definition, book_.find(name), links_.clock()), links_.clock());
+  auto make = [this, x](const std::string& name) {
+    const auto* stored = book_.find(name);
+    auto definition = x.definition;
+    if (auto guarded = x.name; stored != nullptr && definition_guard::take_from(guarded).keeps_pause())
+      keep_pause(definition, stored->definition);
+    const auto undeclared = stored != nullptr ? undeclared_time_of(stored->definition) : std::nullopt;
+    set_undeclared_time(
+      definition, undeclared && content_of(definition) == content_of(stored->definition) ? undeclared : std::nullopt);
+    return book_.put(name, with_allowed_home(std::move(definition), stored, links_.clock()), links_.clock());
   };
   change(x.name, std::move(make), std::move(done));
+}
+
+void schedule_keeper::follow_declaration(const std::string& name, std::optional<schedule_definition> x, answer done) {
+  auto make = [this, x = std::move(x)](const std::string& own) {
+    if (!x)
+      return book_.remove(own);
+    const auto* stored = book_.find(own);
+    auto definition = with_allowed_home(*x, stored, links_.clock());
+    if (stored != nullptr)
+      definition.paused = stored->definition.paused;
+    return book_.put(own, std::move(definition), links_.clock(), true);
+  };
+  change(name, std::move(make), std::move(done));
 }
 
 void schedule_keeper::remove(const remove_schedule_request& x, answer done) {

@@ -75,10 +75,22 @@ public:
   void control(const control_schedule_request& x, answer done);
   void run_on_node(const run_schedule_on_node_request& x, answer done);
 
+  // -- for the schedules that workers declare
+
+  failure not_loaded() const;
+  const schedule_record* stored(const std::string& name) const { return book_.find(name); }
+  std::vector<const schedule_record*> with_prefix(const std::string& prefix) const { return book_.with_prefix(prefix); }
+
+  /// What `put` would find wrong.
+  failure check(const std::string& name, const schedule_definition& x) const;
+
+  /// Saves the schedule with its pause and its due runs, or deletes it.
+  void follow_declaration(const std::string& name, std::optional<schedule_definition> x, answer done);
+
 private:
   using make_change = std::function<caf::expected<schedule_change>(const std::string& name)>;
 
-  failure not_loaded() const;
+  failure check_template(const schedule_definition& x) const;
   void read_on();
   void take(const std::string& name, const std::string* value);
   void load(schedule_record x, bool last_task_unfinished);

@@ -2,6 +2,7 @@
 
 #include "actors/state/documents/schedule_runs.hpp"
 #include "actors/state/values/task_template.hpp"
+#include "messages/declarations.hpp"
 #include "messages/schedule_home.hpp"
 
 #include <algorithm>
@@ -68,13 +69,28 @@ submission task_of_slot(const schedule_record& record, timestamp slot, const tas
   const auto& pattern = record.definition.task;
   auto spec = task_from_template(*pattern.spec, id, {origin_kind::schedule, record.name}, now);
   spec->further.erase(home_of_schedule.number);
+  spec->further.erase(undeclared_since.number);
   spec->scheduled_at = slot;
   spec->unique_key = std::move(unique_key);
   return {std::move(spec), pattern.payload};
 }
 
+bool has_unfinished_manual_run(const std::vector<schedule_slot>& history) {
+  return std::ranges::any_of(history, [](const auto& x) { return x.by_hand && !x.task.is_nil() && x.note.empty(); });
+}
+
+// The template's own dependencies keep their policy.
+void start_after_runs(task_spec& manual, const std::vector<schedule_slot>& history) {
+  const auto has_own = !manual.depends_on.empty();
+  for (const auto& x : history)
+    if (!x.task.is_nil() && x.note.empty())
+      manual.depends_on.push_back(x.task);
+  if (!has_own && !manual.depends_on.empty())
+    manual.on_dependency_failure = dependency_policy::run;
+}
+
 void set_next(schedule_record& record, const slot_series& slots) {
-  record.next = record.definition.paused ? std::nullopt : slots.next(record.handled.value_or(record.created_at));
+  record.next = is_suspended(record.definition) ? std::nullopt : slots.next(record.handled.value_or(record.created_at));
 }
 
 void take_back(schedule_record& record, timestamp now) {

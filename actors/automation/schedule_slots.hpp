@@ -40,4 +40,10 @@ void take_back(schedule_record& record, timestamp now);
 /// Sets `next` after what is handled; none while it is paused.
 void set_next(schedule_record& record, const slot_series& slots);
 
+/// A due run treats such a run as an earlier one.
+bool has_unfinished_manual_run(const std::vector<schedule_slot>& history);
+
+/// Lets a manual run wait until the runs that have no outcome in the history have ended in any way.
+void start_after_runs(task_spec& manual, const std::vector<schedule_slot>& history);
+
 } // namespace overwatch

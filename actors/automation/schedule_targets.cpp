@@ -2,6 +2,7 @@
 
 #include "actors/automation/cron.hpp"
 #include "actors/state/documents/edge_documents.hpp"
+#include "messages/declarations.hpp"
 
 #include <algorithm>
 
@@ -12,7 +13,8 @@ bool runs_on_each_node(const schedule_definition& x) {
 }
 
 bool runs_after_boot(const schedule_definition& x, const std::string& node, timestamp now) {
-  if (x.cron != reboot_cron || x.paused || (x.starts_at && now < *x.starts_at) || (x.ends_at && *x.ends_at <= now))
+  if (x.cron != reboot_cron || is_suspended(x) || (x.starts_at && now < *x.starts_at) ||
+      (x.ends_at && *x.ends_at <= now))
     return false;
   const auto& placed_on = x.task.spec->placement.node;
   return placed_on.empty() || placed_on == node;

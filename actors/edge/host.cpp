@@ -5,6 +5,7 @@
 #include "actors/state/documents/node_history_document.hpp"
 #include "actors/state/documents/server_document.hpp"
 #include "config/log/log.hpp"
+#include "messages/declarations.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -137,6 +138,7 @@ void edge_host_state::take_schedule(const std::string& schedule, const std::stri
     schedule_record brief;
     brief.name = schedule;
     brief.definition = std::move(stored.definition);
+    brief.definition.paused = is_suspended(brief.definition);
     brief.created_at = stored.created_at;
     auto& known = schedules_[schedule];
     charters_changed_ |= encode(known) != encode(brief);

@@ -95,7 +95,7 @@ worker_identity identity_of_registration(const attach_request& x) {
   const auto& worker = x.registration.worker;
   const auto in_address = identity_in_address(worker.address);
   return {worker.name, x.host.empty() ? std::string{front_bytes(in_address.host, limits::host_bytes)} : x.host,
-          x.version.empty() ? in_address.version : x.version};
+          x.version.empty() ? in_address.version : x.version, x.declarations};
 }
 
 } // namespace
@@ -222,7 +222,8 @@ void worker_sessions_state::open(const attach_request& x, caf::typed_response_pr
   for (const auto& type : worker.types)
     session.services[type.task_type].slots = std::min(type.slots, most_slots) + x.prefetch;
   // The scheduler must know all its types before the first claim, or tasks of the others would step aside at locks.
-  if (session.services.size() > 1) {
+  // Its pools also show the leader which declarations are in force.
+  if (session.services.size() > 1 || !x.declarations.empty()) {
     for (auto& [task_type, served] : session.services)
       start_pool(session, task_type, served);
     if (std::exchange(recent_pools_, recent_pools_ + session.services.size()) == 0)

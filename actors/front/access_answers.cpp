@@ -4,6 +4,7 @@
 #include "actors/seams/handler.hpp"
 #include "actors/state/documents/access_setting.hpp"
 #include "actors/state/values/document_name.hpp"
+#include "actors/state/values/format.hpp"
 #include "config/log/log.hpp"
 #include "messages/codec.hpp"
 #include "messages/fields/tables.hpp"
@@ -29,6 +30,11 @@ failure check_key(const access_key& x, timestamp now) {
               '"' + x.limits.task_types[i].substr(0, 64) +
                 "\" is not a valid task type: use 1 to 64 characters of a-z, 0-9, '_', '.', '-'"};
   return {};
+}
+
+bool has_same_prefix(const access_key& stored, const access_limits& limits) {
+  return stored.has_prefix && stored.limits.subsystem == limits.subsystem &&
+         std::ranges::to<std::set>(stored.limits.task_types) == std::ranges::to<std::set>(limits.task_types);
 }
 
 // What leaves the cluster.
@@ -75,6 +81,10 @@ answer<access_key> access_answers::create(create_access_key_request x) {
     co_return make_error(
       ec::invalid, "the limit of " + std::to_string(max_access_keys) + " access keys is reached; revoke one first",
       "/name");
+  // A key that replaces another one keeps its names. Before this format, only the prefix keeps a key to its limits.
+  key.has_prefix =
+    co_await gateway_.read_format() < type_rules_format ||
+    std::ranges::any_of(present.keys, [&](const auto& other) { return has_same_prefix(other, key.limits); });
   propose_request change;
   change.together = true;
   change.commands.emplace_back(put_command{document_kind::access, key.name, encode(key), 0});

@@ -1,7 +1,9 @@
 #include "actors/front/gate_checks.hpp"
 
 #include "actors/front/gateway_requests.hpp"
+#include "actors/state/values/format.hpp"
 #include "actors/state/values/undeclared_gate.hpp"
+#include "messages/definition_pause.hpp"
 #include "messages/guarded_name.hpp"
 
 #include <algorithm>
@@ -55,15 +57,9 @@ gate_names gates_of(const gateway_context& gateway, const rule_definition& x) {
   return task ? gates_of_template(*task) : gate_names{};
 }
 
-template <class Definition>
-bool requires_gate(const gateway_context& gateway, const Definition& x, const std::string& gate) {
-  return std::ranges::contains(gates_of(gateway, x), gate);
-}
-
-// Only a run shows the tasks of a script, so a script that sets gates requires each one that it quotes.
-bool requires_gate(const gateway_context& gateway, const rule_definition& x, const std::string& gate) {
-  const auto is_quoted = x.make.contains('"' + gate + '"') || x.make.contains('\'' + gate + '\'');
-  return (is_quoted && x.make.contains("required_gates")) || std::ranges::contains(gates_of(gateway, x), gate);
+std::string name_without_guard(std::string name) {
+  definition_guard::take_from(name);
+  return name;
 }
 
 std::string name_of_record(const rollout_record& x) { return to_string(x.id); }
@@ -109,9 +105,21 @@ answer<propose_reply> gate_checks::propose_with_gates(propose_request x, caf::du
   co_return reply;
 }
 
+answer<why_reply> gate_checks::explain(why_request x) {
+  auto reply = co_await gateway_.read(gateway_.links.scheduler, x);
+  const auto gate = reply.data.find("name");
+  if (reply.kind != wait_kind::gate || gate == reply.data.end())
+    co_return reply;
+  const document_request request{document_kind::gate, gate->second};
+  const auto stored = co_await gateway_.ask(gateway_.links.replica, request).or_error();
+  if (!stored && describe(stored.error()).code == ec::not_found)
+    reply.sentence = "Waiting for gate " + gate->second + ", which is not declared. `overwatch gates set` declares it.";
+  co_return reply;
+}
+
 // -- definitions ---------------------------------------------------------------
 
-answer<done> gate_checks::check_declared(gate_names gates, std::string field) {
+answer<done> gate_checks::check_declared(gate_names gates, std::string field, gate_names tolerated) {
   if (gates.empty()) {
     co_await gateway_.when_current();
     co_return done{};
@@ -119,31 +127,66 @@ answer<done> gate_checks::check_declared(gate_names gates, std::string field) {
   for (auto may_wait = true;; may_wait = false) {
     const auto declared = co_await gateway_.read(gateway_.links.gates, gates_request{});
     const auto missing = std::ranges::find_if(gates, [&](const std::string& name) {
-      return !std::ranges::contains(declared.gates, name, &gate_record::name) || is_being_deleted(gateway_, name);
+      return (!std::ranges::contains(declared.gates, name, &gate_record::name) || is_being_deleted(gateway_, name)) &&
+             !std::ranges::contains(tolerated, name);
     });
     if (missing == gates.end())
       co_return done{};
     if (!may_wait || !gateway_.may_await_declaration()) {
-      const auto fault = undeclared_gate(*missing, static_cast<size_t>(missing - gates.begin()));
+      std::set<std::string> others;
+      for (const auto& gate : declared.gates)
+        if (gate.name != *missing)
+          others.insert(gate.name);
+      const auto fault = undeclared_gate(*missing, static_cast<size_t>(missing - gates.begin()), others);
       co_return make_error(fault.code, fault.message, field + fault.field);
     }
     co_await patience(gateway_);
   }
 }
 
+answer<gate_names> gate_checks::stored_gates(put_schedule_request x) {
+  const schedule_request request{name_without_guard(x.name)};
+  const auto stored = co_await gateway_.ask(gateway_.links.generator, request).or_error();
+  co_return stored ? gates_of(gateway_, stored->definition) : gate_names{};
+}
+
+answer<gate_names> gate_checks::stored_gates(put_monitor_request x) {
+  const monitors_request request{name_without_guard(x.name)};
+  const auto stored = co_await gateway_.ask(gateway_.links.health, request).or_error();
+  co_return stored && stored->monitors.size() == 1 ? gates_of(gateway_, stored->monitors.front().definition)
+                                                   : gate_names{};
+}
+
+answer<gate_names> gate_checks::stored_gates(put_rule_request x) {
+  const rule_request request{name_without_guard(x.name)};
+  const auto stored = co_await gateway_.ask(gateway_.links.generator, request).or_error();
+  co_return stored ? gates_of(gateway_, stored->definition) : gate_names{};
+}
+
+// A definition whose gate is missing can still be paused. Until the format has risen, a server may resume a definition
+// with a put that has no condition.
+template <class Record, class Owner, class Request>
+answer<Record> gate_checks::save(Owner owner, Request x, std::string field) {
+  const auto gates = gates_of(gateway_, x.definition);
+  gate_names tolerated;
+  if (is_paused(x.definition) && !gates.empty())
+    tolerated = co_await stored_gates(x);
+  co_await check_declared(gates, std::move(field), std::move(tolerated));
+  if (!x.name.contains(guard_separator) && co_await gateway_.read_format() >= type_rules_format)
+    x.name = with_guard(std::move(x.name), keeps_pause_guard);
+  co_return co_await gateway_.ask(owner, std::move(x));
+}
+
 answer<schedule_record> gate_checks::pass(put_schedule_request x) {
-  co_await check_declared(gates_of(gateway_, x.definition), "/task");
-  co_return co_await gateway_.ask(gateway_.links.generator, std::move(x));
+  return save<schedule_record>(gateway_.links.generator, std::move(x), "/task");
 }
 
 answer<monitor_record> gate_checks::pass(put_monitor_request x) {
-  co_await check_declared(gates_of(gateway_, x.definition), "/repair/task");
-  co_return co_await gateway_.ask(gateway_.links.health, std::move(x));
+  return save<monitor_record>(gateway_.links.health, std::move(x), "/repair/task");
 }
 
 answer<rule_record> gate_checks::pass(put_rule_request x) {
-  co_await check_declared(gates_of(gateway_, x.definition), "/task");
-  co_return co_await gateway_.ask(gateway_.links.generator, std::move(x));
+  return save<rule_record>(gateway_.links.generator, std::move(x), "/task");
 }
 
 answer<rollout_record> gate_checks::pass(create_rollout_request x) {
@@ -157,8 +200,8 @@ answer<std::string> gate_checks::find_user(std::string gate) {
   const auto& links = gateway_.links;
   std::string user;
   const auto has_user = [&](const std::string& kind, const auto& records) {
-    const auto found =
-      std::ranges::find_if(records, [&](const auto& x) { return requires_gate(gateway_, x.definition, gate); });
+    const auto found = std::ranges::find_if(
+      records, [&](const auto& x) { return std::ranges::contains(gates_of(gateway_, x.definition), gate); });
     if (found != records.end())
       user = kind + " \"" + name_of_record(*found) + "\" requires it: change or end that first";
     return !user.empty();

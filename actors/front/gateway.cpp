@@ -58,7 +58,7 @@ answer<limit_page> gateway_state::change_limit(change_limit_request x) {
 answer<rollout_record> gateway_state::create_rollout(create_rollout_request x) {
   if (auto fault = intake.cannot_take(0, 0))
     return make_error(fault);
-  if (auto fault = check_submission(x.definition.task, context.types, context.options.snapshot_roots))
+  if (auto fault = context.check_task(x.definition.task))
     return make_error(fault);
   return gates.pass(std::move(x));
 }
@@ -120,7 +120,7 @@ gateway_state::interface::behavior_type gateway(gateway_state::pointer self, gat
       [&state](const retry_request& x) { return state.retries.retry(retry_task_request{x.id}); },
       [&state](const delayed_retry_request& x) { return state.retries.retry(x); },
       [&state](const remove_request& x) { return state.partition.remove(x); },
-      [&context](const why_request& x) { return context.read(context.links.scheduler, x); },
+      [&state](const why_request& x) { return state.gates.explain(x); },
       [&state](const patch_request& x) {
         return state.partition.change(patch_command{x.id, x.importance, x.scheduled_at, x.deadline, x.tags}, x.id);
       },
@@ -152,6 +152,7 @@ gateway_state::interface::behavior_type gateway(gateway_state::pointer self, gat
       [&state](const paused_tenants_request& x) { return state.tenants.list(x); },
       [&state](const retire_version_request& x) { return state.versions.retire(x); },
       [&state](const drain_worker_request& x) { return state.versions.drain(x); },
+      [&state](declare_request& x) { return state.versions.declare(std::move(x)); },
       [&state](const settings_request& x) { return state.settings.settings(x); },
       [&state](const generate_request& x) { return state.generate(x); },
       [&context](const resources_request& x) { return context.ask(context.links.scheduler, x); },

@@ -2,6 +2,8 @@
 
 #include "actors/front/gateway_requests.hpp"
 #include "actors/state/documents/declared_types.hpp"
+#include "actors/state/values/format.hpp"
+#include "actors/state/values/submission_rules.hpp"
 
 #include <algorithm>
 
@@ -73,6 +75,27 @@ answer<command_result> first_accepted(answer<propose_reply> proposal) {
 void gateway_context::learn_types(const std::map<std::string, std::string>& settings) {
   types = options.task_types;
   types.merge(declared_types(settings));
+  constraints = type_constraint_table{settings};
+}
+
+bool gateway_context::knows(const submission& x) const {
+  return !x.spec || (types.contains(x.spec->task_type) &&
+                     (!needs_lock_of_type(*x.spec) || !needs_lock_of_type(*as_checked(x, constraints).spec)));
+}
+
+failure gateway_context::check_task(const submission& x) const {
+  if (x.spec && needs_lock_of_type(*x.spec))
+    return check_submission(as_checked(x, constraints), types, options.snapshot_roots);
+  return check_submission(x, types, options.snapshot_roots);
+}
+
+answer<std::map<std::string, std::string>> gateway_context::read_settings(std::vector<std::string> keys) {
+  co_return (co_await ask(links.scheduler, scheduler_status_request{std::move(keys)})).settings;
+}
+
+answer<uint32_t> gateway_context::read_format() {
+  std::vector<std::string> keys{std::string{format_setting}};
+  co_return format_of(co_await read_settings(std::move(keys)));
 }
 
 answer<done> gateway_context::read_declared_types() {

@@ -90,6 +90,7 @@ struct gateway_context {
   disk_report disk;
   bool leaving = false;        ///< the node stops
   std::set<std::string> types; ///< of tasks, that are known: those of the options, and those that the log declares
+  type_constraint_table constraints; ///< as they were when they were read last; the state machine applies them
   task_id_generator ids{1};
   std::vector<std::weak_ptr<const std::string>> gate_deletions; ///< the gates' names; one expires with its deletion
 
@@ -98,8 +99,17 @@ struct gateway_context {
   /// A task type that somebody declared, or that a worker served: `task_types.<type>` = 1.
   void learn_types(const std::map<std::string, std::string>& settings);
 
-  /// Whether its type is known here; one without a spec is refused for that.
-  bool knows(const submission& x) const { return !x.spec || types.count(x.spec->task_type) > 0; }
+  /// Whether its type is known here, with the lock that the task expects of it. One without a spec is refused for that.
+  bool knows(const submission& x) const;
+
+  /// `check_submission` with what is known here.
+  failure check_task(const submission& x) const;
+
+  /// The durable settings with these keys, if they are set.
+  answer<std::map<std::string, std::string>> read_settings(std::vector<std::string> keys);
+
+  /// The storage format in force.
+  answer<uint32_t> read_format();
 
   /// Fails with `not_leader` while the component has not started. `extra` is added to the timeout.
   template <class Handle, class Request>

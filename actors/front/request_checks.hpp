@@ -24,6 +24,7 @@ failure check_request(const type_health_request& x);
 failure check_request(const worker_versions_request& x);
 failure check_request(const retire_version_request& x);
 failure check_request(const drain_worker_request& x);
+failure check_request(const declare_request& x);
 failure check_request(const stats_request& x);
 failure check_request(const series_request& x);
 failure check_request(const wait_request& x);
@@ -80,6 +81,10 @@ failure check_log_entry(const log_entry& x);
 
 /// A task template, with the JSON form that it may have.
 failure check_template(const submission& task, const std::string& json = {});
+
+/// A task that a key with the role `worker` submits. Such a key gives no access to the node's machine or to KV keys,
+/// unless it names the task type. `handled` are the types that run inside the nodes.
+failure check_worker_child(const task_spec& x, const access_limits& limits, const std::set<std::string>& handled);
 
 /// `why` with the name and the position of its step. `part` precedes its field.
 failure step_failure(const write_steps_request& x, size_t position, const failure& why, const std::string& part = {});

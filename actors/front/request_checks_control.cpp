@@ -71,6 +71,27 @@ failure check_request(const retire_version_request& x) {
                                  "is not a valid version: use " + std::string{worker_version_rule});
 }
 
+failure check_request(const declare_request& x) {
+  const auto& declared = x.declared;
+  if (identity_of(x.worker).declarations.empty())
+    return {ec::invalid, "/worker", "is not the id of a worker with declarations: register over HTTP"};
+  field_checker checker;
+  for (const auto& [task_type, constraints] : declared.types)
+    checker.part("/declarations/types/" + task_type.substr(0, task_limits::type_bytes),
+                 check_fields(fields::type_constraint_fields(), constraints));
+  if (!declared.schedules)
+    return checker;
+  for (const auto& [name, definition] : *declared.schedules) {
+    const auto at = "/declarations/schedules/" + name.substr(0, task_limits::name_bytes);
+    checker
+      .require(!declared.app.empty() && name.starts_with(declared.app + '.'), at,
+               "the name must begin with that of the worker's app and a dot")
+      .require(definition.task.spec != nullptr, at + "/task", "is missing: specify the task to submit on each run")
+      .part(at, check_request(put_schedule_request{name, definition}));
+  }
+  return checker;
+}
+
 failure check_request(const drain_worker_request& x) {
   return field_checker{}
     .require(!x.name.empty(), "/name", "is empty: specify a name that `overwatch workers` lists")

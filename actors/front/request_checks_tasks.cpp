@@ -8,6 +8,7 @@
 #include "messages/fields/tables.hpp"
 #include "messages/front_bytes.hpp"
 #include "messages/settlement.hpp"
+#include "messages/snapshot_scope.hpp"
 
 #include <cmath>
 
@@ -271,6 +272,15 @@ failure check_request(const drive_request& x) {
 }
 
 // -- steps and workers -----------------------------------------------------------
+
+failure check_worker_child(const task_spec& x, const access_limits& limits, const std::set<std::string>& handled) {
+  if (limits.task_types.empty() && handled.contains(x.task_type))
+    return {ec::invalid, "/task_type",
+            "tasks of type " + x.task_type + " run inside the nodes: to submit one, the worker's key must list it"};
+  if (has_snapshot_scope(x))
+    return {ec::invalid, "/snapshot", "a key with the role worker cannot submit a snapshot scope: omit this field"};
+  return {};
+}
 
 failure step_failure(const write_steps_request& x, size_t position, const failure& why, const std::string& part) {
   const auto name = front_bytes(x.steps[position].name, step_limits::name_bytes);

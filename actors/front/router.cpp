@@ -59,6 +59,10 @@ router_state::interface::behavior_type router(router_state::pointer self, router
     if constexpr (std::is_same_v<std::decay_t<decltype(x)>, put_monitor_request> ||
                   std::is_same_v<std::decay_t<decltype(x)>, put_schedule_request>)
       state.propose_home(x.definition);
+    if constexpr (std::is_same_v<std::decay_t<decltype(x)>, declare_request>)
+      if (x.declared.schedules)
+        for (auto& [name, definition] : *x.declared.schedules)
+          state.propose_home(definition);
     if constexpr (has_level<std::decay_t<decltype(x)>>::value)
       return state.read<Reply>(control_partition, x);
     else

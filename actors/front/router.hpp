@@ -187,6 +187,9 @@ private:
                  failer fail);
   template <class Reply, class Request>
   void find_parents(const Request& x, Reply& reply, const taker<Reply>& done, sender<Reply, Request> send);
+  template <class Reply, class Request>
+  void pass_to_control(std::shared_ptr<Request> x, Reply& reply, const taker<Reply>& done, sender<Reply, Request> send);
+  partition_id partition_for(const task_spec& x, partition_id spread) const;
   std::vector<task_id> may_be_in_control(const submit_request& x, const std::vector<partition_id>& places) const;
   void import_new(std::shared_ptr<import_request> request, const std::set<task_id>& known,
                   caf::typed_response_promise<import_reply> promise);
@@ -201,6 +204,8 @@ private:
   uint32_t partitions_ = 0; // of the cluster; 0: that is not known yet
   task_id_generator ids_{1};
   partition_id spread_ = 0; // where the last request went whose tasks may go anywhere
+  // The types for whose limits a partition has refused a task, and until when their tasks go to the control partition.
+  std::map<std::string, caf::actor_clock::time_point> limited_types_;
   std::map<partition_id, leader_report> leaders_;
   std::map<partition_id, caf::actor_clock::time_point> leaderless_since_;
   std::map<std::string, peer_report> peers_; // up or down

@@ -72,7 +72,7 @@ void router_state::import_to(partition_id partition, std::shared_ptr<import_requ
     if (partition == control_partition)
       done(reply);
     else
-      find_parents<import_reply>(*request, reply, done, &router_state::import_to);
+      pass_to_control<import_reply>(request, reply, done, &router_state::import_to);
   };
   ask_leader<import_reply>(operation_of(partition, effect::repeatable), request, with_receipts, std::move(fail));
 }

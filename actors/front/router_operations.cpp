@@ -154,7 +154,7 @@ void router_state::go(const operation_ptr& x) {
     auto others = nodes_older_than(x->protocol);
     others.erase(std::find(others.begin(), others.end(), node));
     const auto rest = others.empty() ? std::string{} : ", and also " + strings::join(others, ", ");
-    fail(x, make_error(ec::unavailable, "node " + node + leader_too_old + rest));
+    fail(x, make_error(ec::unavailable, "node " + node + leader_too_old + rest, std::string{needs_upgrade_field}));
     return;
   }
   if (must_wait_for_link(*x, node)) {

@@ -288,6 +288,37 @@ void router_state::find_parents(const Request& x, Reply& reply, const taker<Repl
   ask_leader<statuses_reply>(operation_of(control_partition, effect::none), question, with_parents, not_known);
 }
 
+// Only the partitions know the limits of a type for certain, so the router learns of them from a refusal. The moved
+// tasks may be the parents of others.
+template <class Reply, class Request>
+void router_state::pass_to_control(std::shared_ptr<Request> x, Reply& reply, const taker<Reply>& done,
+                                   sender<Reply, Request> send) {
+  constexpr std::chrono::minutes memory{10};
+  const auto moved = std::make_shared<Request>();
+  std::vector<size_t> positions;
+  for (size_t i = 0; i < reply.receipts.size(); ++i)
+    if (reply.receipts[i].error.field == belongs_in_control_field) {
+      limited_types_[spec_of(x->tasks[i])->task_type] = self_->clock().now() + memory;
+      moved->tasks.push_back(x->tasks[i]);
+      positions.push_back(i);
+    }
+  if (positions.empty()) {
+    find_parents<Reply>(*x, reply, done, send);
+    return;
+  }
+  const auto all = std::make_shared<Reply>(std::move(reply));
+  const auto with_receipts = [=, this](Reply& there) {
+    for (size_t i = 0; i < positions.size(); ++i)
+      all->receipts[positions[i]] = std::move(there.receipts[i]);
+    find_parents<Reply>(*x, *all, done, send);
+  };
+  (this->*send)(control_partition, moved, with_receipts, [all, done, positions](const caf::error& why) {
+    for (const auto position : positions)
+      all->receipts[position].error = describe(why);
+    done(*all);
+  });
+}
+
 // -- tasks of one request that go to several partitions --------------------------------
 
 /// Those that go to one of them, and where they stand in the request.

@@ -54,16 +54,31 @@ void router_state::submit_to(partition_id partition, std::shared_ptr<submit_requ
     for (auto& receipt : reply.receipts)
       if (receipt.existing && chosen->count(receipt.id) > 0)
         receipt.existing = false; // an earlier try of this request stored it
-    if (partition == control_partition)
+    if (partition == control_partition) {
       done(reply);
-    else
-      find_parents<submit_reply>(*request, reply, done, &router_state::submit_to);
+      return;
+    }
+    for (size_t i = 0; i < reply.receipts.size(); ++i)
+      if (auto& spec = request->tasks[i].spec;
+          reply.receipts[i].error.field == belongs_in_control_field && chosen->contains(spec->id)) {
+        auto unnamed = std::make_shared<task_spec>(*spec);
+        unnamed->id = {}; // so that its id names the partition that has it
+        spec = std::move(unnamed);
+      }
+    pass_to_control<submit_reply>(request, reply, done, &router_state::submit_to);
   };
   auto op = operation_of(partition, effect::repeatable);
   op->client = request->client.value_or(0);
   if (const auto load = load_of(*request); is_batch(load))
     op->batch = load;
   ask_leader<submit_reply>(std::move(op), request, with_receipts, std::move(fail));
+}
+
+partition_id router_state::partition_for(const task_spec& x, partition_id spread) const {
+  const auto limited = limited_types_.find(x.task_type);
+  return limited != limited_types_.end() && self_->clock().now() < limited->second
+           ? control_partition
+           : choose_partition(x, spread, partitions_);
 }
 
 caf::result<submit_reply> router_state::submit(submit_request& x) {
@@ -73,7 +88,7 @@ caf::result<submit_reply> router_state::submit(submit_request& x) {
   places.reserve(x.tasks.size());
   auto spread = partitions_ > 1 ? next_spread() : control_partition;
   for (const auto& task : x.tasks) // one without a spec is refused there
-    places.push_back(task.spec ? choose_partition(*task.spec, spread, partitions_) : control_partition);
+    places.push_back(task.spec ? partition_for(*task.spec, spread) : control_partition);
   auto doubtful = may_be_in_control(x, places);
   auto is_plain = first_of(places) == control_partition || std::none_of(x.tasks.begin(), x.tasks.end(), has_parents);
   if (is_plain && doubtful.empty() && are_one(places) && leads_alone(first_of(places)))

@@ -18,6 +18,7 @@
 #include "actors/state/values/tenant_setting.hpp"
 #include "actors/state/values/worker_exclusions.hpp"
 #include "config/log/log.hpp"
+#include "config/text/nearest_name.hpp"
 #include "messages/guarded_name.hpp"
 #include "messages/restore_pause.hpp"
 
@@ -71,9 +72,11 @@ failure setting_answers::check(const std::string& key, const std::string& value)
       continue;
     auto type = key.substr(std::min(key.size(), rule.key.size()));
     if (rule.key == slots_setting.name && gateway_.types.count(type) == 0)
-      return {ec::not_found, '/' + key, "there is no task type " + type};
+      return {ec::not_found, '/' + key,
+              "there is no task type " + type + strings::nearest_name_hint(type, gateway_.types)};
     if (rule.key == paused_types_setting && !value.empty() && gateway_.types.count(type) == 0)
-      return {ec::not_found, '/' + key, "there is no task type " + type.substr(0, 64)};
+      return {ec::not_found, '/' + key,
+              "there is no task type " + type.substr(0, 64) + strings::nearest_name_hint(type, gateway_.types)};
     if (rule.key == paused_types_setting && type == notification_type)
       return {ec::invalid, '/' + key, "notifications cannot be paused; add a silence instead"};
     if (rule.key == task_types_setting && !is_task_type(type))

@@ -26,16 +26,6 @@ namespace overwatch {
 
 namespace {
 
-// A worker's key gives no access to the node's machine or to KV keys, unless it names the task type.
-failure check_worker_child(const task_spec& x, const access_limits& limits, const std::set<std::string>& handled) {
-  if (limits.task_types.empty() && handled.contains(x.task_type))
-    return {ec::invalid, "/task_type",
-            "tasks of type " + x.task_type + " run inside the nodes: to submit one, the worker's key must list it"};
-  if (has_snapshot_scope(x))
-    return {ec::invalid, "/snapshot", "a key with the role worker cannot submit a snapshot scope: omit this field"};
-  return {};
-}
-
 // The parent's time, and 58 bits that depend on its id, its generation and the name. The standard fixes the algorithms.
 task_id derived_child_id(const task_id& parent, std::optional<uint32_t> generation, const std::string& name) {
   constexpr uint64_t sequence_bits = 0xFFF;
@@ -184,7 +174,8 @@ caf::result<step_page> step_answers::write(write_steps_request& x) {
                        [this](const auto& step) { return gateway_.knows(step.task); });
   };
   auto read_parent = [this, held, promise](done) {
-    gateway_.read(gateway_.links.replica, get_request{held->id})
+    (gateway_.options.partition == control_partition ? gateway_.read(gateway_.links.replica, get_request{held->id})
+                                                     : read_with_constraints(held))
       .then([this, held, promise](const task_record& parent) { prepare_children(held, parent, promise); }, promise);
   };
   if (known())
@@ -192,6 +183,20 @@ caf::result<step_page> step_answers::write(write_steps_request& x) {
   else
     gateway_.when_declared(known).then(read_parent, promise);
   return promise;
+}
+
+// The limits of a child's type decide about its partition.
+answer<task_record> step_answers::read_with_constraints(request_ptr x) {
+  std::set<std::string> keys;
+  for (const auto& step : x->steps)
+    if (step.task.spec)
+      keys.insert(std::string{type_constraints_setting} + step.task.spec->task_type);
+  if (!keys.empty()) {
+    auto settings = co_await gateway_.read_settings(std::ranges::to<std::vector>(keys));
+    for (const auto& key : keys)
+      gateway_.constraints.set(key, settings[key]);
+  }
+  co_return co_await gateway_.read(gateway_.links.replica, get_request{x->id});
 }
 
 void step_answers::prepare_children(const request_ptr& x, const task_record& parent, page_promise promise) {
@@ -213,7 +218,7 @@ void step_answers::prepare_children(const request_ptr& x, const task_record& par
       }
     if (!spec)
       continue;
-    auto fault = check_submission(x->steps[i].task, gateway_.types, gateway_.options.snapshot_roots);
+    auto fault = gateway_.check_task(x->steps[i].task);
     if (!fault && x->worker_role)
       fault = check_worker_child(*spec, x->limits, gateway_.options.handled_types);
     if (fault) {
@@ -223,7 +228,9 @@ void step_answers::prepare_children(const request_ptr& x, const task_record& par
     auto child = child_spec(*spec, parent.spec, time);
     if (x->worker_role && !child->unique_key.empty())
       child->further.set(submitting_key, key_tag_of(parent.state.worker).value_or(""));
-    if (own == control_partition || choose_partition(*child, own, partitions) != control_partition) {
+    const auto* constraints = gateway_.constraints.find(child->task_type);
+    if (own == control_partition || (choose_partition(*child, own, partitions) != control_partition &&
+                                     (constraints == nullptr || !constraints->has_limits()))) {
       child->id = gateway_.ids.next(time, own);
       spec = std::move(child);
       continue;

@@ -20,6 +20,7 @@ private:
   using request_ptr = std::shared_ptr<write_steps_request>;
   using page_promise = caf::typed_response_promise<step_page>;
 
+  answer<task_record> read_with_constraints(request_ptr x);
   void prepare_children(const request_ptr& x, const task_record& parent, page_promise promise);
   void store(write_steps_request x, page_promise promise);
   void cancel_remote_children(const task_id& parent, std::vector<task_id> children, step_page page,

@@ -89,8 +89,7 @@ failure task_import::check(const imported_task& x) const {
   if (auto fault = check_outcome(x))
     return fault;
   // Nobody has to run what has ended.
-  const auto& roots = gateway_.options.snapshot_roots;
-  return ended ? check_submission(x.task, {type}, roots) : check_submission(x.task, gateway_.types, roots);
+  return ended ? check_submission(x.task, {type}, gateway_.options.snapshot_roots) : gateway_.check_task(x.task);
 }
 
 answer<import_reply> task_import::import(import_request x) {

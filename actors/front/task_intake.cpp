@@ -121,7 +121,7 @@ void task_intake::store(submit_request& x, submit_promise promise, const tasks_b
       reply.receipts[i] = {other.spec.id, other.state.status, !fault, fault};
       continue;
     }
-    auto fault = check_submission(task, gateway_.types, gateway_.options.snapshot_roots);
+    auto fault = gateway_.check_task(task);
     if (!fault)
       fault = check_new_task(task);
     if (fault) {

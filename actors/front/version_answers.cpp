@@ -1,6 +1,7 @@
 #include "actors/front/version_answers.hpp"
 
 #include "actors/front/gateway_requests.hpp"
+#include "actors/front/request_checks.hpp"
 #include "actors/state/values/worker_exclusions.hpp"
 #include "messages/worker_identity.hpp"
 
@@ -126,6 +127,24 @@ answer<drain_worker_reply> version_answers::drain(drain_worker_request x) {
   co_await gateway_.propose(names.commands_to_set(x.name, value));
   co_await gateway_.when_mirrored();
   co_return drain_worker_reply{names.attached[x.name]};
+}
+
+answer<declare_reply> version_answers::declare(declare_request x) {
+  auto& declared = x.declared;
+  const auto& handled = gateway_.options.handled_types;
+  for (auto& [task_type, constraints] : declared.types)
+    if (handled.contains(task_type))
+      constraints = {};
+  if (declared.worker_role && declared.schedules) {
+    if (declared.limits.task_types.empty())
+      declared.refused_types.assign_range(handled);
+    for (const auto& [name, definition] : *declared.schedules)
+      if (const auto fault = check_worker_child(*definition.task.spec, declared.limits, handled))
+        co_return make_error(fault.code, fault.message, "/declarations/schedules/" + name + "/task" + fault.field);
+  }
+  co_await gateway_.read(gateway_.links.generator, std::move(x));
+  co_await gateway_.when_mirrored();
+  co_return declare_reply{};
 }
 
 } // namespace overwatch

@@ -14,6 +14,7 @@ public:
   answer<worker_versions_reply> list(worker_versions_request x);
   answer<retire_version_reply> retire(retire_version_request x);
   answer<drain_worker_reply> drain(drain_worker_request x);
+  answer<declare_reply> declare(declare_request x);
 
 private:
   gateway_context& gateway_;

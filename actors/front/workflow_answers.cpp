@@ -42,17 +42,13 @@ failure check_compensating_task(const submission& x) {
 
 } // namespace
 
-failure workflow_answers::check_task(const submission& x) const {
-  return check_submission(x, gateway_.types, gateway_.options.snapshot_roots);
-}
-
 failure workflow_answers::check_step(submission x) const {
   auto undo = take_compensating_task(x);
-  if (auto fault = check_task(x); fault || !undo)
+  if (auto fault = gateway_.check_task(x); fault || !undo)
     return fault;
   if (x.spec->keep_snapshot.count() > 0)
     return {ec::invalid, "/keep_snapshot", "cannot be combined with a compensating task: omit one of them"};
-  auto fault = check_task(*undo);
+  auto fault = gateway_.check_task(*undo);
   if (!fault)
     fault = check_compensating_task(*undo);
   fault.field = "/compensation" + fault.field;

@@ -13,7 +13,6 @@ public:
   answer<workflow_record> cancel(cancel_workflow_request x);
 
 private:
-  failure check_task(const submission& x) const;
   failure check_step(submission x) const;
   failure check(const submit_workflow_request& x) const;
   workflow_command command_for(submit_workflow_request x, const std::vector<size_t>& order);

@@ -15,6 +15,7 @@
 #include "config/log/log.hpp"
 #include "config/monitors/monitor_options.hpp"
 #include "messages/codec.hpp"
+#include "messages/definition_pause.hpp"
 #include "messages/guarded_name.hpp"
 
 #include <algorithm>
@@ -344,6 +345,9 @@ caf::result<Reply> health_manager_state::enqueue(Request x, Change change) {
   auto promise = self_->make_response_promise<Reply>();
   const auto guard = definition_guard::take_from(x.name);
   auto work = [this, x, guard, change, promise]() mutable {
+    if constexpr (saves_pause<Request>)
+      if (const auto* stored = book_->monitors().find(x.name); stored != nullptr && guard.keeps_pause())
+        keep_pause(x.definition, *stored);
     if (auto fault = is_monitor ? guard.check(book_->monitors().find(x.name))
                                 : guard.check(book_->silences().find(x.name, options_.clock())))
       promise.deliver(make_error(fault));

@@ -297,6 +297,8 @@ using generator_actor = schedule_requests::extend_with<rule_requests>::extend<
   caf::replies_to<generate_request>::with<submit_reply>,
   // From the sessions of edge nodes.
   caf::replies_to<edge_slots_request>::with<edge_receipt>,
+  // What an attached worker declares.
+  caf::replies_to<declare_request>::with<declare_reply>,
   // What was applied: ended tasks, settings, documents.
   caf::reacts_to<applied_ptr>,
   // From the event hub: this rule has new events.

@@ -38,7 +38,7 @@ namespace overwatch {
 /// programs and edge nodes send no `hello`, so neither number limits them. When `oldest_protocol` is raised, delete the
 /// code for the peers below it. Code for an older store format stays, because stores of every release still open.
 /// 15 is the protocol of 0.9.0. A later request names its protocol as `since_protocol`.
-inline constexpr uint32_t protocol_version = 15;
+inline constexpr uint32_t protocol_version = 16;
 inline constexpr uint32_t oldest_protocol = 15;
 
 /// The newest version of what is in the log and the store that this program understands.

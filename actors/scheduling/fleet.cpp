@@ -38,6 +38,7 @@ fleet::address address_of(const caf::actor_addr& x) { return x ? fleet::address{
 void fleet::start_over() {
   paused_.clear(); // the settings are read again
   exclusions_ = {};
+  constraints_ = {};
   failures_ = {};
   removed_.clear();
   timed_drains_.clear();

@@ -7,6 +7,7 @@
 #include "actors/scheduling/node_holds.hpp"
 #include "actors/scheduling/ready_queue.hpp"
 #include "actors/state/values/worker_exclusions.hpp"
+#include "messages/type_constraints.hpp"
 #include "messages/worker_identity.hpp"
 
 #include <array>
@@ -214,6 +215,9 @@ public:
   void set_paused(const std::string& task_type, bool paused);
   bool is_paused(const std::string& task_type) const { return paused_.count(task_type) > 0; }
 
+  /// The scheduler passes the settings on to it.
+  type_constraint_table& constraints() { return constraints_; }
+
   /// Follows a setting for which `is_exclusion_setting` holds.
   void set_exclusion(const std::string& key, const std::string& value);
 
@@ -328,6 +332,7 @@ private:
   std::set<std::string> paused_;
   std::set<std::string> types_with_slots_;
   worker_exclusions exclusions_;
+  type_constraint_table constraints_;
   failed_workers failures_;
   uint64_t starts_ = 0;
   uint64_t last_number_ = 0;

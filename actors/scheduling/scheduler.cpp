@@ -420,6 +420,8 @@ void scheduler_state::use_setting(const std::string& key, const std::string& val
         resize(*pool);
   } else if (key == format_setting) {
     format_ = format_of(settings_);
+  } else if (key.starts_with(type_constraints_setting)) {
+    fleet_.constraints().set(key, value);
   } else if (is_exclusion_setting(key)) {
     fleet_.set_exclusion(key, value);
   } else if (auto task_type = paused_type(key)) {

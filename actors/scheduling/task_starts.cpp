@@ -247,7 +247,9 @@ void task_starts::start_submitted(command_batch& entry, size_t submits, timestam
       if (!submit || static_cast<size_t>(submit->task.spec->importance) != importance ||
           holds_up(still, submit->task.spec->task_type))
         continue;
-      const auto spec = submit->task.spec;           // the vector grows below
+      auto spec = submit->task.spec; // the vector grows below
+      if (auto bound = nodes_.constraints().bind(*spec))
+        spec = std::move(bound);
       auto copy = running_.starts_or_runs(spec->id); // any other start is refused
       auto fresh = !copy && spec->unique_key.empty() && spec->cache.key.empty();
       const auto limits = slot_of_open_limits(*spec, now);

@@ -26,7 +26,7 @@ std::optional<why_reply> explain_excluded_workers(const task_record& record, con
     return reply;
   }
   for (const auto* pool : nodes.pools_of(spec.task_type)) {
-    const auto& [name, host, version] = pool->worker;
+    const auto& [name, host, version, declarations] = pool->worker;
     if (pool->host->work.draining || !fleet::fits(key, *pool))
       continue;
     if (pool->work.is_drained) {

@@ -58,7 +58,7 @@ overwatch_library(actors_state LOOPS
     lifecycle/admission_control_keepers.cpp
     lifecycle/task_lifecycle.cpp
     lifecycle/task_lifecycle_conflicts.cpp
-    lifecycle/task_lifecycle_gates.cpp
+    lifecycle/task_lifecycle_rules.cpp
     lifecycle/task_lifecycle_held.cpp
     steps/step_commands.cpp
     steps/step_commands_entities.cpp

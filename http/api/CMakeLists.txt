@@ -5,7 +5,7 @@ overwatch_library(http_api
     monitor_privileges.cpp definition_warnings.cpp unknown_metrics.cpp actors.cpp
     metrics.cpp monitor_uptime.cpp monitors.cpp pools.cpp preconditions.cpp receivers.cpp replication.cpp resources.cpp retries.cpp route.cpp router.cpp
     rules.cpp schedules.cpp series.cpp service.cpp silence_scope.cpp silences.cpp stats.cpp steps.cpp task_actions.cpp task_control.cpp
-    task_logs.cpp task_types.cpp tasks.cpp trace_context.cpp type_owners.cpp vehicles.cpp worker_reports.cpp worker_versions.cpp workers.cpp
+    task_logs.cpp task_types.cpp tasks.cpp trace_context.cpp type_owners.cpp vehicles.cpp worker_declarations.cpp worker_reports.cpp worker_versions.cpp workers.cpp
     workflows.cpp edges.cpp rollouts.cpp retry_plan.cpp routing.cpp task_wait.cpp task_watch.cpp owed_undos.cpp
   LINK overwatch::http_auth)
 target_link_libraries(overwatch_http_api PRIVATE dep::sodium)

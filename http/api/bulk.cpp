@@ -44,6 +44,7 @@ struct bulk_request {
   milliseconds spread{0};
   bool fresh = false;
   bool force = false;
+  bool all = false;       // confirms an empty filter
   std::string group;      // of failures; empty: any task
   bool adds_held = false; // to the failed tasks of the group
 };
@@ -69,7 +70,7 @@ constexpr bulk_rule spread_rule{"spread", [](const input& in, bulk_request& x) {
 constexpr std::array<bulk_rule, 6> group_rules{
   {filter_rule, dry_run_rule, cursor_rule, fresh_rule, force_rule, spread_rule}};
 
-constexpr std::array<bulk_rule, 10> bulk_rules{{
+constexpr std::array<bulk_rule, 11> bulk_rules{{
   {"action",
    [](const input& in, bulk_request& x) {
      bulk_action value{};
@@ -78,6 +79,7 @@ constexpr std::array<bulk_rule, 10> bulk_rules{{
    }},
   filter_rule,
   {"ids", [](const input& in, bulk_request& x) { read_ids(in, max_named, x.ids); }},
+  {"all", [](const input& in, bulk_request& x) { read_boolean(in, x.all); }},
   {"priority",
    [](const input& in, bulk_request& x) {
      priority value{};
@@ -96,8 +98,11 @@ void check_together(const bulk_request& x, error_list& errors) {
   place root{};
   if (!x.action)
     refuse_missing(root, errors, "action");
-  if (x.filter.has_value() == !x.ids.empty())
-    errors.add(root.child("filter"), "value_error", "send either filter ({} matches all tasks) or ids");
+  if ((x.filter || x.all) == !x.ids.empty())
+    errors.add(root.child("filter"), "value_error", "send one of filter, ids and \"all\": true");
+  else if (x.filter_json == "{}" && !x.all)
+    errors.add(root.child("filter"), "value_error",
+               "an empty filter matches every task: add a condition, or confirm that with \"all\": true");
   if (x.action == bulk_action::set_priority && !x.importance)
     refuse_missing(root, errors, "priority");
   if (x.action && x.action != bulk_action::retry && (x.fresh || x.force || x.spread.count() > 0))
@@ -513,6 +518,12 @@ response change_tasks(service& s, const request& x) {
   bulk_request what;
   if (auto error = read_body(x, bulk_rules, what, check_together))
     return std::move(*error);
+  if (what.all && !what.filter) {
+    what.filter.emplace();
+    what.filter_json = "{}";
+  }
+  if (what.action == bulk_action::retry && what.filter && what.filter->statuses.empty() && !selects_held(*what.filter))
+    what.filter->statuses = {task_status::failed};
   return run_bulk(s, x, what);
 }
 
@@ -549,8 +560,8 @@ std::vector<route> bulk_routes() {
     route{"POST", "/api/overwatch/tasks/bulk", needs::task_operator, change_tasks}
       .named("changeTasks", "Cancel, retry, delete, run or unpin many tasks, or change their priority")
       .details("Applies to the listed tasks, or to all that match the filter and whose status allows the action: "
-               "unfinished tasks for `cancel` and `priority`, pinned ones for `unpin`, finished tasks for `retry` and "
-               "`delete`, and for "
+               "unfinished tasks for `cancel` and `priority`, pinned ones for `unpin`, finished tasks for `delete`, "
+               "failed ones for `retry` unless the filter has a `status`, and for "
                "`run_now` those that wait for their start time or a backoff, oldest first. One request handles up to "
                "10,000 tasks (100,000 with `dry_run`) and stops after a few seconds. A retry that matches over 200,000 "
                "tasks handles up to five times as many. It takes the oldest tasks first, and also resumes held tasks "

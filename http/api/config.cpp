@@ -5,6 +5,7 @@
 #include "http/json/json_text.hpp"
 #include "http/api/service.hpp"
 #include "messages/restore_pause.hpp"
+#include "messages/type_constraints.hpp"
 
 #include <array>
 
@@ -206,7 +207,7 @@ response get_config(service& s, const request&) {
   for (const auto& [key, value] : settings->values) {
     if (key.compare(0, slots_prefix.size(), slots_prefix) == 0)
       slots[key.substr(slots_prefix.size())] = value;
-    else
+    else if (!key.starts_with(type_constraints_setting)) // the task types show them
       append_setting(json.member(key), value);
   }
   append_settings(json.member("slots"), slots);

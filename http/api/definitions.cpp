@@ -1,10 +1,12 @@
 #include "http/api/definitions.hpp"
 
 #include "config/text/address.hpp"
+#include "config/text/json_member.hpp"
 #include "http/api/definition_warnings.hpp"
 #include "http/json/json_text.hpp"
 #include "http/json/monitor_json.hpp"
 #include "http/api/preconditions.hpp"
+#include "messages/definition_pause.hpp"
 #include "messages/heartbeat.hpp"
 
 #include <algorithm>
@@ -61,15 +63,28 @@ failure check_preconditions(const request& x, const std::optional<Record>& curre
                                 '"' + name.substr(0, task_limits::name_bytes) + '"');
 }
 
+// The request with the stored pause, unless the body has the member that pauses such a definition.
+template <class Record, class Request>
+Request with_kept_pause(const request& x, Request put, const std::optional<Record>& current) {
+  if constexpr (saves_pause<Request>) {
+    json::value body;
+    const auto* name = std::is_same_v<Record, rule_record> ? "enabled" : "paused";
+    const auto* mentioned = !current || parse_bounded_json(x.body, {}, body) ? nullptr : member_of(&body, name);
+    if (current && (mentioned == nullptr || mentioned->is_null()))
+      keep_pause(put.definition, current->definition);
+  }
+  return put;
+}
+
 constexpr int max_guarded_rounds = 8;
 
 enum class definition_change : uint8_t { put, removal };
 
 // The preconditions are evaluated here, on the current definition. The leader then applies the change only to that same
-// definition. If another change came in between, they are evaluated again.
+// definition. If another change came in between, they are evaluated again. So it is with the pause.
 template <class Record, class Request>
 caf::expected<Record> change_definition(service& s, const request& x, Request change, definition_change kind) {
-  if (!has_preconditions(x) || change.name.empty())
+  if (!(has_preconditions(x) || saves_pause<Request>) || change.name.empty())
     return s.ask<Record>(std::move(change));
   const auto name = change.name;
   for (int round = 0; round < max_guarded_rounds; ++round) {
@@ -81,7 +96,7 @@ caf::expected<Record> change_definition(service& s, const request& x, Request ch
     if (auto fault = check_preconditions(x, *current, name))
       return make_error(fault);
     change.name = with_guard(name, *current ? fingerprint_of(**current) : std::string{});
-    auto changed = s.ask<Record>(change);
+    auto changed = s.ask<Record>(with_kept_pause(x, change, *current));
     const auto fault = changed ? failure{} : describe(changed.error());
     if (fault.field != precondition_field)
       return changed;
@@ -94,12 +109,13 @@ template <class Record, class Request, class Validate>
 caf::expected<Record> store_or_validate(service& s, const request& x, Request put, Validate validate) {
   if (error_list checked_before; !is_dry_run(x, checked_before))
     return change_definition<Record>(s, x, std::move(put), definition_change::put);
-  if (has_preconditions(x)) {
+  if (has_preconditions(x) || saves_pause<Request>) {
     const auto current = current_record<Record>(s, put.name);
     if (!current)
       return current.error();
     if (auto fault = check_preconditions(x, *current, put.name))
       return make_error(fault);
+    put = with_kept_pause(x, std::move(put), *current);
   }
   const auto validator = s.options.configuration()->validator;
   if (!validator)

@@ -2,6 +2,7 @@
 
 #include "config/text/percent.hpp"
 #include "config/text/strings.hpp"
+#include "messages/shared_keys.hpp"
 #include "messages/snapshot_scope.hpp"
 
 #include <algorithm>
@@ -41,14 +42,15 @@ void add_prefix(const std::string& prefix, std::string& name) {
   name = prefix + (prefix.size() + name.size() > task_limits::label_bytes ? hash_of_secret(name) : name);
 }
 
+bool has_name_prefix(const caller& who) { return is_limited(who) && who.key->has_prefix; }
+
 // Concurrency keys and exclusive names stay shared: tasks rely on excluding each other, whoever submitted them.
-void prefix_shared_names(const access_limits& limits, task_spec& spec) {
-  const auto prefix = name_prefix(limits);
+void prefix_shared_names(const caller& who, task_spec& spec) {
+  const auto prefix = name_prefix(who.key->limits);
   for (auto* name : {&spec.unique_key, &spec.cache.key, &spec.rate.key})
     add_prefix(prefix, *name);
   if (auto rates = spec.further.get(more_rates)) {
-    for (auto& rate : *rates)
-      add_prefix(prefix, rate.key);
+    limit_rates(who, *rates);
     spec.further.set(more_rates, *rates);
   }
 }
@@ -96,10 +98,20 @@ std::optional<problem> limit_task(const caller& who, submission& task) {
   auto spec = std::make_shared<task_spec>(*task.spec);
   if (!limits.fairness_key.empty())
     spec->fairness_key = limits.fairness_key;
-  if (is_limited(who))
-    prefix_shared_names(limits, *spec);
+  if (has_name_prefix(who))
+    prefix_shared_names(who, *spec);
+  if (is_limited(who) && !(spec->unique_key.empty() && spec->cache.key.empty())) {
+    spec->further.erase(share_keys.number);
+    spec->further.set(limited_submitter, !limits.subsystem.empty());
+  }
   task.spec = std::move(spec);
   return std::nullopt;
+}
+
+void limit_rates(const caller& who, std::vector<rate_limit>& rates) {
+  if (has_name_prefix(who))
+    for (auto& rate : rates)
+      add_prefix(name_prefix(who.key->limits), rate.key);
 }
 
 std::string key_tag(const caller& who) {

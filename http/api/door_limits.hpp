@@ -15,9 +15,12 @@ std::optional<problem> refuse_subsystem(const caller& who, std::string_view subs
 std::optional<problem> refuse_spec(const caller& who, const task_spec& spec);
 
 /// Checks a task that is submitted through any API, and applies the key's limits to it. The task gets the key's
-/// fairness key. With a limited key it may have no snapshot scope, and its unique, cache and rate keys get a
-/// prefix (`limited:build:db`), so that it shares them only with keys of the same limits.
+/// fairness key. With a limited key it may have no snapshot scope, and it cannot share its unique key or cache key
+/// beyond the limits. If the key `has_prefix`, those and its rate keys get one, such as `limited:build:db`.
 std::optional<problem> limit_task(const caller& who, submission& task);
+
+/// Gives the rates that a worker declares the prefix that its key's tasks get.
+void limit_rates(const caller& who, std::vector<rate_limit>& rates);
 
 /// What the ids of the workers that this caller registers contain. Empty without a key.
 std::string key_tag(const caller& who);

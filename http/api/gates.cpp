@@ -1,5 +1,7 @@
+#include "config/text/nearest_name.hpp"
 #include "http/api/single_request.hpp"
 #include "http/api/shared_parameters.hpp"
+#include "messages/guarded_name.hpp"
 
 #include <algorithm>
 
@@ -61,10 +63,15 @@ response get_gate(service& s, const request& x) {
   if (!reply)
     return error_response(reply.error());
   const auto& name = x.values.front();
-  for (auto& gate : reply->gates)
+  std::set<std::string> others;
+  for (auto& gate : reply->gates) {
     if (gate.name == name)
       return gate_response(s, std::move(gate));
-  return error_response(404, "not_found", "gate \"" + name + "\" is not declared; declare it with PUT");
+    others.insert(gate.name);
+  }
+  return error_response(404, "not_found",
+                        "gate \"" + name + "\" is not declared" + strings::nearest_name_hint(name, others) +
+                          ". `overwatch gates set` or a PUT declares a gate");
 }
 
 // In a gate that was read, `by` and `reason` describe its latest change. They describe the new one only if the client
@@ -80,11 +87,30 @@ void drop_earlier_author_and_reason(const std::vector<gate_record>& gates, set_g
   }
 }
 
+caf::expected<gate_record> change_or_create_closed(service& s, const request& x, set_gate_request change) {
+  auto only_existing = x;
+  only_existing.if_match = "*";
+  if (auto changed = put_definition(s, only_existing, change);
+      changed || describe(changed.error()).field != precondition_field)
+    return changed;
+  auto only_new = x;
+  only_new.if_none_match = "*";
+  change.open = false;
+  return put_definition(s, only_new, std::move(change));
+}
+
+constexpr std::array<field_rule<bool>, 1> own_gate_members{{
+  {"create_closed", [](const input& in, bool& x) { read_boolean(in, x); }},
+}};
+
 response put_gate(service& s, const request& x) {
   set_gate_request change;
-  if (auto error =
-        read_optional_body(x, {{fields::gate_fields(), change.definition}, {fields::gate_switch_fields(), change}}))
-    return std::move(*error);
+  auto creates_closed = false;
+  if (!x.body.empty())
+    if (auto error =
+          read_body_fields(x, {{fields::gate_fields(), change.definition}, {fields::gate_switch_fields(), change}},
+                           {own_gate_members, creates_closed}))
+      return std::move(*error);
   change.name = x.values.front();
   if (x.is_own_reply) {
     const auto present = s.ask<gates_reply>(gates_request{});
@@ -93,7 +119,10 @@ response put_gate(service& s, const request& x) {
     drop_earlier_author_and_reason(present->gates, change);
   }
   change.by = author(x.who, std::move(change.by));
-  return gate_response(s, put_definition(s, x, std::move(change)));
+  const auto is_manual = !change.definition || change.definition->kind == gate_kind::manual;
+  return gate_response(s, creates_closed && is_manual && !change.open && x.if_match.empty()
+                            ? change_or_create_closed(s, x, std::move(change))
+                            : put_definition(s, x, std::move(change)));
 }
 
 } // namespace

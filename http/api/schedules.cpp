@@ -5,6 +5,7 @@
 #include "http/api/routing.hpp"
 #include "http/json/task_json.hpp"
 #include "http/json/task_template.hpp"
+#include "messages/declarations.hpp"
 #include "messages/schedule_home.hpp"
 
 #include <algorithm>
@@ -47,6 +48,8 @@ void append_schedule(std::string& out, const schedule_record& x, size_t history_
   json.raw("task", template_json(definition.task, definition.task_json));
   if (const auto home = definition.task.spec ? definition.task.spec->further.get(home_of_schedule) : std::nullopt)
     json.text("home", home->server);
+  if (const auto since = undeclared_time_of(definition))
+    json.time("undeclared_since", *since);
   auto last_run = std::find_if(x.history.begin(), x.history.end(), [](const auto& y) { return run_of_slot(y); });
   if (last_run == x.history.end())
     json.null("last_run");
@@ -133,7 +136,9 @@ std::vector<route> schedule_routes() {
     route{"PUT", "/api/overwatch/schedules/{name}", needs::operator_, definition_handler<put_schedule>}
       .ignores_reply_fields()
       .named("putSchedule", "Create or replace a schedule")
-      .details("Runs that were due before the change are not caught up.")
+      .details(
+        "Runs that were due before the change are not caught up. While an attached worker declares the schedule, "
+        "only its pause can change.")
       .takes({dry_run_parameter(), assumed_types_parameter(), if_match_parameter(), if_none_match_parameter()})
       .needs_body("NewSchedule")
       .example("cron", R"({"cron": "0 3 * * mon-fri", "time_zone": "Europe/Berlin",
@@ -141,13 +146,13 @@ std::vector<route> schedule_routes() {
       .example("interval", R"({"interval": "1h", "task": {"name": "Check", "task_type": "system_health"}})")
       .returns(200, "Schedule", "The schedule.")
       .with_header(definition_tag_header())
-      .fails_with({412, 507}),
+      .fails_with({409, 412, 507}),
     route{"DELETE", "/api/overwatch/schedules/{name}", needs::operator_,
           asks<remove_schedule_request, schedule_response, path_name>}
       .named("removeSchedule", "Delete a schedule")
       .takes({if_match_parameter(), if_none_match_parameter()})
       .returns(200, "Schedule", "The deleted schedule.")
-      .fails_with({404, 412, 507}),
+      .fails_with({404, 409, 412, 507}),
     route{"POST", "/api/overwatch/schedules/{name}/pause", needs::operator_,
           asks<control_schedule_request, schedule_response, path_name, schedule_action::pause>}
       .named("pauseSchedule", "Pause a schedule")
@@ -163,6 +168,7 @@ std::vector<route> schedule_routes() {
     route{"POST", "/api/overwatch/schedules/{name}/run", needs::operator_,
           asks<control_schedule_request, schedule_response, path_name, schedule_action::run_now>}
       .named("runSchedule", "Run a schedule now")
+      .details("Also during a pause. Unless `overlap` is `allow`, the task starts when the unfinished run has ended.")
       .takes(name_parameter())
       .returns(200, "Schedule", "The schedule after the change.")
       .fails_with({404, 507}),

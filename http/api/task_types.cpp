@@ -2,6 +2,7 @@
 #include "http/api/door_limits.hpp"
 #include "http/api/shared_parameters.hpp"
 #include "messages/machine_tasks.hpp"
+#include "messages/type_constraints.hpp"
 #include "messages/vehicle.hpp"
 
 #include <map>
@@ -47,12 +48,15 @@ response list_task_types(service& s, const request& /*unused*/) {
     types[pool.task_type].busy += pool.busy;
     types[pool.task_type].is_built_in |= pool.worker.empty();
   }
+  const type_constraint_table constraints{settings->values};
   return list_response("task_types", types, [&](std::string& out, const auto& type) {
-    write_task_type(out, type.first, *settings)
-      .integer("slots", type.second.slots)
+    auto json = write_task_type(out, type.first, *settings);
+    json.integer("slots", type.second.slots)
       .integer("busy", type.second.busy)
-      .boolean("declared", !type.second.is_built_in || settings->values.contains(declaration_setting(type.first)))
-      .close();
+      .boolean("declared", !type.second.is_built_in || settings->values.contains(declaration_setting(type.first)));
+    if (const auto* declared = constraints.find(type.first))
+      append_fields(json.member("constraints"), fields::type_constraint_fields(), *declared);
+    json.close();
   });
 }
 

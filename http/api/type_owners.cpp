@@ -43,11 +43,18 @@ caf::expected<std::map<std::string, std::string>> read_type_owners(service& s, c
 // `foreign` has the other owners by type, and is not empty.
 caf::error refuse_foreign_types(const std::string& app, const std::map<std::string, std::string>& foreign) {
   const auto& [task_type, owner] = *foreign.begin();
-  auto message = std::format(
-    R"(the task type "{0}" belongs to the app "{1}", so the app "{2}" cannot serve it. If these are different tasks, )"
-    R"(rename the type in "{2}", for example to "{2}.{0}". To hand the type over, stop the workers of "{1}" that )"
-    "serve it, and run `overwatch keys put {3} {2}`",
-    task_type, owner, app, type_owner_key(task_type));
+  auto message =
+    app.empty()
+      ? std::format(
+          R"(the task type "{0}" belongs to the app "{1}", so an app without a name cannot serve it. If this is that app, )"
+          R"(give it its name. If these are different tasks, rename the type. To free the type, stop the workers of "{1}" )"
+          "that serve it, and run `overwatch keys delete {2}`",
+          task_type, owner, type_owner_key(task_type))
+      : std::format(
+          R"(the task type "{0}" belongs to the app "{1}", so the app "{2}" cannot serve it. If these are different tasks, )"
+          R"(rename the type in "{2}", for example to "{2}.{0}". To hand the type over, stop the workers of "{1}" that )"
+          "serve it, and run `overwatch keys put {3} {2}`",
+          task_type, owner, app, type_owner_key(task_type));
   std::vector<std::string> others;
   for (auto i = std::next(foreign.begin()); i != foreign.end() && others.size() < named_conflicting_types; ++i)
     others.push_back(i->first);
@@ -85,6 +92,8 @@ caf::error claim_task_types(service& s, const std::string& app, const std::vecto
   }
   if (!foreign.empty())
     return refuse_foreign_types(app, foreign);
+  if (app.empty())
+    return {};
   for (const auto& task_type : unowned) {
     const auto owner = claim_unowned_type(s, app, task_type);
     if (!owner)

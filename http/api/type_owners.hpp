@@ -17,7 +17,8 @@ struct service;
 /// Followed by the task type, it names the KV key whose value is the owner's name.
 inline constexpr std::string_view type_owner_prefix = "overwatch/type-owners/";
 
-/// Makes `app` the owner of those types that have none. `ec::conflict` if another app owns one of them. Blocks.
+/// Makes `app` the owner of those types that have none. `ec::conflict` if another app owns one of them. An app
+/// without a name owns none. Blocks.
 caf::error claim_task_types(service& s, const std::string& app, const std::vector<served_type>& types);
 
 } // namespace overwatch::http

@@ -1,6 +1,7 @@
 #include "config/text/validated_json.hpp"
 #include "http/api/door_limits.hpp"
 #include "http/api/shared_parameters.hpp"
+#include "http/api/worker_declarations.hpp"
 #include "http/json/json_text.hpp"
 #include "http/api/service.hpp"
 #include "http/auth/sessions.hpp"
@@ -52,12 +53,15 @@ caf::expected<std::string> worker_of(const request& x) { return worker_of(x, x.v
 // -- registration ----------------------------------------------------------------
 
 struct new_worker : attach_request {
-  std::string app; // empty: it has no name
+  std::optional<std::string> app; // empty: it has no name; nothing: the worker does not say
+  std::optional<stated_declarations> stated;
 };
 
 void read_app_name(const input& in, new_worker& x) {
   constexpr std::string_view allowed = "abcdefghijklmnopqrstuvwxyz0123456789_-";
-  if (read_text(in, 1, task_limits::type_bytes, x.app) && x.app.find_first_not_of(allowed) != std::string::npos)
+  auto& app = x.app.emplace();
+  if (!in.value.is_null() && read_text(in, 1, task_limits::type_bytes, app) &&
+      app.find_first_not_of(allowed) != std::string::npos)
     in.refuse("1 to 64 characters of a-z, 0-9, '_' and '-'");
 }
 
@@ -80,7 +84,7 @@ constexpr std::array<field_rule<worker_capacity>, 1> worker_resource_rules{{
   {"memory_mb", [](const input& in, worker_capacity& x) { read_unsigned(in, 0, UINT32_MAX, *x.memory_mb); }},
 }};
 
-constexpr std::array<field_rule<new_worker>, 11> worker_rules{{
+constexpr std::array<field_rule<new_worker>, 12> worker_rules{{
   {"name",
    [](const input& in, new_worker& x) { read_text(in, 1, worker_limits::name_bytes, x.registration.worker.name); }},
   {"subsystems",
@@ -88,6 +92,7 @@ constexpr std::array<field_rule<new_worker>, 11> worker_rules{{
      read_texts(in, worker_limits::subsystems, task_limits::label_bytes, x.registration.subsystems);
    }},
   {"app", read_app_name},
+  {"declarations", [](const input& /*unused*/, new_worker& /*unused*/) {}}, // they depend on `app` and `types`
   {"host", [](const input& in, new_worker& x) { read_text(in, 1, worker_limits::host_bytes, x.host); }},
   {"version", [](const input& in, new_worker& x) { read_text(in, 1, worker_limits::version_bytes, x.version); }},
   {"types", read_served_types},
@@ -107,15 +112,22 @@ constexpr std::array<field_rule<new_worker>, 11> worker_rules{{
    }},
 }};
 
+void read_new_worker(const input& in, new_worker& x) {
+  read_object(in, worker_rules, x);
+  if (!in.errors.empty())
+    return;
+  const auto& worker = x.registration.worker;
+  if (worker.name.empty())
+    refuse_missing(in.at, in.errors, "name");
+  if (worker.types.empty())
+    refuse_missing(in.at, in.errors, "types");
+  else if (const auto* stated = in.value.get_object().if_contains("declarations"))
+    x.stated = read_declarations({*stated, in.at.child("declarations"), in.errors}, x.app.value_or(""), worker.types);
+}
+
 response create_worker(service& s, const request& x) {
   new_worker whole;
-  auto check = [](const new_worker& read, error_list& errors) {
-    if (read.registration.worker.name.empty())
-      refuse_missing(place{}, errors, "name");
-    if (read.registration.worker.types.empty())
-      refuse_missing(place{}, errors, "types");
-  };
-  if (auto error = read_body(x, worker_rules, whole, check))
+  if (auto error = read_body(x, [&](const input& in) { read_new_worker(in, whole); }))
     return std::move(*error);
   auto& body = whole.registration;
   for (const auto& served : body.worker.types)
@@ -126,13 +138,22 @@ response create_worker(service& s, const request& x) {
   for (const auto& subsystem : body.subsystems)
     if (auto refused = refuse_subsystem(x.who, subsystem))
       return error_response(*refused);
+  if (auto refused = whole.stated ? limit_declarations(x.who, *whole.stated) : std::nullopt)
+    return error_response(*refused);
+  if (whole.stated)
+    whole.declarations = digest_of(x.who, *whole.stated);
+  else if (whole.app && !whole.app->empty())
+    whole.declarations = mark_of_app_without_declarations(*whole.app);
   body.worker.address = x.who.address;
   whole.key_tag = key_tag(x.who);
   auto reply = s.ask<worker_registration>(attach_request{whole});
   if (!reply)
     return error_response(reply.error());
   // Only a valid registration makes an owner. The worker can claim nothing yet, because it lacks its id.
-  if (auto refusal = whole.app.empty() ? caf::error{} : claim_task_types(s, whole.app, body.worker.types)) {
+  auto refusal = whole.app ? claim_task_types(s, *whole.app, body.worker.types) : caf::error{};
+  if (!refusal && whole.stated)
+    refusal = declare(s, reply->worker, std::move(*whole.stated));
+  if (refusal) {
     std::ignore = s.ask<leave_reply>(leave_request{reply->worker}); // otherwise its lease ends it
     return error_response(refusal);
   }
@@ -584,7 +605,8 @@ std::vector<route> worker_routes() {
     route{"POST", "/api/overwatch/workers", needs::worker, create_worker}
       .named("createWorker", "Attach a worker")
       .details("For programs that execute tasks. Each task type is declared permanently. Nothing runs until the worker "
-               "claims it. 409: one of the types belongs to another `app`.")
+               "claims it. 409: one of the types belongs to another `app`, a declared schedule is not the app's, or "
+               "`declarations` need a server to be upgraded.")
       .needs_body("NewWorker")
       .example("one", R"({"name": "resizer", "types": {"resize": 8}})")
       .returns(200, "WorkerRegistration", "The worker is attached.")

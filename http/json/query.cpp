@@ -28,6 +28,13 @@ bool matches(std::string_view allowed, std::string_view name) {
   return allowed == name;
 }
 
+// Leaving one of these out selects nothing that its empty value would not.
+bool may_be_empty(std::string_view name) {
+  constexpr std::array<std::string_view, 11> names{
+    "q", "search", "prefix", "cursor", "after", "since", "limit", "wait", "by", "message_id", "assume_task_types"};
+  return std::ranges::contains(names, name);
+}
+
 // A number stays a number, so that the readers of bodies serve for parameters too.
 json::value typed(const std::string& text) {
   if (const auto number = strings::parse_number<int64_t>(text))
@@ -82,6 +89,9 @@ void query::check(std::string_view allowed, error_list& errors) const {
       known = known || matches(pattern, name);
       names.emplace_back(pattern);
     });
+    const auto is_empty = value.find_first_not_of(how == form::literal ? "" : ",") == std::string::npos;
+    if (known && is_empty && !may_be_empty(name) && !std::ranges::contains(names, "*"))
+      errors.add(root.child(name), "value_error", "is empty: give it a value, or omit the parameter");
     if (known)
       continue;
     if (names.empty())

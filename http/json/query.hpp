@@ -36,6 +36,7 @@ public:
   void add(std::string_view name, std::string_view value, form how, error_list& errors);
 
   /// Reports parameters that are not in `allowed`, a list separated by blanks. `context.*` allows a prefix.
+  /// Unless `allowed` has `*`, it also reports empty values, apart from free text and those for paging.
   void check(std::string_view allowed, error_list& errors) const;
 
   /// The value of a parameter that is given once; the last one when it is repeated.

@@ -80,7 +80,7 @@ void append_outline(object_writer& json, const task_spec& spec, const task_state
 void append_attempt(std::string& out, const attempt_record& x) {
   object_writer json{out};
   append_error(add_fields(json, fields::attempt_fields(), x).member("error"), x.error);
-  const auto [name, host, version] = identity_of(x.worker);
+  const auto [name, host, version, declarations] = identity_of(x.worker);
   if (!name.empty())
     json.text("worker_name", name);
   if (!host.empty())

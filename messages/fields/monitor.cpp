@@ -76,7 +76,7 @@ const table<monitor_definition>& monitor_fields() {
     field<&monitor::repair>("repair", "Automatic repair that is tried before the alert is escalated.")
       .of(repair_fields())
       .with_own_json(),
-    field<&monitor::paused>("paused", "A paused monitor runs no checks."),
+    field<&monitor::paused>("paused", "A paused monitor runs no checks. If omitted, it stays as it is.").takes_null(),
   };
   static const table<monitor> all{"monitor", rows, check_monitor_interval};
   return all;

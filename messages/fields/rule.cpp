@@ -17,7 +17,7 @@ const table<rule_definition>& rule_fields() {
   using rule = rule_definition;
   static const auto rows = {
     field<&rule::description>("description", "Free text.").bytes(0, task_limits::description_bytes),
-    field<&rule::enabled>("enabled", "False: the rule is not evaluated."),
+    field<&rule::enabled>("enabled", "False: the rule is not evaluated. If omitted, it stays as it is.").takes_null(),
     field<&rule::condition>("condition",
                             "A Lua expression, or a script that returns true or false. Empty or null: always true.")
       .bytes(0, max_chunk_bytes)

@@ -49,7 +49,8 @@ const table<schedule_definition>& schedule_fields() {
       .one_of(overlap_policy_names),
     field<&schedule::starts_at>("starts_at", "No runs before this time.").or_null(),
     field<&schedule::ends_at>("ends_at", "No runs at or after this time.").or_null(),
-    field<&schedule::paused>("paused", "A paused schedule creates no tasks."),
+    field<&schedule::paused>("paused", "A paused schedule creates no tasks. If omitted, it stays as it is.")
+      .takes_null(),
     field<&schedule::task>("task", "The task that each run creates.").required().with_own_json(),
     view<is_for_each_node, set_for_each_node>(
       "each_node", "Each run creates one task on every server and edge node that matches `task.placement`."),

@@ -38,7 +38,8 @@ const any_table& table_named(std::string_view name) {
     rollout_state_fields, rollout_node_fields, node_status_fields, node_resources_fields, edge_fields,
     join_tokens_fields, pool_fields, worker_fields, actors_fields, server_fields, partition_fields, replica_fields,
     series_point_fields, task_count_fields, receiver_test_fields, rule_trial_fields, new_server_fields,
-    node_drain_fields, transfer_fields, worker_versions_fields, retired_version_fields, worker_name_fields);
+    node_drain_fields, transfer_fields, worker_versions_fields, retired_version_fields, worker_name_fields,
+    type_constraint_fields);
   for (const auto* x : all)
     if (const auto* found = find_table(x, name))
       return *found;

@@ -19,6 +19,7 @@
 #include "messages/settlement.hpp"
 #include "messages/steps.hpp"
 #include "messages/task_history.hpp"
+#include "messages/type_constraints.hpp"
 #include "messages/type_health.hpp"
 #include "messages/worker_versions.hpp"
 #include "messages/workflow.hpp"
@@ -82,6 +83,7 @@ const table<retry_policy>& retry_policy_fields();
 const table<resource_request>& reservation_fields();
 const table<concurrency_limit>& concurrency_fields();
 const table<rate_limit>& rate_fields();
+const table<type_constraints>& type_constraint_fields();
 const table<result_cache>& cache_fields();
 const table<task_placement>& placement_fields();
 const table<snapshot_scope>& snapshot_fields();

@@ -61,6 +61,34 @@ const table<rate_limit>& rate_fields() {
   return all;
 }
 
+const table<type_constraints>& type_constraint_fields() {
+  constexpr size_t entries = task_limits::list_entries;
+  static const auto rows = {
+    field<&type_constraints::gates>("required_gates", "Every task requires these gates in addition to its own.")
+      .entries(0, entries)
+      .bytes(1, task_limits::label_bytes)
+      .store_key(),
+    field<&type_constraints::on_closed_gate>("on_closed_gate", "`wait` applies to a task that gets one of the gates.")
+      .one_of(gate_policy_names),
+    field<&type_constraints::cancel_on_gate_close>("cancel_on_gate_close",
+                                                   "True applies to a task that gets one of the gates."),
+    field<&type_constraints::exclusive>("exclusive", "The exclusive names of a task that has none.")
+      .entries(0, entries)
+      .bytes(1, task_limits::label_bytes)
+      .store_key(),
+    field<&type_constraints::concurrency>("concurrency", "The concurrency limits of a task that has none.")
+      .of(concurrency_fields())
+      .entries(0, max_limits_of_a_kind),
+    field<&type_constraints::rates>("rate", "The rates of a task that has none.")
+      .of(rate_fields())
+      .entries(0, max_limits_of_a_kind),
+    field<&type_constraints::keep_locks>("keep_locks", "True applies to a task that gets a name or a concurrency key."),
+    field<&type_constraints::keep_order>("keep_order", "True applies to a task that gets a name or a concurrency key."),
+  };
+  static const table<type_constraints> all{"type_constraints", rows};
+  return all;
+}
+
 const table<result_cache>& cache_fields() {
   static const auto rows = {
     key_field<&result_cache::key>("Tasks with the same key share the result."),

@@ -4,6 +4,7 @@
 #include "runtime/cli/client/command.hpp"
 #include "runtime/cli/commands/command_tree.hpp"
 #include "runtime/cli/client/service_url.hpp"
+#include "runtime/cli/empty_options.hpp"
 #include "runtime/cli/misread_arguments.hpp"
 #include "runtime/cli/render/text.hpp"
 
@@ -241,6 +242,7 @@ int run_arguments(const std::vector<std::string>& arguments, const cli_hooks& ho
   context.options.url = context.nodes->urls.front();
   console.colours = console.colours && !context.options.no_colour;
   try {
+    refuse_empty_options(app);
     const auto code = context.action();
     if (!console.out.flush())
       throw command_failure{exit_code::failed, "cannot write the output: is the disk full?"};

@@ -112,7 +112,8 @@ TEST_F(TaskFieldsOnANodeTest, ShowMcpAndTheFiltersHaveEveryField) {
     "on_closed_gate": "wait", "cancel_on_gate_close": true, "on_dependency_failure": "run", "unique_key": "u",
     "unique_for": 5, "on_conflict": "replace", "max_delay": 9000, "resources": {"cpu": 0.1}, "concurrency": {"key": "c"},
     "rate": {"key": "r"}, "fairness_key": "f", "cache": {"key": "c", "ttl": 5}, "placement": {"labels": {"a": "b"}},
-    "snapshot": {"keys": ["k"]}, "keep_snapshot": 5, "keep_locks": true, "keep_order": true})")
+    "snapshot": {"keys": ["k"]}, "keep_snapshot": 5, "keep_locks": true, "keep_order": true,
+    "share_keys": true})")
                 .as_object();
   task["depends_on"] = boost::json::array{parent};
   task["origin"] = boost::json::object{{"kind", "task"}, {"id", parent}};

@@ -327,6 +327,7 @@ fake_gateway_actor spawn_fake_gateway(caf::actor_system& system, std::shared_ptr
         by(self, fake::paused_tenants),
         by(self, fake::empty_reply<retire_version_reply, retire_version_request>),
         by(self, fake::empty_reply<drain_worker_reply, drain_worker_request>),
+        by(self, fake::empty_reply<declare_reply, declare_request>),
         [self](settings_request& x) {
           return answer<settings_reply>(self, [&](fake_node& node) -> caf::result<settings_reply> {
             for (const auto& [key, value] : x.set)

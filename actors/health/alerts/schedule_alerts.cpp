@@ -6,6 +6,7 @@
 #include "config/monitors/alert_selectors.hpp"
 #include "config/text/run_note.hpp"
 #include "messages/codec.hpp"
+#include "messages/declarations.hpp"
 #include "messages/edge.hpp"
 
 #include <algorithm>
@@ -139,6 +140,8 @@ bool schedule_alerts::set(const std::string& name, const std::string* document) 
   schedule_record record;
   if (!decode(*document, record) || !record.definition.task.spec)
     return false;
+  if (undeclared_time_of(record.definition)) // it will have no run that could end its alert
+    return set(name, nullptr);
   known.description = cut(record.definition.description, max_context_description);
   known.tags = record.definition.task.spec->tags;
   known.follow_runs(record);

@@ -9,7 +9,9 @@
 #include "messages/compensation.hpp"
 #include "messages/exclusive_names.hpp"
 #include "messages/owed_undo.hpp"
+#include "messages/required_gates.hpp"
 #include "messages/task_rank.hpp"
+#include "messages/type_constraints.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -353,8 +355,29 @@ void admission_control::park_queued(task_entry& x, wait_reason reason, applied_e
 
 // -- limits --------------------------------------------------------------------
 
+bool admission_control::is_open(const std::string& gate) const {
+  return !gates_.contains(gate) && (context_.format < type_rules_format || declared_gates_.contains(gate));
+}
+
+bool admission_control::is_undeclared_and_added(const std::string& gate, const task_spec& x) const {
+  return !declared_gates_.contains(gate) &&
+         std::ranges::contains(x.further.get(added_gates).value_or(std::vector<std::string>{}), gate);
+}
+
+const std::string* admission_control::awaited_gate(const task_entry& x) const {
+  if (x.spec->on_closed_gate == gate_policy::wait)
+    return closed_gate(x);
+  const auto& gates = x.spec->required_gates;
+  const auto found =
+    std::ranges::find_if(gates, [&](const auto& gate) { return is_undeclared_and_added(gate, *x.spec); });
+  return found == gates.end() ? nullptr : &*found;
+}
+
 const std::string* admission_control::closed_gate(const task_entry& x) const {
   for (const auto& name : x.spec->required_gates) {
+    if (context_.format >= type_rules_format && !declared_gates_.contains(name) &&
+        (x.spec->further.get(checks_gates) == true || is_undeclared_and_added(name, *x.spec)))
+      return &name;
     auto gate = gates_.find(name);
     if (gate == gates_.end())
       continue;
@@ -380,7 +403,7 @@ wait_reason admission_control::blocked_by_backlog(const task_entry& x) {
     place = place_so_far(x).value_or(std::max(context_.totals.last_order + 1, arrival_at(context_.steady_now())));
   for (const auto& gate : spec.required_gates) {
     wait_reason reason{wait_cause::gate, gate};
-    if (!gates_.contains(gate) && parked_.has(reason.text()) && gate_backlogs_.has_line_of(gate, spec) &&
+    if (is_open(gate) && parked_.has(reason.text()) && gate_backlogs_.has_line_of(gate, spec) &&
         parked_order_.has_before(reason.text(), rank_at_gate(spec.importance, *place), spec.id)) {
       releasing_gates_.insert(gate);
       return reason;
@@ -411,9 +434,8 @@ wait_reason admission_control::blocked_by_tenant(const task_entry& x) {
 
 wait_reason admission_control::blocked_outside_limits(const task_entry& x) {
   const auto& spec = *x.spec;
-  if (spec.on_closed_gate == gate_policy::wait)
-    if (const auto* gate = closed_gate(x))
-      return {wait_cause::gate, *gate};
+  if (const auto* gate = awaited_gate(x))
+    return {wait_cause::gate, *gate};
   if (auto reason = blocked_by_backlog(x))
     return reason;
   if (auto reason = blocked_by_tenant(x))
@@ -637,7 +659,7 @@ void admission_control::settle(applied_entry& out) {
     if (!paused_tenants_.contains(tenant))
       free_reason({wait_cause::tenant, tenant}, out);
   for (const auto& gate : std::exchange(releasing_gates_, {}))
-    if (!gates_.contains(gate))
+    if (is_open(gate))
       free_reason({wait_cause::gate, gate}, out);
 }
 
@@ -685,7 +707,7 @@ std::vector<std::string> admission_control::free_reasons() const {
   std::vector<std::string> result;
   for (const auto& [key, count] : parked_.all()) {
     const auto [cause, name] = wait_reason::from_text(key);
-    if ((cause != wait_cause::gate || !gates_.contains(name)) &&
+    if ((cause != wait_cause::gate || is_open(name)) &&
         (cause != wait_cause::tenant || !paused_tenants_.contains(name)))
       result.push_back(key);
   }
@@ -710,13 +732,18 @@ uint64_t admission_control::awaiting_approval() const {
 }
 
 void admission_control::set_gate(const std::string& name, const std::string* value, applied_entry& out) {
+  if (value != nullptr)
+    declared_gates_.insert(name);
+  else
+    declared_gates_.erase(name);
   if (auto gate = value ? read_gate(name, *value) : gate_record{}; !gate.open) {
     gate.history.clear();
     gates_.insert_or_assign(name, std::move(gate));
     return;
   }
   gates_.erase(name);
-  free_reason({wait_cause::gate, name}, out);
+  if (is_open(name))
+    free_reason({wait_cause::gate, name}, out);
 }
 
 void admission_control::set_tenant(const std::string& fairness_key, bool paused, applied_entry& out) {

@@ -25,6 +25,10 @@ public:
   wait_reason blocked_from_start(const task_entry& x, const std::string& node = {});
   const std::string* closed_gate(const task_entry& x) const; ///< the first that it requires, or null
 
+  /// The gate for which the task waits instead of failing, or null.
+  const std::string* awaited_gate(const task_entry& x) const;
+  const std::set<std::string>& declared_gates() const { return declared_gates_; }
+
   /// Queues or parks a task that is due and whose parents have ended. The caller touches it and reports the change.
   change_kind admit(task_entry& x, applied_entry& out);
   void admit_and_report(task_entry& x, task_status before, applied_entry& out);
@@ -151,6 +155,8 @@ private:
   std::optional<uint64_t> place_so_far(const task_entry& x) const;
   void update_order(task_entry& x, queue_standing before);
   void renumber_gated(applied_entry& out);
+  bool is_open(const std::string& gate) const; // for all tasks
+  bool is_undeclared_and_added(const std::string& gate, const task_spec& x) const;
   change_kind offer(task_entry& x);
   void park(task_entry& x, wait_reason reason, applied_entry& out);
   bool is_in_parked_order(const task_spec& spec, const wait_reason& reason);
@@ -192,6 +198,7 @@ private:
   queued_limit_waits queued_waits_{queues_};
   older_limit_waits older_waits_{context_, usage_, parked_, parked_order_};
   std::map<std::string, gate_record, std::less<>> gates_; // closed ones, without history
+  std::set<std::string> declared_gates_;
   std::set<std::string> paused_tenants_;
   std::set<std::string> resuming_tenants_; // a task had to wait behind their parked ones; empty between log entries
   std::set<std::string> releasing_gates_;  // likewise

@@ -93,12 +93,19 @@ std::vector<std::string> prefixes_of(const task_spec& spec) {
 
 } // namespace
 
-command_result task_lifecycle::add_task(const submission& submitted, bool check_id, applied_entry& out, bool waits) {
-  const auto& spec = *submitted.spec;
+command_result task_lifecycle::add_task(const submission& given, bool check_id, applied_entry& out, bool waits) {
   if (check_id)
-    if (const auto* found = tasks_.lookup(spec.id))
-      return accepted(spec.id, found->state.status, true);
+    if (const auto* found = tasks_.lookup(given.spec->id))
+      return accepted(given.spec->id, found->state.status, true);
+  if (auto fault = check_partition(*given.spec))
+    return refused(given.spec->id, std::move(fault));
+  auto bound = with_rules(*given.spec);
+  const auto changed = bound ? submission{std::move(bound), given.payload} : submission{};
+  const auto& submitted = changed.spec ? changed : given;
+  const auto& spec = *submitted.spec;
   if (auto fault = dependencies_.check_parents(spec))
+    return refused(spec.id, std::move(fault));
+  if (auto fault = check_key_holder(spec))
     return refused(spec.id, std::move(fault));
   const auto holder = keys_.holder_of(spec.unique_key);
   auto* first = holder ? tasks_.lookup(*holder) : nullptr;
@@ -130,7 +137,11 @@ command_result task_lifecycle::insert_task(const submission& submitted, uint32_t
   ++context_.totals.submitted;
   tasks_.touch(task);
   link_steps(spec, out);
-  if (const auto* cached = keys_.find_result(spec)) {
+  const auto spec_of = [this](const task_id& id) {
+    const auto* found = tasks_.lookup(id);
+    return found != nullptr ? found->spec.get() : nullptr;
+  };
+  if (const auto* cached = keys_.find_result(spec, spec_of)) {
     report_change(change_kind::created, task, task_status::pending, out);
     complete_with(task, cached->task, std::make_shared<const std::string>(cached->result), out);
     return accepted(spec.id, task.state.status);
@@ -204,9 +215,11 @@ command_result task_lifecycle::run(const start_command& x, task_entry& task, app
     fail(task, violation::timeout, "the deadline passed before an attempt completed", out);
     return refused(x.id, wrong_status(x.id, state.status, "its deadline has passed"));
   }
-  if (const auto* gate = admission_.closed_gate(task); gate && task.spec->on_closed_gate == gate_policy::fail) {
-    fail(task, violation::gate, "gate " + *gate + " is closed", out);
-    return refused(x.id, wrong_status(x.id, state.status, "gate " + *gate + " is closed"));
+  if (const auto* gate = admission_.closed_gate(task); gate && !admission_.awaited_gate(task)) {
+    const auto why =
+      "gate " + *gate + (admission_.declared_gates().contains(*gate) ? " is closed" : " is not declared");
+    fail(task, violation::gate, why, out);
+    return refused(x.id, wrong_status(x.id, state.status, why));
   }
   admission_.prepare_start(task);
   if (auto reason = admission_.blocked_from_start(task, x.node)) {

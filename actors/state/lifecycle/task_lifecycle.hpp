@@ -8,6 +8,7 @@
 #include "actors/state/tasks/task_pins.hpp"
 #include "actors/state/tasks/type_health_table.hpp"
 #include "actors/state/tasks/unique_succession.hpp"
+#include "messages/type_constraints.hpp"
 
 #include <deque>
 #include <utility>
@@ -24,8 +25,9 @@ public:
       documents_{documents}, steps_{steps} {}
 
   /// Returns the existing task instead if it keeps the same unique key or, with `check_id`, has the same id. A task
-  /// that `waits` has one more parent, for which the caller calls `settle_parent_of`.
-  command_result add_task(const submission& submitted, bool check_id, applied_entry& out, bool waits = false);
+  /// that `waits` has one more parent, for which the caller calls `settle_parent_of`. The task gets the constraints of
+  /// its type.
+  command_result add_task(const submission& given, bool check_id, applied_entry& out, bool waits = false);
   command_result run(const start_command& x, task_entry& task, applied_entry& out);
   command_result run(const finish_command& x, task_entry& task, applied_entry& out);
 
@@ -51,6 +53,12 @@ public:
 
   /// Refuses a new task with `checks_gates` if it or its compensating task requires an undeclared gate.
   failure check_gates(const task_spec& x) const;
+
+  /// Refuses a task whose unique key is held by one with which it does not share keys.
+  failure check_key_holder(const task_spec& x);
+
+  /// The owner passes all settings on to it.
+  type_constraint_table& constraints() { return constraints_; }
 
   /// An entity counts its failures anew if it has taken a message since `step_table::deliveries` had this value.
   /// Returns whether that changed the task, which the caller then touches.
@@ -111,6 +119,9 @@ private:
 
   command_result insert_task(const submission& submitted, uint32_t other_parents, applied_entry& out,
                              task_state initial = {});
+  failure check_partition(const task_spec& x) const;
+  void omit_locks_of_ancestors(const task_spec& x, type_constraints& constraints);
+  std::shared_ptr<task_spec> with_rules(const task_spec& x); // null: unchanged
   bool displaces(const task_spec& x, const task_entry* holder) const;
   submission with_current_links(const submission& x);
   void follow_replaced(std::vector<task_id>& parents);
@@ -146,6 +157,7 @@ private:
   dependency_graph& dependencies_;
   document_table& documents_;
   step_table& steps_;
+  type_constraint_table constraints_;
   type_health_table health_{context_};
   task_pins pins_{context_, tasks_};
   unique_succession successions_{context_};

@@ -275,6 +275,8 @@ size_t body_size(const command& x) {
 } // namespace
 
 uint32_t needed_format(const command& x) {
+  if (const auto* put = std::get_if<put_command>(&x); put != nullptr && put->kind == document_kind::declarations)
+    return type_rules_format;
   return std::holds_alternative<free_keys_command>(x) ? kept_arrival_format : oldest_served_format;
 }
 

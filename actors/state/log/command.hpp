@@ -131,11 +131,12 @@ enum class document_kind : uint8_t {
   access,
   edge,
   rollout,
-  receiver
+  receiver,
+  declarations
 };
-inline constexpr std::array<std::string_view, 12> document_kind_names{
-  "key",   "gate",    "schedule",   "rule",          "node",    "monitor",
-  "alert", "silence", "access key", "edge document", "rollout", "receiver"};
+inline constexpr std::array<std::string_view, 13> document_kind_names{
+  "key",     "gate",       "schedule",      "rule",    "node",     "monitor",    "alert",
+  "silence", "access key", "edge document", "rollout", "receiver", "declaration"};
 inline std::string describe(document_kind kind, const std::string& name) {
   return std::string{document_kind_names[static_cast<size_t>(kind)]} + " \"" + name + '"';
 }

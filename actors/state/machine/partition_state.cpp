@@ -221,6 +221,7 @@ command_result partition_state::run(const setting_command& x, applied_entry& out
     if (before < kept_arrival_format && context_.format >= kept_arrival_format) // retries yield to urgent tasks
       admission_.wake_held_up_locks();
   }
+  lifecycle_.constraints().set(x.key, x.value);
   if (const auto tenant = tenant_of_setting(x.key)) {
     admission_.set_tenant(*tenant, !x.value.empty(), out);
     if (!x.value.empty())

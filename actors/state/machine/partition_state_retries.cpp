@@ -15,7 +15,7 @@ void partition_state::add_retry_obstacle(task_record& task) {
   if ((count == 0 && !undone) || count > step_limits::page_steps)
     return;
   const auto& entry = *tasks_.lookup(task.spec.id);
-  auto obstacle = step_commands_.check_entity_allows_retry(entry);
+  auto obstacle = step_commands_.check_key_allows_retry(entry);
   if (!obstacle)
     obstacle = step_commands_.check_undos_allow_retry(entry);
   if (obstacle)

@@ -24,6 +24,7 @@ partition_state::partition_state(const store_reader& base, partition_id partitio
   for (auto i = base.scan(key_space::state, first, keys::after_prefix(first)); i->valid(); i->next())
     settings_.emplace(i->key().substr(first.size()), i->value());
   context_.format = format_of(settings_);
+  lifecycle_.constraints() = type_constraint_table{settings_};
   admission_.load_scopes();
   applied_entry unused;
   for (const auto& [key, value] : settings_)

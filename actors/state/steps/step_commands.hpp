@@ -40,8 +40,9 @@ public:
   /// A retry must not build on a step that is about to be undone, and an undo must not revert a step of a retry.
   failure check_undos_allow_retry(const task_entry& x, const retry_options& options = {});
 
-  /// The retry of an entity cannot be left to the holder of its unique key, which does not have its message.
-  failure check_entity_allows_retry(const task_entry& x);
+  /// A retry cannot be left to a holder of its unique key that has another type. Neither can that of an entity, because
+  /// the holder does not have its message.
+  failure check_key_allows_retry(const task_entry& x);
 
   /// Whether an owed undo, a possible retry or its unique key needs the finished task. It changes no state.
   bool outlives_retention(const task_id& id);

@@ -124,8 +124,10 @@ void step_commands::start_successor(task_entry& x, applied_entry& out) {
 }
 
 // A holder that is being cancelled gives way to the retry.
-failure step_commands::check_entity_allows_retry(const task_entry& x) {
+failure step_commands::check_key_allows_retry(const task_entry& x) {
   const auto& spec = *x.spec;
+  if (auto fault = lifecycle_.check_key_holder(spec))
+    return fault;
   const auto id = context_.format >= entity_format ? lifecycle_.unique_keys().holder_of(spec.unique_key) : std::nullopt;
   const auto* holder = id && *id != spec.id ? tasks_.lookup(*id) : nullptr;
   if (holder == nullptr || holder->state.cancel_requested || steps_.successor_payload(spec.id) == nullptr)

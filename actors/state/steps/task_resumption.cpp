@@ -2,6 +2,7 @@
 
 #include "actors/state/log/command_replies.hpp"
 #include "actors/state/values/format.hpp"
+#include "messages/required_gates.hpp"
 #include "messages/retry.hpp"
 #include "messages/task_history.hpp"
 
@@ -179,6 +180,8 @@ command_result task_resumption::add_retry(task_entry& newest, task_spec spec, bo
   prepend_ancestor(ancestors, newest_id);
   spec.further.set(retry_of, {source_id, keep_steps});
   spec.further.set(retry_ancestors, ancestors);
+  if (context_.format >= type_rules_format && newest.spec->further.get(checks_gates) == false)
+    spec.further.set(checks_gates, false);
   if (auto generation = source.spec->further.get(task_generation); generation && (keep_steps || !payload))
     spec.further.set(task_generation, *generation);
   const auto waits = (keep_steps || payload) && context_.format >= replay_format && !is_settled(source);

@@ -78,6 +78,7 @@ inline constexpr uint32_t versions_format = 17;      ///< tasks are pinned to ve
 inline constexpr uint32_t overload_format = 17;      ///< an attempt that never arrived is no start; batches yield
 inline constexpr uint32_t signal_lists_format = 17;  ///< a suspended task lists all signals that it waits for
 inline constexpr uint32_t kept_arrival_format = 18;  ///< the rules of `lock_fields.hpp`
+inline constexpr uint32_t type_rules_format = 18;    ///< types have constraints and their own keys; no gate fails open
 inline constexpr uint32_t newest_format = 18;
 
 /// Every server of `oldest_protocol` knows this format, so a leader raises an earlier one without waiting for anybody.

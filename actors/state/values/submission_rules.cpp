@@ -4,6 +4,7 @@
 #include "actors/state/values/field_checker.hpp"
 #include "actors/state/values/shared_limit.hpp"
 #include "config/fs/paths.hpp"
+#include "config/text/nearest_name.hpp"
 #include "config/text/strings.hpp"
 #include "config/text/validated_json.hpp"
 #include "messages/fields/tables.hpp"
@@ -79,7 +80,7 @@ failure check_submit_signal(const task_spec& spec) {
 }
 
 failure check_lock_options(const task_spec& spec) {
-  if ((!keeps_locks(spec) && !keeps_order(spec)) || !locks_of(spec).empty())
+  if (!needs_lock_of_type(spec))
     return {};
   const std::string advice = ": give it an exclusive name, or a concurrency key with the limit 1";
   if (keeps_locks(spec))
@@ -112,11 +113,19 @@ failure unknown_type(const std::string& task_type, const std::set<std::string>& 
   if (shown < types.size())
     known += " and " + std::to_string(types.size() - shown) + " more";
   return {ec::unknown_type, "/task_type",
-          "\"" + task_type.substr(0, limits::type_bytes) + "\" is not a known task type; known types: " + known +
+          "\"" + task_type.substr(0, limits::type_bytes) + "\" is not a known task type" +
+            strings::nearest_name_hint(task_type, types) + "; known types: " + known +
             ". Declare others with tasks.task-types in the config"};
 }
 
 } // namespace
+
+bool needs_lock_of_type(const task_spec& x) { return (keeps_locks(x) || keeps_order(x)) && locks_of(x).empty(); }
+
+submission as_checked(const submission& x, const type_constraint_table& constraints) {
+  auto bound = x.spec && needs_lock_of_type(*x.spec) ? constraints.bind(*x.spec) : nullptr;
+  return bound ? submission{std::move(bound), x.payload} : x;
+}
 
 failure check_text(std::string_view field, std::string_view text, size_t limit) {
   return field_checker{}.text(field, text, limit);

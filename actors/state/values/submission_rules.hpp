@@ -3,6 +3,7 @@
 #include "messages/access.hpp"
 #include "messages/flow_control.hpp"
 #include "messages/requests.hpp"
+#include "messages/type_constraints.hpp"
 
 #include <set>
 #include <string>
@@ -36,5 +37,11 @@ failure check_text(std::string_view field, std::string_view text, size_t limit);
 
 /// Validates a change of a limit in the same way.
 failure check_limit_change(const change_limit_request& x);
+
+/// Whether the task has `keep_locks` or `keep_order` without a lock of its own.
+bool needs_lock_of_type(const task_spec& x);
+
+/// What `check_submission` should get: such a task is valid with the lock that it will get from its type.
+submission as_checked(const submission& x, const type_constraint_table& constraints);
 
 } // namespace overwatch

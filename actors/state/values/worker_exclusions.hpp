@@ -37,6 +37,7 @@ public:
   void set(std::string_view key, const std::string& value);
 
   bool is_drained(const std::string& name) const { return drained_.contains(name); }
+  bool is_retired(const std::string& version) const { return retired_types_.contains(version); } ///< for any type
   bool is_retired(const std::string& version, const std::string& task_type) const;
 
 private:

@@ -114,7 +114,7 @@ command_result task_retries::run(const retry_command& x, applied_entry& out) {
   }
   if (const auto parent = source->spec->further.get(dropped_by); parent && mode == retry_mode::bulk)
     return accepted(*parent, source->state.status, true);
-  if (auto fault = undos_.check_entity_allows_retry(*source))
+  if (auto fault = undos_.check_key_allows_retry(*source))
     return refused(x.id, std::move(fault));
   if (const auto newer = newer_version(*source->spec, mode)) {
     const auto holder = keys_.holder_of(source->spec->unique_key);
@@ -314,7 +314,7 @@ void task_retries::rerun_member(workflow_member& member, task_spec spec, bool fr
   auto& source = *tasks_.lookup(member.id);
   auto had_completed = member.status == task_status::completed;
   if (had_completed)
-    keys_.drop_result(spec.cache.key, member.id);
+    keys_.drop_result(*source.spec);
   keys_.release(*source.spec);
   member.id = spec.id;
   member.status = task_status::pending;

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import { createRequire } from 'node:module';
 import { after, before, describe, test } from 'node:test';
+import { isDeepStrictEqual } from 'node:util';
 import { App, Client, Worker } from '@overwatch/client';
 import { LocalNode } from '@overwatch/client/testing';
-import { collect, defer, PATIENT_NODE, PATIENT_WORKER, proxy, until } from './support.mjs';
+import { collect, defer, PATIENT_NODE, PATIENT_WORKER, until } from './support.mjs';
 
 describe('schedules in code', { concurrency: true }, () => {
   let node;
@@ -30,9 +30,12 @@ describe('schedules in code', { concurrency: true }, () => {
   }
 
   async function cronsOf(app) {
-    const own = (await client.request('GET', '/schedules')).schedules.filter(({ name }) => name.startsWith(`${app}.`));
+    const { schedules } = await client.request('GET', '/schedules');
+    const own = schedules.filter((each) => each.name.startsWith(`${app}.`) && !each.undeclared_since);
     return Object.fromEntries(own.map(({ name, cron }) => [name.replace(`${app}.${app}-`, ''), cron]));
   }
+
+  const untilCrons = (app, crons) => until(async () => isDeepStrictEqual(await cronsOf(app), crons));
 
   test('declared schedules run, with their payloads and options', async (t) => {
     const app = createApp('runs', { daily: { cron: '0 6 * * *', timeZone: 'Europe/Berlin' } });
@@ -44,80 +47,77 @@ describe('schedules in code', { concurrency: true }, () => {
     assert.deepEqual(await report.handle(id).result(), ['eu', 'high']);
   });
 
-  test('a deploy updates and removes schedules, and an old worker that restarts does not bring them back', async (t) => {
+  test('a deploy updates and removes schedules, and an old worker that restarts does not undo an update', async (t) => {
     await client.setSchedule('roll.by-hand', { taskType: 'noop' }, { cron: '@yearly' });
     const old = () => createApp('roll', { kept: { cron: '@daily' }, dropped: { cron: '@daily' } });
     const first = await start(t, old());
     await client.request('POST', '/schedules/roll.roll-kept/pause');
     await start(t, createApp('roll', { kept: { cron: '@weekly' }, added: { cron: '@monthly' } }));
     await first.stop();
-    const restarted = old();
-    await start(t, restarted);
-    assert.deepEqual(await cronsOf('roll'), { 'roll.by-hand': '@yearly', kept: '@weekly', added: '@monthly' });
+    await untilCrons('roll', { 'roll.by-hand': '@yearly', kept: '@weekly', added: '@monthly' });
+    await start(t, old());
+    assert.deepEqual(await cronsOf('roll'), { 'roll.by-hand': '@yearly', kept: '@weekly', added: '@monthly', dropped: '@daily' });
     assert.equal((await client.getSchedule('roll.roll-kept')).paused, true);
-    assert.match(restarted.warnings.join(), /newer version of the app roll/);
   });
 
   test('a version without schedules removes them, and going back restores them', async (t) => {
     const old = () => createApp('back', { job: { cron: '@daily' } });
     await (await start(t, old())).stop();
     assert.deepEqual(await cronsOf('back'), { job: '@daily' });
-    await (await start(t, createApp('back', { job: {} }))).stop();
-    assert.deepEqual(await cronsOf('back'), {});
+    await start(t, createApp('back', { job: {} }));
+    await untilCrons('back', {});
     await start(t, old());
     assert.deepEqual(await cronsOf('back'), { job: '@daily' });
   });
 
-  test('an old version takes over from a newer one that has crashed', async (t) => {
-    // A worker needs a minute for this, so the test runs the internal class with shorter pauses.
-    const require = createRequire(import.meta.url);
-    const { ScheduleKeeper } = require('./node_modules/@overwatch/client/dist/declared-schedules.js');
-    const timers = require('node:timers/promises');
-    const sleep = timers.setTimeout;
-    t.mock.method(timers, 'setTimeout', (ms, ...rest) => sleep(ms === 10_000 ? 100 : ms, ...rest));
-    const keep = async (cron, url) => {
-      const { schedules, client: { connection } } = createApp('crash', { job: { cron } }, { url });
-      const keeper = new ScheduleKeeper(connection.settings, { app: 'crash', schedules }, () => {});
-      defer(t, () => keeper.leave());
-      await keeper.start();
-    };
-    const front = await proxy(t, node.url);
-    await keep('@daily', node.url);
-    await keep('@weekly', front.url);
-    await until(async () => (await cronsOf('crash')).job === '@weekly');
-    front.frozen = true;
-    await until(async () => (await cronsOf('crash')).job === '@daily');
-    front.frozen = false;
-  });
-
-  test('workers that start together agree, and an unchanged schedule is not written again', async (t) => {
-    const front = await proxy(t, node.url);
+  test('workers that start together agree, and a restart does not shift a schedule', async (t) => {
     const definitions = { job: { interval: '90m', timeout: '5m', maxAttempts: 2, uniqueKey: 'k', tags: ['a'] } };
-    const startOne = () => start(t, createApp('same', definitions, { url: front.url }));
+    const startOne = () => start(t, createApp('same', definitions));
     await Promise.all([startOne(), startOne(), startOne()]);
-    assert.equal((await client.getSchedule('same.same-job')).interval, 5400);
-    front.served.length = 0;
-    await startOne();
-    assert.deepEqual(front.served.filter(({ url }) => url.includes('/schedules/')), []);
+    const first = await client.getSchedule('same.same-job');
+    assert.equal(first.interval, 5400);
+    await start(t, createApp('same', { ...definitions, added: {} }));
+    assert.deepEqual(await client.getSchedule('same.same-job'), first);
   });
 
   test('a refused schedule stops the worker and leaves the old ones', async (t) => {
     await start(t, createApp('bad', { old: { cron: '@daily' } }));
-    await assert.rejects(start(t, createApp('bad', { job: { cron: '61 * * * *' } })), /schedule bad\.bad-job: .*61/);
+    await assert.rejects(start(t, createApp('bad', { job: { cron: '61 * * * *' } })), /bad\.bad-job\/cron: .*61/);
     await client.setSchedule('bad.bad-taken', { taskType: 'noop' }, { cron: '@yearly' });
-    await assert.rejects(start(t, createApp('bad', { taken: { cron: '@daily' } })), /did not declare it/);
-    await client.setKey('overwatch/apps/damaged/schedules', '[');
-    await assert.rejects(start(t, createApp('damaged', { job: {} })), /overwatch\/apps\/damaged\/schedules .*delete it/);
+    await assert.rejects(start(t, createApp('bad', { taken: { cron: '@daily' } })), /is not this app's/);
     assert.deepEqual(await cronsOf('bad'), { old: '@daily', taken: '@yearly' });
   });
 
-  test('a key with only the worker role needs schedules: false, unless the app has none', async (t) => {
+  test('the worker role suffices, also for a type that other workers serve', async (t) => {
     const { secret: key } = await client.request('POST', '/access/keys', { name: 'worker', role: 'worker' });
-    const app = createApp('role', { job: { cron: '@daily' } }, { key });
-    await assert.rejects(start(t, app), { name: 'AccessDeniedError', message: /operator.*--no-schedules/ });
-    await start(t, app, { schedules: false });
-    await start(t, createApp('role', { job: {} }, { key }));
+    const app = createApp('role', { job: { cron: '@daily' }, other: {} }, { key });
+    await start(t, app, { schedules: false, taskTypes: ['role-other'] });
     assert.deepEqual(await cronsOf('role'), {});
+    await start(t, app, { taskTypes: ['role-other'] });
+    assert.deepEqual(await cronsOf('role'), { job: '@daily' });
+  });
+
+  test("a handler's gate and limit bind the tasks that others submit", async (t) => {
+    const definition = { requiredGates: ['bound'], onClosedGate: 'wait', concurrency: { key: 'one', limit: 1 }, keepLocks: true };
+    await start(t, createApp('bound', { job: definition }));
+    const handle = await client.submit('bound-job');
+    const { requiredGates, concurrency, keepLocks, status } = await handle.info();
+    assert.deepEqual([requiredGates, concurrency.key, keepLocks, status], [['bound'], 'one', true, 'pending']);
+    await client.setGate('bound', { open: true });
+    assert.equal(await handle.result(), 'job');
+  });
+
+  test('a bulk action takes only what its filter names', async () => {
+    await client.declareTaskType('bulk');
+    const [kept, gone] = await Promise.all(['a', 'b'].map((tenant) => client.submit('bulk', {}, { context: { tenant } })));
+    for (const filter of [{ fairnessKey: undefined }, { context: { tenant: undefined } }]) {
+      await assert.rejects(client.bulk('cancel', { taskType: 'bulk', ...filter }), /is undefined/);
+    }
+    await assert.rejects(client.request('POST', '/tasks/bulk', { action: 'cancel', filter: { tags: undefined } }), /tags is undefined/);
+    await assert.rejects(client.bulk('cancel', {}), /"all": true/);
+    assert.equal((await client.bulk('cancel', { context: { tenant: 'b' } }, { reason: 'left' })).done, 1);
+    assert.deepEqual([(await kept.info()).status, (await gone.info()).cancelReason], ['queued', 'left']);
+    assert.equal((await client.bulk('cancel', [kept.id])).done, 1);
   });
 
   test('a bad declaration throws at once', () => {

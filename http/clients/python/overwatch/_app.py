@@ -21,11 +21,11 @@ from ._async_client import AsyncClient, AsyncTaskHandle
 from ._celery_options import check_celery_options
 from ._client import Client, DelayedHandle, TaskHandle
 from ._context import Context
+from ._declarations import Missed, Overlap, definition
 from ._middleware import wrapper_of
 from ._origins import Origins, codec_origins
 from ._recorder import Recorder
 from ._registry import Annotations, FunctionHandler, Handler, Registration, Registry, Rollback
-from ._schedules import Missed, Overlap, definition
 from ._spec import TaskOptions, TaskSpec, check_options, merged_options, signal_field, with_declared_options
 from ._step_errors import RetryOn
 from ._strict_option import check_strict
@@ -219,7 +219,7 @@ class App(Registry):
     """A set of task types, with clients to submit them. The arguments are those of `AsyncClient`.
 
     `name` (1 to 64 characters of a-z, 0-9, `_` and `-`) is needed for schedules, and must be unique in the cluster.
-    A named app owns its task types: the cluster refuses a worker of another named app for them.
+    A named app owns its task types: the cluster refuses a worker of any other app for them.
     With `optional_context`, a handler gets the context only if its first parameter is named `ctx` or is annotated as
     `Context`. `eager` is for tests; see `configure`.
     `defaults` are task options for every function that `task` registers; its own options take precedence.
@@ -335,6 +335,7 @@ class App(Registry):
         `async def` runs on the worker's event loop and `def` in a thread. With `process`, each concurrent attempt has
         a child process that can be killed. `slots` is the number of concurrent attempts per worker (1 to 10,000).
         `rollback` is called like `Handler.rollback`. `options` are the defaults for the app's submits of this type.
+        Their gates, exclusive names, concurrency limits and rates also bind the tasks that others submit.
         With `cron` or `interval`, the task also runs on a schedule, without arguments; see `schedule`.
         A handler with many steps stays in memory while its task waits, unless `keep_alive` is false.
         With `retry_on`, an exception of any other class fails the task at once, and `max_attempts` defaults to 4.
@@ -382,8 +383,8 @@ class App(Registry):
     ) -> None:
         """Declares the schedule `APP.NAME`, with either `cron` or `interval` (seconds, at least 1).
 
-        The defaults are `time_zone="UTC"`, `missed="once"` and `overlap="skip"`. Workers create and update the app's
-        schedules and delete those that it no longer declares, so they need the operator role.
+        The defaults are `time_zone="UTC"`, `missed="once"` and `overlap="skip"`. The cluster keeps the schedule
+        while a worker of the app declares it.
         """
         if self.name is None:
             raise ValueError(f"the schedule {name!r} needs an app with a name, such as overwatch.App(name='shop')")

@@ -17,6 +17,7 @@ from typing import TYPE_CHECKING, Any, Generic, Literal, TypeVar, cast, overload
 from urllib.parse import quote, urlencode
 
 from ._bridge import AsyncSignal, Call, Signal, call_async, io_loop, wait_at_most
+from ._bulk import BulkAction, bulk_filter, matches_nothing, run_pages
 from ._context import current_context
 from ._errors import (
     AccessDeniedError,
@@ -366,7 +367,7 @@ class AsyncClient:
     async def list_tasks(self, /, **filters: Any) -> AsyncGenerator[TaskInfo, None]:
         """Yields tasks, newest first. `filters` are those of `GET /tasks`, such as `status=["queued", "running"]`."""
         query: dict[str, Any] = {"limit": _PAGE_SIZE, **filters}
-        while True:
+        while not matches_nothing(filters):
             page = await self._send("GET", "/tasks", query=query)
             for task in page.body:
                 yield task
@@ -379,6 +380,8 @@ class AsyncClient:
 
         `filters` are those of `GET /failures`, such as `task_type`, `created_from` and `q`.
         """
+        if matches_nothing(filters):
+            return {"groups": [], "total": 0, "total_groups": 0, "complete": True}
         return await self._object("GET", "/failures", query=filters)
 
     async def retry_failures(
@@ -389,17 +392,22 @@ class AsyncClient:
         With `spread` (up to 30 days), the retries start evenly over that time. `superseded` counts the tasks that were
         left out because a newer one has their unique key.
         """
-        report: dict[str, Any] = {"matched": 0, "done": 0, "skipped": 0, "failed": 0, "failures": []}
         body = api_fields({"fresh": fresh, "force": force, "spread": spread})
-        while True:
-            page = await self._object("POST", _path("failures", group_id) + "/retry", body, idempotent=False)
-            if "superseded" in page:
-                report.setdefault("superseded", 0)
-            for name in report:
-                report[name] += page.get(name, 0)
-            body["cursor"] = page["next"]
-            if not page["next"]:
-                return report
+        path = _path("failures", group_id) + "/retry"
+        return await run_pages(lambda page: self._object("POST", path, page, idempotent=False), body)
+
+    async def bulk(
+        self, action: BulkAction, filters: Mapping[str, Any] | None = None, /, **fields: Any
+    ) -> dict[str, Any]:
+        """Applies an action to all tasks that match `filters`, which are those of `list_tasks`, and reports like
+        `retry_failures`. A filter that is None raises `ValueError`. A retry without a `status` takes failed tasks.
+
+        `fields` are those of `POST /tasks/bulk`, such as `dry_run`, `reason`, `ids`, and `all=True` for all tasks.
+        """
+        body = {**api_fields(fields), "action": action}
+        if filters is not None:
+            body["filter"] = bulk_filter(filters)
+        return await run_pages(lambda page: self._object("POST", "/tasks/bulk", page, idempotent=False), body)
 
     # Task types
 
@@ -742,6 +750,8 @@ class AsyncClient:
         elif place.key:
             # Times are often computed from the clock, and then differ in each try.
             timeless = [{**task_fields(x), "scheduled_at": 0, "deadline": 0} for x in specs]
+            for fields in timeless:
+                fields.pop("share_keys", None)  # it follows from the keys, and stored ids were derived without it
             for candidate in new_task_ids(place, [content, timeless]):
                 is_spent = ("mark", _FAILED_MARK + candidate) in ctx._steps.history.records
                 if not (is_spent or (ctx.rolling_back and await self._has_failed(_path(collection, candidate)))):

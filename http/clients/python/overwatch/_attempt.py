@@ -10,7 +10,7 @@ from typing import Any
 from ._text import encode, shorten
 
 SUSPENDED = b'"status":"suspended"'
-TOO_OLD = "the cluster is too old for this library; upgrade every node to Overwatch 0.9.0 or later"
+TOO_OLD = "the cluster is too old for this library; upgrade every server first"
 
 _LINES_PER_REPORT = 1000
 _LOG_BYTES_PER_REPORT = 400_000

@@ -255,6 +255,7 @@ class Client:
     list_tasks = _iterating(AsyncClient.list_tasks)
     list_failures = _blocking(AsyncClient.list_failures)
     retry_failures = _blocking(AsyncClient.retry_failures)
+    bulk = _blocking(AsyncClient.bulk)
     declare_task_type = _blocking(AsyncClient.declare_task_type)
     pause_task_type = _blocking(AsyncClient.pause_task_type)
     resume_task_type = _blocking(AsyncClient.resume_task_type)

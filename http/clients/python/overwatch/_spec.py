@@ -67,7 +67,7 @@ class TaskOptions(TypedDict, total=False):
 
     Durations are seconds, a `timedelta` or a string such as `"5m"`. Times are a `datetime`, a `timedelta` from now or
     a string. `max_attempts` is short for `retry={"max_attempts": ...}`. `unique_key` and the key of `cache` get the
-    prefix `TASK_TYPE:` unless `prefix_keys` is false. `name` defaults to the task type.
+    prefix `TASK_TYPE:`. With `prefix_keys=False`, types share them instead. `name` defaults to the task type.
     """
 
     id: str
@@ -220,6 +220,8 @@ def task_fields(spec: TaskSpec, parses_payload: bool = True) -> dict[str, Any]:
             fields["unique_key"] = f"{spec.task_type}:{fields['unique_key']}"
         if isinstance(cache := fields.get("cache"), dict) and cache.get("key"):
             cache["key"] = f"{spec.task_type}:{cache['key']}"
+    elif fields.get("unique_key") or fields.get("cache"):
+        fields["share_keys"] = True
     return fields
 
 

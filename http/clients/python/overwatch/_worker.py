@@ -10,20 +10,19 @@ import signal
 import socket
 import sys
 import threading
-from collections.abc import Callable, Collection, Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from concurrent.futures import Future
 from contextlib import nullcontext, suppress
 from typing import Any
 
 from . import _channel
 from ._app import App, check_slots, check_switch, import_app
-from ._bridge import call_async
+from ._declarations import declarations
 from ._errors import NotFoundError, OverwatchError, UnavailableError, error_from_problem
 from ._executor import Executor
 from ._log_capture import capture_logging
 from ._loggers import enable_loggers
 from ._process_hooks import process_hooks
-from ._schedules import ScheduleKeeper
 from ._spec import TaskSpec, api_fields
 from ._stop_signals import on_stop_signals
 from ._worker_version import PINNING_NEEDS_VERSION, resolve_version
@@ -126,7 +125,6 @@ class Worker:
             _logger.warning(PINNING_NEEDS_VERSION)
         identity = {
             "name": name or f"{socket.gethostname()}-{os.getpid()}",
-            "app": self._app.name,
             "host": socket.gethostname() or None,
             "version": version,
             "types": types,
@@ -140,7 +138,7 @@ class Worker:
         self._config: dict[str, Any] = {
             "settings": dataclasses.asdict(self._client._settings),
             "target": app if isinstance(app, str) else None,
-            "identity": api_fields(identity),
+            "identity": {**api_fields(identity), "app": self._app.name},
             "process_types": isolated,
             "pinned_types": pinned_types if version else [],
             "concurrency": concurrency,
@@ -155,7 +153,7 @@ class Worker:
         self._keeps_schedules = schedules
         self._stop_requests = 0
         self._started = False
-        self._ready = threading.Event()  # it is registered and has set its schedules, or it has ended
+        self._ready = threading.Event()  # it is registered, or it has ended
         self._ended: Future[None] = Future()
         self._error: OverwatchError | None = None
 
@@ -192,7 +190,7 @@ class Worker:
         self._stop_requests += 1
 
     def __enter__(self) -> Worker:
-        """Runs the worker in a background thread and waits until it is registered and has set its schedules."""
+        """Runs the worker in a background thread and waits until it is registered."""
 
         def run() -> None:
             try:
@@ -226,6 +224,9 @@ class Worker:
         loop = asyncio.get_running_loop()
         if self._config["process_types"]:
             self._config.update(setup=self._app._process_setup(), modules=self._app._process_modules())
+        served = {x: self._app._declared_options.get(x, {}) for x in self._types}
+        schedules = self._app._schedules if self._keeps_schedules and self._app.name else None
+        self._config["identity"]["declarations"] = declarations(served, schedules, self._app._types)
         process, channel = _channel.spawn("_supervisor")
         self._client._settings.look_up_hosts()
         executor = Executor(self._app, self._client, loop, channel, self._on_message, self._config["waiting_handlers"])
@@ -244,7 +245,6 @@ class Worker:
         with channel, capture_logging():
             executor.send({**self._config, "pid": os.getpid(), "log_level": logging.root.level})
             threading.Thread(target=read, name="overwatch-dispatch", daemon=True).start()
-            schedules = loop.create_task(self._keep_schedules(exited))
             background = [self._forward_stops(executor), self._schedule_rules(), *(x() for x in self._app._background)]
             tasks = [loop.create_task(x) for x in background]
             try:
@@ -254,7 +254,6 @@ class Worker:
                     task.cancel()
                 with suppress(OSError):
                     channel.shutdown(socket.SHUT_RDWR)
-            await schedules
         if self._error:
             raise self._error
         if code != 0 or not self._stop_requests:
@@ -270,28 +269,6 @@ class Worker:
             # Polling also wakes the main thread for a signal that the kernel delivered to another one.
             await asyncio.sleep(_STOP_POLL_SECONDS)
 
-    async def _keep_schedules(self, exited: Future[int]) -> None:
-        """Takes part from the registration to the start of the drain."""
-
-        async def until(condition: Callable[[], object]) -> None:
-            while not (condition() or self._stop_requests or exited.done()):
-                await asyncio.sleep(_STOP_POLL_SECONDS)
-
-        await until(lambda: self.id)
-        if not self.id:
-            return
-        if not (self._keeps_schedules and self._app.name):
-            self._ready.set()
-            return
-        keeper = ScheduleKeeper(self._client, self._app.name, self._app._schedules, set(self._app._types))
-        # On the I/O loop, a handler that blocks this one does not make the worker look crashed.
-        running = asyncio.create_task(call_async(keeper.run(self._ready.set)))
-        await until(running.done)
-        if not running.cancel() and (error := running.exception()):
-            self._error = error if isinstance(error, OverwatchError) else OverwatchError(repr(error))
-            self.stop()
-        await keeper.leave()
-
     async def _schedule_rules(self) -> None:
         rules = [(name, how.interval) for name, how in self._types.items() if how.interval and self._keeps_schedules]
         while rules:
@@ -306,21 +283,19 @@ class Worker:
                 return
 
     async def _schedule_rule(self, name: str, interval: float) -> None:
-        """Leaves a matching schedule alone, so that a restart neither shifts nor resumes it."""
-        paused = False
+        """Leaves a matching schedule alone, so that a restart does not shift it."""
         with suppress(NotFoundError):
-            schedule = await self._client.get_schedule(name)
-            if schedule["interval"] == interval:
+            if (await self._client.get_schedule(name))["interval"] == interval:
                 return
-            paused = schedule["paused"]
         spec = TaskSpec(name)
         spec._declares_type = True
-        await self._client.set_schedule(name, spec, interval=interval, paused=paused)
+        await self._client.set_schedule(name, spec, interval=interval)
 
     def _on_message(self, message: list[Any]) -> None:
         match message:
             case ["attached", worker_id]:
                 self.id = worker_id
+                self._ready.set()
                 _logger.info("attached as %s", worker_id)
             case ["notice", level, text]:
                 _logger.log(level, "%s", text)

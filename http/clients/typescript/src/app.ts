@@ -2,7 +2,7 @@ import { inspect } from 'node:util';
 import { Background } from './background';
 import { Client } from './client';
 import type { Context } from './context';
-import { scheduleBody } from './declared-schedules';
+import { scheduleBody } from './declarations';
 import { type Fields, mergeOptions, milliseconds } from './fields';
 import { TaskHandle } from './handle';
 import { type TaskHandler, withConversion } from './handlers';
@@ -211,10 +211,7 @@ export class App {
     return task;
   }
 
-  /**
-   * Declares the schedule `APP.NAME`. Workers create and update it, and delete it when the app no longer declares it,
-   * so they need the operator role. While several versions of the app run, the schedules of the newest apply.
-   */
+  /** Declares the schedule `APP.NAME`. The cluster keeps it while a worker of the app declares it. */
   schedule(name: string, task: TaskSpec, timing: Timing): void {
     checkName('schedule name', name);
     // A guessed name would let two apps delete each other's schedules.

@@ -11,7 +11,7 @@ const ENTRIES_PER_REPORT = 1000;
 const LOG_BYTES_PER_REPORT = 400_000;
 const LOG_BUFFER_BYTES = 16 << 20;
 
-export const TOO_OLD = 'the cluster is too old for this library; upgrade every node to Overwatch 0.9.0 or later';
+export const TOO_OLD = 'the cluster is too old for this library; upgrade every server first';
 
 export type AttemptCounts = Pick<Context, 'failedAttempts' | 'maxAttempts'>;
 

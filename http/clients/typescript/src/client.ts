@@ -1,8 +1,9 @@
+import { bulkFilter, refuseUnsetConditions, runPages } from './bulk';
 import { Connection } from './connection';
 import { isMuted } from './current';
 import { AccessDeniedError } from './errors';
 import { openEvents } from './events';
-import { checkDuration, type Fields, fromApi, pathOf, taskFields, toApi } from './fields';
+import { type Fields, fromApi, pathOf, taskFields, toApi } from './fields';
 import { cancel, TaskHandle } from './handle';
 import { newId } from './ids';
 import { BULK_RETRY_OPTIONS, checkOptions, CLIENT_OPTIONS, EVENT_OPTIONS, RETRY_OPTIONS } from './known-options';
@@ -216,19 +217,17 @@ export class Client {
   /** Retries the tasks of a failure group. It skips those whose retry is under way or has succeeded. */
   async retryFailures(groupId: string, options: api.BulkRetryOptions = {}): Promise<api.RetryReport> {
     checkOptions('retryFailures', options, BULK_RETRY_OPTIONS);
-    const { fresh, force, spread } = options;
-    const path = `${pathOf('failures', groupId)}/retry`;
-    const report: api.RetryReport = { matched: 0, done: 0, skipped: 0, failed: 0, failures: [] };
-    let cursor: string | undefined;
-    do {
-      const call = { body: { fresh, force, spread: spread && checkDuration('spread', spread), cursor }, idempotent: false };
-      const page = await this.connection.bodyOf<api.RetryReport & { next: string | null }>('POST', path, call);
-      for (const count of ['matched', 'done', 'skipped', 'failed'] as const) report[count] += page[count];
-      if (page.superseded) report.superseded = (report.superseded ?? 0) + page.superseded;
-      report.failures.push(...page.failures);
-      cursor = page.next ?? undefined;
-    } while (cursor);
-    return report;
+    return runPages(this.connection, `${pathOf('failures', groupId)}/retry`, toApi(options));
+  }
+
+  /**
+   * Applies an action to all tasks that match the filter, or to those with these ids. A condition that is `undefined`
+   * throws. A retry without a `status` takes failed tasks.
+   */
+  async bulk(action: api.BulkAction, tasks: api.TaskFilter | readonly string[], options: api.BulkOptions = {}): Promise<api.RetryReport> {
+    checkOptions('bulk', options, { ...BULK_RETRY_OPTIONS, all: 1, dryRun: 1, reason: 1, priority: 1 });
+    const selection = Array.isArray(tasks) ? { ids: tasks } : { filter: bulkFilter(tasks as api.TaskFilter) };
+    return runPages(this.connection, '/tasks/bulk', { ...toApi(options), ...selection, action });
   }
 
   /** Creates or replaces a schedule. */
@@ -371,6 +370,7 @@ export class Client {
     body?: unknown,
   ): Promise<Body> {
     if (!/^\/[!-~]*$/.test(path)) throw new TypeError(`path is '${path}'; give a URL-encoded path such as /stats`);
+    refuseUnsetConditions((body as Fields | undefined)?.filter);
     return (await this.connection.send<Body>(method, path, { body, idempotent: method === 'GET' })).body;
   }
 

@@ -143,6 +143,7 @@ export function taskFields({ taskType, payload, name, maxAttempts, prefixKeys = 
   fields.name = name ?? taskType;
   fields.task_type = taskType;
   fields.payload = toJson(payload, 'payload');
+  if (!prefixKeys && (options.uniqueKey || options.cache)) fields.share_keys = true;
   if (withSignal) fields.signal = signalFields(withSignal);
   return fields;
 }

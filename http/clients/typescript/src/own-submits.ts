@@ -17,6 +17,7 @@ const hasFailed = (task: { status: string } | undefined) => task?.status === 'fa
 
 /** What tells a task from the others of its step. The fields that are left out may differ in each try. */
 function contentOf({ context: _context, scheduled_at: _start, deadline: _deadline, origin: _origin, ...content }: Fields): Fields {
+  delete content.share_keys; // it follows from the keys, and stored ids were derived without it
   return content;
 }
 

@@ -37,7 +37,7 @@ const LOSSES: Partial<Record<StopReason, string>> = {
 /** The body of `POST /workers`. */
 export interface Identity {
   name: string;
-  app: string | undefined;
+  app: string | null;
   host: string | undefined;
   version: string | undefined;
   /** Slots by task type. */
@@ -50,6 +50,7 @@ export interface Identity {
   prefetch: number | undefined;
   /** Undefined unless the task types compete for it. */
   concurrency: number | undefined;
+  declarations?: object;
 }
 
 export interface SessionListener {

@@ -19,7 +19,7 @@ const TASK_OPTIONS: OptionNames<TaskOptions> = {
   ...{ cache: 1, prefixKeys: 1, requiredGates: 1, onClosedGate: 1, cancelOnGateClose: 1, dependsOn: 1, onDependencyFailure: 1 },
   ...{ resources: 1, concurrency: 1, keepLocks: 1, keepOrder: 1, rate: 1, fairnessKey: 1, placement: 1, snapshot: 1, keepSnapshot: 1 },
 };
-const LIBRARY_FIELDS = ['task_type', 'payload', 'signal', 'origin', 'workflow', 'compensation'];
+const LIBRARY_FIELDS = ['task_type', 'payload', 'signal', 'origin', 'workflow', 'compensation', 'share_keys'];
 const ALIASES = ['cpu_requirement', 'memory_requirement', 'io_requirement'];
 const KNOWN_FIELDS = new Set([...Object.keys(TASK_OPTIONS).map(snakeCase), ...LIBRARY_FIELDS, ...ALIASES]);
 
@@ -38,6 +38,8 @@ export interface RecordedSubmit extends Omit<TaskOptions, 'maxAttempts' | 'prefi
   payload: Record<string, unknown>;
   /** From `withSignal`. */
   signal?: { name: string; data: unknown; messageId?: string };
+  /** From `prefixKeys: false`. */
+  shareKeys?: boolean;
   /** The id of its workflow. */
   workflow?: string;
 }

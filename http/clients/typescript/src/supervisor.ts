@@ -4,7 +4,6 @@
 import { type MessagePort, workerData } from 'node:worker_threads';
 import { type Attempt, type Command, type Failure, type Outcome, packAssignments, type Report } from './attempt';
 import type { StopReason } from './context';
-import { type Declared, ScheduleKeeper } from './declared-schedules';
 import type { DirectEnd, DirectTerms } from './direct';
 import type { ApiError, Problem } from './errors';
 import { MOST_START_MS, ProcessPool } from './processes';
@@ -32,7 +31,6 @@ export interface SupervisorConfig {
   module: string;
   execArgv: string[];
   drainTimeoutMs: number;
-  declared: Declared | undefined;
 }
 
 export type ToSupervisor = Report | { kind: 'drain'; now: boolean } | { kind: 'direct'; end: DirectEnd } | 'results';
@@ -52,7 +50,6 @@ class Supervisor implements SessionListener {
   readonly #session: Session;
   readonly #processes: ProcessPool;
   readonly #results: SharedResults;
-  readonly #schedules: ScheduleKeeper | undefined;
   /** The task type of the event loop's own requests. */
   readonly #directType: string;
   #collectedAt = performance.now();
@@ -65,7 +62,6 @@ class Supervisor implements SessionListener {
     this.#session = new Session(config.settings, config.identity, this);
     this.#processes = new ProcessPool(config.module, config.execArgv, config.settings, (x) => this.#receive(x));
     this.#results = new SharedResults(config.results);
-    this.#schedules = config.declared && new ScheduleKeeper(config.settings, config.declared, (x) => this.onWarning(x));
     this.#directType = Object.keys(config.identity.types).find((type) => !this.#processTypes.has(type)) ?? '';
     config.port.on('message', (message: ToSupervisor) => this.#handle(message));
     setInterval(() => this.#collectResults(), COLLECT_MS);
@@ -74,7 +70,6 @@ class Supervisor implements SessionListener {
   async start(): Promise<void> {
     try {
       await this.#session.start();
-      await this.#schedules?.start();
       if (!this.#draining) this.#post({ kind: 'started' });
     } catch (error) {
       const { code, message, errors } = error as ApiError;
@@ -201,7 +196,7 @@ class Supervisor implements SessionListener {
   #drain(now: boolean): void {
     const timeoutMs = now ? 0 : this.config.drainTimeoutMs;
     if (!this.#draining) {
-      void Promise.all([this.#session.leave(), this.#schedules?.leave()]).then(() => this.#exit());
+      void this.#session.leave().then(() => this.#exit());
       this.#post({ kind: 'drain', timeoutMs });
       this.#processes.drain(timeoutMs);
     }

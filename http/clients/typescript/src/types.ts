@@ -79,7 +79,7 @@ export interface TaskOptions {
   maxDelay?: Duration;
   /** A submit completes at once if the key has a result younger than `ttl`. */
   cache?: { key: string; ttl: Duration };
-  /** Unless this is false, `uniqueKey` and `cache.key` get the prefix `TASK_TYPE:`. */
+  /** `uniqueKey` and `cache.key` get the prefix `TASK_TYPE:`. If this is false, task types share them instead. */
   prefixKeys?: boolean;
   requiredGates?: readonly string[];
   onClosedGate?: 'fail' | 'wait';
@@ -289,6 +289,19 @@ export interface BulkRetryOptions extends RetryOptions {
   spread?: Duration;
 }
 
+export type BulkAction = 'cancel' | 'retry' | 'delete' | 'priority' | 'run_now' | 'unpin';
+
+export interface BulkOptions extends BulkRetryOptions {
+  /** Confirms that an empty filter is meant. */
+  all?: boolean;
+  /** Only counts the tasks. */
+  dryRun?: boolean;
+  /** For `cancel`. */
+  reason?: string;
+  /** For `priority`. */
+  priority?: Priority;
+}
+
 export interface RetryReport {
   matched: number;
   done: number;
@@ -296,7 +309,7 @@ export interface RetryReport {
   failed: number;
   /** The tasks that were left out because a newer one has their unique key. */
   superseded?: number;
-  /** Why tasks could not be retried. */
+  /** Why tasks could not be changed. */
   failures: { id: string; error: { code: string; message: string } }[];
 }
 

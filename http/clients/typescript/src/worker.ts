@@ -6,6 +6,7 @@ import { MessageChannel, type MessagePort, receiveMessageOnPort, Worker as Threa
 import { type App, checkSlots } from './app';
 import { unpackAssignments } from './attempt';
 import type { Client } from './client';
+import { declarationsOf } from './declarations';
 import { errorFromProblem, NotFoundError, OverwatchError, UnavailableError } from './errors';
 import { Executor, moduleUrl } from './executor';
 import { logLossesAtExit } from './exit-log';
@@ -51,7 +52,7 @@ export interface WorkerOptions {
   memoryMb?: number;
   /** The path or URL of the module that exports the app as `app`. Task types with `process: true` need it. */
   module?: string | URL;
-  /** If false, this worker leaves the app's schedules to others, and needs only the worker role. Default: true. */
+  /** If false, this worker leaves the app's schedules to others. Default: true. */
   schedules?: boolean;
 }
 
@@ -117,7 +118,7 @@ export class Worker {
       settings: app.client.connection.settings,
       identity: {
         name,
-        app: app.name,
+        app: app.name ?? null,
         host: hostname() || undefined,
         version,
         types,
@@ -133,12 +134,11 @@ export class Worker {
       module: module ? moduleUrl(module) : '',
       execArgv: childExecArgv(),
       drainTimeoutMs: milliseconds('drainTimeout', options.drainTimeout ?? '20s'),
-      declared: app.name && options.schedules !== false ? { app: app.name, schedules: app.schedules } : undefined,
     };
   }
 
   /**
-   * Resolves when the worker has registered and set the app's schedules, or was stopped before that. It waits for an
+   * Resolves when the worker has registered, or was stopped before that. It waits for an
    * unreachable cluster, and rejects with an `ApiError` if the cluster refuses the worker or one of the schedules.
    */
   async start(): Promise<void> {
@@ -152,6 +152,8 @@ export class Worker {
     const { port1: port, port2 } = new MessageChannel();
     this.#port = port;
     const { settings, identity, processTypes } = this.#config;
+    const schedules = identity.app && this.#wantsAll.schedule ? this.#app.schedules : undefined;
+    identity.declarations = declarationsOf(this.#app.types, Object.keys(identity.types), schedules);
     lookUpHosts(settings.urls);
     // Handlers call `poll`. Attempts that start this way must not inherit the caller's AsyncLocalStorage values.
     const scope = new AsyncResource('overwatch.Worker');
@@ -219,7 +221,7 @@ export class Worker {
     this.#client.connection.onWarning(`the ${kind} '${name}' is defined too late for the worker ${this.#config.identity.name}; ${fix}`);
   };
 
-  /** Leaves a matching schedule alone, so that a restart neither shifts nor resumes it. */
+  /** Leaves a matching schedule alone, so that a restart does not shift it. */
   async #scheduleRule(taskType: string, interval: Duration): Promise<void> {
     while (!this.#stopping) {
       try {
@@ -227,7 +229,7 @@ export class Worker {
           if (!(error instanceof NotFoundError)) throw error;
         });
         if (old?.interval === milliseconds('interval', interval) / 1000) return;
-        await this.#client.setSchedule(taskType, { taskType }, { interval, paused: old?.paused });
+        await this.#client.setSchedule(taskType, { taskType }, { interval });
         return;
       } catch (error) {
         if (!(error instanceof UnavailableError)) throw error;

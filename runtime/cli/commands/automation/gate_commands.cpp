@@ -134,8 +134,17 @@ exit_code show_history(const command_context& context, const std::string& name) 
   return exit_code::good;
 }
 
-exit_code put_gate(const command_context& context, const std::string& name, const json::object& body) {
-  const auto reply = context.client().request("PUT", gate_path(name), json_of(body));
+// Without `may_declare`, the node's answer for an unknown gate names the nearest one.
+exit_code put_gate(const command_context& context, const std::string& name, const json::object& body,
+                   bool may_declare) {
+  constexpr long precondition_failed = 412;
+  const auto client = context.client();
+  const auto reply = client.send("PUT", gate_path(name), json_of(body), {}, rest_client::json_type,
+                                 may_declare ? nullptr : "If-Match: *");
+  if (reply.status == precondition_failed)
+    client.request("GET", gate_path(name));
+  if (!reply.good())
+    throw failure_of(reply);
   return answer(context, reply, [&](const json::value& gate) {
     const auto state = gate_state_of(gate);
     context.console.out << printable(name) << "  " << paint(context.console, state.shade, state.text) << '\n';
@@ -182,17 +191,17 @@ void add_set_gate_command(CLI::App* gates, command_context& context) {
     "  overwatch gates set night --kind window --window \"mon-fri 22:00-06:00\" --window \"sat,sun 00:00-00:00\" \\\n"
     "    --time-zone Europe/Berlin\n"
     "  overwatch gates set four-eyes --kind approval");
-  runs(set, context, [=, &context] { return put_gate(context, *name, gate.read()); });
+  runs(set, context, [=, &context] { return put_gate(context, *name, gate.read(), true); });
 }
 
 // `gates open` and `gates close`.
 void add_switch_command(CLI::App* gates, command_context& context, const char* name, const char* meaning, bool open) {
   auto* command = gates->add_subcommand(name, meaning);
-  const auto gate = required_argument(command, "NAME", "Gate name; an undeclared gate is created as a manual gate");
+  const auto gate = required_argument(command, "NAME", "Name of a gate that `gates set` has declared");
   body_flags change{command, context};
   add_account_flags(change, true);
   command->footer(std::string{"Example:\n  overwatch gates "} + name + " deploy --reason \"release 7\"");
-  runs(command, context, [=, &context] { return put_gate(context, *gate, change.read({{"open", open}})); });
+  runs(command, context, [=, &context] { return put_gate(context, *gate, change.read({{"open", open}}), false); });
 }
 
 } // namespace

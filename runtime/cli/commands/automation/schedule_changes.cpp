@@ -49,6 +49,7 @@ json::object settings_to_keep(const json::value& stored, const json::object& nex
   for (const auto& row : fields::schedule_fields().rows)
     if (const auto* value = find_field(stored, row.name); value != nullptr && !is_default_setting(row, *value))
       body[row.name] = *value;
+  body.erase("paused"); // the node keeps it
   if (next.contains("cron") || next.contains("interval")) {
     body.erase("cron");
     body.erase("interval");

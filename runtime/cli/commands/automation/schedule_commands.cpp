@@ -35,6 +35,8 @@ std::string when_of(const json::value& schedule) {
 }
 
 table::cell next_of(const json::value& schedule) {
+  if (!text_of(schedule, "undeclared_since").empty())
+    return {"undeclared", colour::yellow};
   if (is_true(schedule, "paused"))
     return {"paused", colour::yellow};
   if (text_of(schedule, "cron") == "@reboot")
@@ -181,7 +183,7 @@ exit_code remove_schedule(const command_context& context, const std::string& nam
 
 void print_next(const console& console, const std::string& name, const json::value& schedule) {
   const auto next = next_of(schedule);
-  console.out << printable(name) << "  " << (is_true(schedule, "paused") ? "" : "next ")
+  console.out << printable(name) << "  " << (next.shade == colour::yellow ? "" : "next ")
               << paint(console, next.shade, printable(next.text)) << '\n';
 }
 

@@ -1,4 +1,5 @@
 #include "runtime/cli/client/command.hpp"
+#include "runtime/cli/client/interrupt.hpp"
 #include "runtime/cli/commands/command_tree.hpp"
 
 #include "config/text/json.hpp"
@@ -56,6 +57,8 @@ void print_definition_diff(const console& console, const definition_change& chan
   flatten_definition(change.after.value_or(boost::json::object{}), "", after);
   if (const auto field = change.state_field(); !field.empty())
     after[field] = json_of(change.body.at(field));
+  else if (!change.before && is_true(change.body, "create_closed"))
+    after["open"] = "false";
   auto paths = before;
   paths.insert(after.begin(), after.end());
   for (const auto& [path, unused] : paths) {
@@ -95,7 +98,7 @@ void print_applied(const command_context& context, const apply_plan& plan, bool 
               << (dry_run ? " (dry run)\n" : "\n");
 }
 
-// Sends the changes of a plan, or reverts them after a failure. It has no open request between two rounds.
+// Sends the changes of a plan, or reverts them after a failure or Ctrl-C. It has no open request between two rounds.
 class change_sender {
 public:
   change_sender(const concurrent_client& client, const std::vector<definition_change>& changes)
@@ -115,6 +118,8 @@ public:
 private:
   void send(size_t index) {
     const auto& x = changes_[index];
+    if (interrupt_.requested())
+      throw command_failure{exit_code::failed, "apply was interrupted"};
     try {
       client_.request(x.after ? "PUT" : "DELETE", x.path(), x.after ? json_of(x.body) : "");
       may_be_stored_[index] = true;
@@ -129,9 +134,11 @@ private:
     const auto& x = changes_[index];
     if (!may_be_stored_[index] || !x.can_undo || !node_responds_)
       return;
+    auto earlier = x.before;
+    if (x.was_open)
+      (*earlier)["open"] = *x.was_open;
     try {
-      const auto reply =
-        x.before ? client_.send("PUT", x.path(), json_of(*x.before)) : client_.send("DELETE", x.path());
+      const auto reply = earlier ? client_.send("PUT", x.path(), json_of(*earlier)) : client_.send("DELETE", x.path());
       if (reply.good() || (!x.before && reply.status == not_found))
         may_be_stored_[index] = false;
     } catch (const command_failure&) {
@@ -153,6 +160,7 @@ private:
   std::vector<change_round> rounds_;
   std::vector<std::atomic<bool>> may_be_stored_; // of each change
   std::atomic<bool> node_responds_ = true;
+  interrupt interrupt_;
 };
 
 bool removes_last_receiver(const concurrent_client& client, const apply_plan& plan) {

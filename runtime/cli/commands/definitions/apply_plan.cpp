@@ -122,7 +122,8 @@ private:
     auto changes = plan_definitions();
     for (const auto& [name, stored] : stored_)
       if (is_pruned(name))
-        deletions_.push_back({section, name, stored.body, {}, {}, false, count_hidden_secrets(stored.body) == 0});
+        deletions_.push_back(
+          {section, name, stored.body, {}, {}, false, count_hidden_secrets(stored.body) == 0, stored.is_open});
     if (section == "monitors")
       return order_monitors(changes);
     for (auto& [name, change] : changes)
@@ -154,12 +155,13 @@ private:
   verdict plan_definition(const std::string& name) const {
     verdict result;
     definition_change change{section_, name, {}, {}, wanted_->at(name).body};
-    if (const auto stored = stored_.find(name); stored != stored_.end())
+    if (const auto stored = stored_.find(name); stored != stored_.end()) {
       change.before = stored->second.body;
-    keep_pause(change);
+      change.was_open = change.state_field().empty() ? std::nullopt : stored->second.is_open;
+    }
     if (section_ == "silences" && !prepare_silence(change, result))
       return result;
-    if (change.before != change.body && !validate(change, result))
+    if (!repeats_stored(change) && !validate(change, result))
       return result;
     result.is_unchanged =
       !change.after || (change.before == change.after && !change.sends_secret && !switches_state(change));
@@ -168,13 +170,12 @@ private:
     return result;
   }
 
-  // A PUT would reset the pause that the file does not mention.
-  void keep_pause(definition_change& change) const {
-    const auto pause = pause_field_of(section_);
-    if (!pause || !change.before || !change.before->contains(pause->name))
-      return;
-    if (auto& wanted = change.body[pause->name]; wanted.is_null())
-      wanted = change.before->at(pause->name);
+  // Then the node need not validate it. An exported file omits the pause of what is not paused.
+  bool repeats_stored(const definition_change& change) const {
+    auto stored = change.before;
+    if (const auto pause = pause_field_of(section_); stored && pause && !change.body.contains(pause->name))
+      stored->erase(pause->name);
+    return stored == change.body;
   }
 
   // False if there is nothing to do.

@@ -16,6 +16,7 @@ struct definition_change {
   boost::json::object body;                  ///< of the PUT request
   bool sends_secret = false;                 ///< which cannot be compared, because the node hides it
   bool can_undo = true;                      ///< false if `before` lacks a secret that the change replaces
+  std::optional<bool> was_open{};            ///< of a manual gate that it switches or deletes
 
   std::string path() const;
 

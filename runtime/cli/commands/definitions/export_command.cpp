@@ -87,6 +87,8 @@ exit_code export_definitions(const command_context& context, const std::vector<s
       entry.insert(stored.body.begin(), stored.body.end());
       if (const auto pause = pause_field_of(section); pause && is_true(stored.body, pause->name) == pause->when_active)
         entry.erase(pause->name); // or the file would end a later pause
+      if (stored.is_open == false)
+        entry["create_closed"] = true;
       list.emplace_back(std::move(entry));
     }
     if (section == "monitors")

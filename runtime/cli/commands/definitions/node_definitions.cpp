@@ -80,7 +80,10 @@ std::map<std::string, stored_definition> node_definitions::list(std::string_view
     throw command_failure{exit_code::server, "the leader is not responding, so the managed receivers are unknown"};
   for (const auto& record : list_of(content, section))
     if (section == "receivers" ? is_true(record, "managed") : section != "silences" || !silence_has_ended(record))
-      result[text_of(record, "name")] = {body_of(section, record), is_built_in_definition(section, record)};
+      result[text_of(record, "name")] = {body_of(section, record), is_built_in_definition(section, record),
+                                         section == "gates" && text_of(record, "kind") == "manual"
+                                           ? std::optional{is_true(record, "open")}
+                                           : std::nullopt};
   return result;
 }
 

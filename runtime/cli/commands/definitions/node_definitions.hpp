@@ -13,8 +13,9 @@
 namespace overwatch::cli {
 
 struct stored_definition {
-  boost::json::object body; ///< a PUT of it changes nothing
-  bool built_in = false;    ///< never pruned
+  boost::json::object body;      ///< a PUT of it changes nothing
+  bool built_in = false;         ///< never pruned
+  std::optional<bool> is_open{}; ///< of a manual gate
 };
 
 /// Reads a node's definitions in the form in which they are written. Failures throw `command_failure`.
@@ -43,7 +44,7 @@ struct pause_field {
   bool when_active; ///< its value without a pause
 };
 
-/// None for the other sections, in which a PUT keeps the state that it does not mention.
+/// None for the other sections.
 std::optional<pause_field> pause_field_of(std::string_view section);
 
 /// Whether a worker declares this schedule in its code, and so creates, updates and removes it.

@@ -19,10 +19,10 @@ using steady = std::chrono::steady_clock;
 constexpr milliseconds longest_answer{4'000};
 constexpr milliseconds longest_talk{10'000};
 constexpr const char* health_path = "/health";
-constexpr std::array further_paths{"/status",   "/cluster",   "/config",           "/pools",
-                                   "/stats",    "/rules",     "/alerts?limit=100", "/monitors",
-                                   "/edges",    "/receivers", "/routing/gaps",     "/receiver-differences",
-                                   "/schedules"};
+constexpr std::array further_paths{"/status",    "/cluster",   "/config",           "/pools",
+                                   "/stats",     "/rules",     "/alerts?limit=100", "/monitors",
+                                   "/edges",     "/receivers", "/routing/gaps",     "/receiver-differences",
+                                   "/schedules", "/gates",     "/task-types"};
 
 double seconds_between(timestamp from, timestamp to) { return std::chrono::duration<double>(to - from).count(); }
 

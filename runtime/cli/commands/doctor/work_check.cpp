@@ -1,3 +1,4 @@
+#include "config/text/nearest_name.hpp"
 #include "runtime/cli/views/alert_view.hpp"
 #include "runtime/cli/views/receiver_view.hpp"
 #include "runtime/cli/commands/doctor/checks.hpp"
@@ -127,6 +128,33 @@ void check_placements(const json::value& schedules, report& out) {
                 unplaced_machine_task_warning(text_of(*task, "task_type")) + "add --node NAME or --each-node");
 }
 
+void check_required_gates(const node_answers& answers, report& out) {
+  if (answers.at("/gates").is_null())
+    return;
+  std::set<std::string> declared;
+  for (const auto& gate : list_of(answers.at("/gates"), "gates"))
+    declared.insert(text_of(gate, "name"));
+  sentences found{out, ""};
+  const auto check = [&](const std::string& owner, const json::value* task) {
+    if (task != nullptr)
+      for (const auto& entry : list_of(*task, "required_gates"))
+        if (const auto gate = text_of(entry); !declared.contains(gate))
+          found.add(owner + " requires the undeclared gate " + gate + ", which is closed" +
+                      strings::nearest_name_hint(gate, declared) + ": correct it, or run `overwatch gates set " + gate +
+                      " --kind manual`",
+                    owner);
+  };
+  for (const auto& x : list_of(answers.at("/schedules"), "schedules"))
+    check("schedule " + text_of(x, "name"), find_field(x, "task"));
+  for (const auto& x : list_of(answers.at("/rules"), "rules"))
+    check("rule " + text_of(x, "name"), find_field(x, "task"));
+  for (const auto& x : list_of(answers.at("/monitors"), "monitors"))
+    if (const auto* repair = find_field(x, "repair"))
+      check("the repair of monitor " + text_of(x, "name"), find_field(*repair, "task"));
+  for (const auto& x : list_of(answers.at("/task-types"), "task_types"))
+    check("task type " + text_of(x, "task_type"), find_field(x, "constraints"));
+}
+
 void check_monitor_placements(const json::value& monitors, report& out) {
   sentences found{out, "the monitors "};
   for (const auto& monitor : list_of(monitors, "monitors")) {
@@ -224,6 +252,7 @@ void check_work(const subject& x, report& out) {
     judge_monitors(monitors, out);
   check_thresholds(monitors, out);
   judge_rules(x.answers.at("/rules"), out);
+  check_required_gates(x.answers, out);
   if (list_of(x.answers.at("/cluster"), "nodes").size() > 1) {
     check_placements(x.answers.at("/schedules"), out);
     check_monitor_placements(monitors, out);

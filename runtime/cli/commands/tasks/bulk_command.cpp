@@ -17,15 +17,6 @@ struct bulk_options {
   bool dry_run = false;
 };
 
-// An unset shell variable must not select more tasks than its author meant.
-void refuse_empty_filters(const CLI::App& command) {
-  for (const auto* option : command.parse_order()) {
-    const auto& values = option->results();
-    if (option->get_group() == "Filters" && std::ranges::find(values, "") != values.end())
-      throw usage_failure(option->get_name() + " is empty: give it a value, or omit it to match any");
-  }
-}
-
 boost::json::object bulk_body(const command_context& context, const std::string& action, const bulk_options& options,
                               const body_flags& flags) {
   boost::json::object filter;
@@ -36,6 +27,8 @@ boost::json::object bulk_body(const command_context& context, const std::string&
   auto body = flags.read();
   body["action"] = action == "run-now" ? "run_now" : action;
   body["filter"] = std::move(filter);
+  if (options.all)
+    body["all"] = true;
   body["dry_run"] = options.dry_run;
   return body;
 }
@@ -48,7 +41,7 @@ void add_bulk_command(CLI::App& app, command_context& context) {
   bulk->require_subcommand(1);
   bulk->footer("Examples:\n"
                "  overwatch bulk cancel --fairness-key acme --dry-run\n"
-               "  overwatch bulk retry --status failed --from=-12h --spread 10m");
+               "  overwatch bulk retry --from=-12h --spread 10m");
   const auto add_action = [&](const char* action, const char* meaning, bulk_verb verb, const std::string& example) {
     auto* command = bulk->add_subcommand(action, meaning);
     command->add_flag("--all", options->all, "Select all tasks instead of giving filters");
@@ -59,15 +52,14 @@ void add_bulk_command(CLI::App& app, command_context& context) {
     command->footer(std::string{"Example:\n  overwatch bulk "} + action + ' ' + example);
     const body_flags flags{command, context};
     runs(command, context, [=, &context] {
-      refuse_empty_filters(*command);
       return run_bulk_request(context, "/tasks/bulk", bulk_body(context, action, *options, flags), verb);
     });
     return flags;
   };
   add_action("cancel", "Cancel the unfinished tasks that match", {"cancel", "cancelled"}, "--fairness-key acme")
     .text("--reason", "reason", "Reason to store with the tasks");
-  auto retry = add_action("retry", "Retry the finished tasks that match, or resume held ones", {"retry", "retried"},
-                          "--status failed --type mail");
+  auto retry = add_action("retry", "Retry the failed tasks that match, or those with --status, or resume --held ones",
+                          {"retry", "retried"}, "--type mail");
   add_retry_flags(retry);
   retry.duration("--spread", "spread", "Start the retries evenly over this time");
   add_action("run-now", "End the delay or backoff of the tasks that match, oldest first", {"queue", "queued"},

@@ -1,3 +1,4 @@
+#include "config/text/strings.hpp"
 #include "runtime/cli/client/command.hpp"
 #include "runtime/cli/commands/command_tree.hpp"
 
@@ -18,6 +19,25 @@ namespace overwatch::cli {
 namespace {
 
 constexpr uint32_t most_slots = 10'000; // a slip of the finger, not a pool
+
+// `gates approval; concurrency db (2); rate mail (10 per 1.0 s)`
+std::string constraints_text(const boost::json::value& x) {
+  std::vector<std::string> parts;
+  const auto add = [&](const std::string& label, const char* field, const auto& text) {
+    if (const auto& all = list_of(x, field); !all.empty())
+      parts.push_back(label + ' ' + strings::join(all, ", ", text));
+  };
+  const auto name = [](const boost::json::value& one) { return text_of(one); };
+  const auto limit = [](const boost::json::value& one) {
+    const auto per = number_of(one, "per");
+    return text_of(one, "key") + " (" + text_of(one, "limit") + (per ? " per " + format_duration(*per) : "") + ')';
+  };
+  add("gates", "required_gates", name);
+  add("exclusive", "exclusive", name);
+  add("concurrency", "concurrency", limit);
+  add("rate", "rate", limit);
+  return strings::join(parts, "; ");
+}
 
 exit_code show_pools(const command_context& context) {
   const auto reply = context.client().request("GET", "/pools");
@@ -48,6 +68,10 @@ exit_code show_pools(const command_context& context) {
   fact_list facts;
   facts.add("maximum concurrent tasks", text_of(content, "max_concurrent_tasks"));
   facts.add("types without a handler here", joined_field(content, "types_without_handler"));
+  const auto types = content_of(context.client().request("GET", "/task-types"));
+  for (const auto& type : list_of(types, "task_types"))
+    if (const auto* constraints = find_field(type, "constraints"))
+      facts.add("constraints of " + text_of(type, "task_type"), constraints_text(*constraints));
   facts.print(context.console);
   return exit_code::good;
 }
