@@ -41,7 +41,7 @@ show_undo() {
 }
 
 show_gate() {
-  run gates close release --reason "freeze" || unexpected+=("the gate cannot be closed")
+  run gates set release --kind manual --closed --reason "freeze" || unexpected+=("the gate cannot be closed")
   submit "release" --type noop --gate release --on-closed-gate wait
   local waiting=$task
   run why "$waiting" || unexpected+=("overwatch why failed for task $waiting")

@@ -24,6 +24,12 @@ constexpr uint32_t most_skipped_steps = 1'000;
 constexpr const char* distinct_names_mark = "distinct names";
 constexpr std::string_view repeated_name_mark = "repeated name "; // followed by a name that has held the task
 
+constexpr const char* sender_mark = "sender"; // as in the other libraries; see docs/protocols.md
+
+bool is_step_or_wait(step_kind x) {
+  return x == step_kind::run || x == step_kind::sleep || x == step_kind::wait || x == step_kind::child;
+}
+
 thread_local std::optional<std::chrono::steady_clock::time_point> step_deadline;
 thread_local bool is_in_step = false; // or in an undo or a cleanup; no replay repeats that code
 
@@ -173,15 +179,25 @@ step_page durable_steps::send(const std::function<caf::expected<step_page>(const
 }
 
 std::vector<step_record> durable_steps::store(std::vector<step_write> steps) {
-  const auto adds_mark = owes_mark_.load();
-  if (adds_mark)
+  const auto own = std::ssize(steps);
+  const auto is_step = std::ranges::any_of(steps, is_step_or_wait, &step_write::kind);
+  if (const std::lock_guard lock{mutex_}; is_step && !std::exchange(has_steps_, true) && !sender_.empty())
+    steps.insert(steps.begin(), {step_kind::mark, sender_mark, '"' + sender_ + '"'});
+  if (owes_mark_)
     steps.insert(steps.begin(), {step_kind::mark, distinct_names_mark});
   auto stored = send(host_.transport.write, write_steps_request{host_.task.id, host_.fence, std::move(steps)}).steps;
-  if (adds_mark) {
-    stored.erase(stored.begin());
-    owes_mark_ = false;
-  }
+  owes_mark_ = false;
+  stored.erase(stored.begin(), stored.end() - std::min(own, std::ssize(stored)));
   return stored;
+}
+
+std::string durable_steps::message_id_for(const std::string& content) {
+  load();
+  const std::lock_guard lock{mutex_};
+  if (!has_steps_ && sender_.empty())
+    sender_ = random_message_id();
+  return to_string(scope_) + '.' + sender_ + '.' + content + '.' +
+         std::to_string(++uses_[{step_kind::signal, content}]);
 }
 
 void durable_steps::load() {
@@ -202,6 +218,10 @@ void durable_steps::load() {
     }
     loaded_ = page.steps.empty() || after >= page.total;
   }
+  const std::lock_guard members{mutex_};
+  has_steps_ = std::ranges::any_of(stored_, [](const auto& x) { return is_step_or_wait(x.second.kind); });
+  if (const auto mark = stored_.find({step_kind::mark, sender_mark}); mark != stored_.end())
+    std::ranges::remove_copy(mark->second.result, std::back_inserter(sender_), '"');
   const auto is_signal = [](const auto& x) { return x.second.kind == step_kind::signal; };
   owes_mark_ = !replaying_ && std::ranges::all_of(stored_, is_signal);
   refuses_repeats_ = owes_mark_ || (!replaying_ && stored_.contains({step_kind::mark, distinct_names_mark}));

@@ -149,6 +149,10 @@ public:
   std::vector<step_record> run_children(const std::string& name, std::vector<submission> tasks,
                                         const child_options& options);
 
+  /// The message id for a signal that the handler sends outside its steps; `content` is a digest of that signal. It is
+  /// new in each attempt until the task has a step, wait or child. From then on, every replay gets the same ids.
+  std::string message_id_for(const std::string& content);
+
   /// What `with_steps` passes to `execute`.
   struct host {
     const task_spec& task;
@@ -227,6 +231,8 @@ private:
   std::vector<open_outcome> outcomes_;
   size_t passed_outcomes_ = 0; // the handler has moved past so many of them
   uint32_t groups_ = 0;
+  bool has_steps_ = false;
+  std::string sender_; // a part of the ids of signals, if the first step came after one of them
   std::map<std::string, std::string> missing_undos_; // in a replay: the names of the undos not found yet, by step
   uint32_t skipped_steps_ = 0;                       // in a replay
   std::exception_ptr outcome_;                       // of an interrupted attempt

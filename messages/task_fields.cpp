@@ -315,6 +315,7 @@ std::vector<task_row> make_task_rows() {
     internal("uncounted_attempts", uncounted_attempts.number),
     internal("dropped_by", dropped_by.number),
     internal("pinned_version", pinned_version.number, filters),
+    internal("completed_on_version", completed_on_version.number),
     internal("pin_is_due", pin_is_due.number),
     internal("accepts_pins", accepts_pins.number),
     internal("checks_gates", checks_gates.number, submits),

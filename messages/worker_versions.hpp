@@ -24,6 +24,9 @@ inline constexpr further_field<bool> pin_is_due{231};
 /// Only in the spec that an attempt gets: its worker has a version, and all servers accept `step_write::pins`.
 inline constexpr further_field<bool> accepts_pins{232};
 
+/// Of a completed child: its last pin. Its rollback gets it back if the parent is pinned to the same version.
+inline constexpr further_field<std::string> completed_on_version{264};
+
 /// Of retired versions, and of drained names. Beyond it, the oldest entry without an attached worker is dropped.
 inline constexpr size_t max_worker_exclusions = 1'000;
 
@@ -63,14 +66,16 @@ Inspector::result_type inspect(Inspector& f, version_usage& x) {
 
 struct worker_versions_reply {
   std::map<std::string, version_usage> versions{};
-  std::set<std::string> drained_workers{}; ///< their names
+  std::set<std::string> drained_workers{};                   ///< their names
+  std::map<std::string, std::set<std::string>> probations{}; ///< task types, by worker id; not with `local`
 };
 template <class Inspector>
 Inspector::result_type inspect(Inspector& f, worker_versions_reply& x) {
-  return in_envelope(f, {}, x.versions, x.drained_workers);
+  return in_envelope(f, {2, 1}, x.versions, x.drained_workers, x.probations);
 }
 
-/// Retires a version for those of its task types that another version, or a worker without one, serves now. For these
+/// Retires a version for those of its task types that other versions, or workers without one, serve now in all
+/// of its subsystems. For these
 /// types its workers then get only the tasks that are pinned to it. Repeating the request adds types and removes none.
 /// Fails with `not_found` if the version has no attached worker and is not retired.
 struct retire_version_request {

@@ -2,6 +2,7 @@ overwatch_library(actors_events
   SOURCES
     alert_events.cpp
     change_facts.cpp
+    version_outcomes.cpp
     event_hub.cpp
     event_hub_peers.cpp
     event_ring.cpp

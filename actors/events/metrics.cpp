@@ -36,6 +36,7 @@ void observe_latency(metrics_state& state, const task_change& change) {
 void observe(metrics_state& state, const applied_entry& entry) {
   for (const auto& change : entry.changes) {
     observe_latency(state, change);
+    state.versions.observe(change);
     if (broke_a_rule(change)) {
       std::pair key{change.spec->task_type, change.state.error.kind};
       ++state.violations[key];
@@ -197,6 +198,7 @@ metrics_actor::behavior_type metrics(metrics_actor::stateful_pointer<metrics_sta
       reply.families.push_back(violation_family("overwatch_violations_total", "Violations, including retried ones.",
                                                 state.violations, "task_type", "kind"));
       reply.families.push_back(rollback_family(state));
+      reply.families.push_back(state.versions.family());
       return reply;
     },
   };

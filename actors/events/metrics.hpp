@@ -1,5 +1,6 @@
 #pragma once
 
+#include "actors/events/version_outcomes.hpp"
 #include "actors/interfaces/actors.hpp"
 
 namespace overwatch {
@@ -21,6 +22,7 @@ struct metrics_state {
 
   uint64_t rollbacks_done = 0;
   uint64_t rollbacks_failed = 0;
+  version_outcomes versions;
 };
 
 metrics_actor::behavior_type metrics(metrics_actor::stateful_pointer<metrics_state> self);

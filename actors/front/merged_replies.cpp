@@ -52,6 +52,8 @@ void add_versions(worker_versions_reply& all, worker_versions_reply&& one) {
     sum.retired_at = std::max(sum.retired_at, part.retired_at);
   }
   all.drained_workers.merge(one.drained_workers);
+  for (auto& [worker, task_types] : one.probations)
+    all.probations[worker].merge(task_types);
 }
 
 void add_lines(log_page& all, log_page&& one) {

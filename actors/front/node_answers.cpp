@@ -1,5 +1,6 @@
 #include "actors/front/node_answers.hpp"
 
+#include "actors/front/merged_replies.hpp"
 #include "actors/state/documents/live_settings.hpp"
 #include "actors/events/all_stats.hpp"
 #include "actors/events/metrics.hpp"
@@ -138,7 +139,12 @@ answer<metrics_reply> node_answers::metrics() {
   const auto pages = co_await gather(replicas, runnable_request{});
   if (pages.size() == replicas.size()) // a partial count would tell an autoscaler that there is less to do
     add(runnable_families(pages, stats.counts));
-  add(worker_families((co_await attached_pools()).pools));
+  worker_versions_reply versions;
+  for (auto& one : co_await gather(replicas, worker_versions_request{consistency::local}))
+    add_versions(versions, std::move(one));
+  const auto attached = (co_await attached_pools()).pools;
+  add(worker_families(attached, versions));
+  add_version_families(reply.families, attached, versions);
   add(families_of(co_await gateway_.ask(links.journal, journal_stats_request{})));
   add(families_of(co_await gather(links.pools, pools_request{})));
   add(process_families());

@@ -24,19 +24,27 @@ std::map<std::string, uint64_t> count_workers_by(std::string worker_identity::*k
   return result;
 }
 
-// The types of which a pool that has another version, or none, takes new tasks.
+// The types of the version of which other pools, with another version or none, take new tasks in all its subsystems.
 std::set<std::string> types_served_besides(const std::string& version, const scheduler_status& status) {
   worker_exclusions excluded;
   for (const auto& [key, value] : status.settings)
     excluded.set(key, value);
-  std::set<std::string> result;
+  std::map<std::string, std::set<std::string>> own; // the subsystems of each type; an empty name stands for all
+  auto others = own;
   for (const auto& [pool, task_types] : status.pools) {
-    const auto other = identity_of(pool);
+    const auto worker = identity_of(pool);
+    const auto named = status.subsystems.find(pool);
+    const auto subsystems = named != status.subsystems.end() ? named->second : std::set{std::string{}};
     for (const auto& task_type : task_types)
-      if (other.version != version && !excluded.is_drained(other.name) &&
-          !excluded.is_retired(other.version, task_type))
-        result.insert(task_type);
+      if (worker.version == version)
+        own[task_type].insert_range(subsystems);
+      else if (!excluded.is_drained(worker.name) && !excluded.is_retired(worker.version, task_type))
+        others[task_type].insert_range(subsystems);
   }
+  std::set<std::string> result;
+  for (const auto& [task_type, subsystems] : own)
+    if (others[task_type].contains({}) || std::ranges::includes(others[task_type], subsystems))
+      result.insert(task_type);
   return result;
 }
 
@@ -90,10 +98,13 @@ struct exclusion_list {
 } // namespace
 
 answer<worker_versions_reply> version_answers::list(worker_versions_request x) {
-  if (x.level == consistency::local || gateway_.options.partition != control_partition)
+  if (x.level == consistency::local)
     co_return co_await gateway_.read(gateway_.links.replica, x, x.level);
   auto status = co_await gateway_.read(gateway_.links.scheduler, status_with_pools());
   auto reply = co_await gateway_.ask(gateway_.links.replica, x);
+  reply.probations = std::move(status.probations);
+  if (gateway_.options.partition != control_partition) // all partitions have the same workers
+    co_return reply;
   for (auto& [pool, task_types] : status.pools)
     if (const auto version = identity_of(pool).version; !version.empty()) {
       ++reply.versions[version].workers;

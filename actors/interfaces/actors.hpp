@@ -76,6 +76,8 @@ struct scheduler_status {
   std::vector<std::string> behind;             ///< nodes that do not know the newest format
   /// On request: the task types of each pool on a server, by its name, which is the id of an attached worker.
   std::map<std::string, std::set<std::string>> pools{};
+  std::map<std::string, std::set<std::string>> subsystems{}; ///< likewise, of those that take only some
+  std::map<std::string, std::set<std::string>> probations{}; ///< likewise: the types for which they get only probes
 };
 
 /// Finds the runnable tasks that no worker fits. The reply has only `type_health_reply::stalled`.

@@ -12,6 +12,7 @@ overwatch_library(actors_scheduling LOOPS
     parked_tasks.cpp
     paused_tenants.cpp
     pool_talk.cpp
+    probations.cpp
     proposals.cpp
     ready_queue.cpp
     stalled_classes.cpp

@@ -4,6 +4,7 @@
 #include "actors/state/documents/edge_documents.hpp"
 #include "actors/state/values/keys.hpp"
 #include "actors/state/documents/stored_gate.hpp"
+#include "actors/state/values/wait_reason.hpp"
 #include "messages/codec.hpp"
 #include "messages/earlier_failures.hpp"
 #include "messages/gate.hpp"
@@ -498,6 +499,11 @@ const attempts::attempt& attempts::end(attempt_outcome& x, bool cancelled) {
     x.retryable = false;
     running.overruled = true;
   }
+  if (x.requeue ? hand_back_of(x.requeue, x.message) == hand_back::suspension : x.kind == violation::none)
+    running.sign = worker_sign::sound;
+  else if (!x.requeue && x.retryable && !running.state.cancel_requested &&
+           (x.kind == violation::exception || x.kind == violation::timeout))
+    running.sign = worker_sign::failing;
   running.finishing = true;
   if (running.pool)
     nodes_.give_back(*std::exchange(running.pool, nullptr), running.demand);

@@ -42,12 +42,13 @@ public:
     resource_demand demand;
     std::shared_ptr<const task_spec> spec;
     task_state state;
-    bool finishing = false;              ///< its outcome is on its way into the log
-    message_mark mark{};                 ///< of the message that told its pool; 0: an earlier leadership did
-    fleet::pool* reporter = nullptr;     ///< whose outcome is on its way
-    std::optional<time_point> lost_at{}; ///< without a pool: when it is given up
-    bool overruled = false;              ///< it completed, and was cancelled before
-    uint32_t log_lines = 0;              ///< as far as was heard
+    bool finishing = false;               ///< its outcome is on its way into the log
+    message_mark mark{};                  ///< of the message that told its pool; 0: an earlier leadership did
+    fleet::pool* reporter = nullptr;      ///< whose outcome is on its way
+    std::optional<time_point> lost_at{};  ///< without a pool: when it is given up
+    bool overruled = false;               ///< it completed, and was cancelled before
+    uint32_t log_lines = 0;               ///< as far as was heard
+    worker_sign sign = worker_sign::none; ///< of its outcome, unless that holds the task
 
     // Of an attached worker that may have failed over.
     std::optional<time_point> held_until{};           ///< end of the last lease that a scheduler may have granted

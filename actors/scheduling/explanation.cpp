@@ -277,7 +277,14 @@ why_reply explain_queue(const task_record& record, const scheduler_view& by) {
       }
   if (usable.empty())
     return explain_excluded_workers(record, by.nodes).value_or(explain_placement(record, by));
-  return explain_slots(record, by, usable);
+  const auto spared = std::ranges::partition(usable, [&](const auto* x) { return !by.nodes.is_spared(*x, key); });
+  if (spared.empty() || spared.size() == usable.size())
+    return explain_slots(record, by, usable);
+  reply = explain_slots(record, by, {usable.begin(), spared.begin()});
+  reply.data["probation"] = spared.front()->worker.name;
+  reply.sentence +=
+    " Worker " + reply.data["probation"] + " keeps failing, so it is on probation and gets only probes.";
+  return reply;
 }
 
 // In the largest unit of which it has two.

@@ -498,6 +498,16 @@ bool fleet::is_open(const pool& x, bool ahead) const {
          !x.host->work.holds.stops_all_tasks();
 }
 
+bool fleet::is_spared(const pool& x, const ready_key& task) const {
+  const auto& own = x.work.probation;
+  if (!own.is_on || task.pin || (own.may_probe && !std::ranges::contains(failures_.of(task.id), x.remote)))
+    return false;
+  return any_pool_for(x.task_type, task, [&](const pool& other) {
+    return other.live && !other.work.probation.is_on && !other.host->work.draining &&
+           task.demand.memory_mb <= other.machine().memory_mb;
+  });
+}
+
 // Of those that can take the task, the one with the largest part of its slots free, on the node with the largest part
 // of its limit free: so work spreads over nodes by what each has. A worker that fails at once is always empty, so
 // attached workers that are equally free take turns.
@@ -509,7 +519,7 @@ fleet::pool* fleet::best_of(const std::vector<pool*>& candidates, const std::str
     const auto& host = *one->host;
     auto slots = one->usable_slots();
     auto limit = std::max(limit_of(host), 1U);
-    if (!is_open(*one, wanted.ahead) || !may_run_on(task, *one) || !has_room(*one, task))
+    if (!is_open(*one, wanted.ahead) || !may_run_on(task, *one) || !has_room(*one, task) || is_spared(*one, task))
       continue;
     if (one->remote && std::ranges::contains(wanted.avoided, *one->remote))
       continue;

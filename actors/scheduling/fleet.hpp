@@ -5,6 +5,7 @@
 #include "actors/scheduling/aged_share.hpp"
 #include "actors/scheduling/failed_workers.hpp"
 #include "actors/scheduling/node_holds.hpp"
+#include "actors/scheduling/probation_state.hpp"
 #include "actors/scheduling/ready_queue.hpp"
 #include "actors/state/values/worker_exclusions.hpp"
 #include "messages/type_constraints.hpp"
@@ -118,6 +119,7 @@ public:
       bool is_retired = false;      ///< it gets only the tasks that are pinned to its version
       uint64_t last_start = 0;      ///< see `count_start`
       aged_share aged;
+      probation_state probation;
 
       bool has_custody = false;       ///< it was sent its `custody_notice`
       std::vector<task_id> inherited; ///< tasks that this leader has assigned to a predecessor, and that may still run
@@ -266,6 +268,9 @@ public:
   /// Where the task should start now; null: nowhere. With `ahead`, workers that can only prefetch it count too.
   /// It avoids the workers in `failures`, the newest one most, but never waits for another.
   pool* free_pool(const std::string& task_type, const ready_key& task, bool ahead = false) const;
+
+  /// Whether the pool's probation leaves the task to another worker for now.
+  bool is_spared(const pool& x, const ready_key& task) const;
 
   failed_workers& failures() { return failures_; }
 

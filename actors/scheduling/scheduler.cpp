@@ -334,8 +334,13 @@ scheduler_status scheduler_state::status(const scheduler_status_request& x) cons
     if (const auto setting = settings_.find(key); setting != settings_.end())
       result.settings.insert(*setting);
   if (x.with_pools)
-    for (const auto& [who, pool] : fleet_.server_pools())
+    for (const auto& [who, pool] : fleet_.server_pools()) {
       result.pools[pool->name].insert(pool->task_type);
+      if (!pool->subsystems.empty())
+        result.subsystems[pool->name].insert_range(pool->subsystems);
+      if (pool->work.probation.is_on)
+        result.probations[pool->name].insert(pool->task_type);
+    }
   result.dispatching = !is_stopped();
   if (!lead_)
     return result;
@@ -502,6 +507,8 @@ void scheduler_state::send_gathered() {
   }
   if (lead_->blockers.next_time())
     arm_watch();
+  if (lead_->starts.on_probation().next_time())
+    set_alarm();
   report_demand();
   load_pages();
 }
@@ -515,8 +522,8 @@ void scheduler_state::applied(const applied_entry& entry) {
   if (!lead_->entries.has(entry.proposal))
     return; // of an earlier leadership
   log_changes(entry);
-  for (const auto& change : entry.changes)
-    react(change, entry.index);
+  for (const auto time = options_.clock(); const auto& change : entry.changes)
+    react(change, entry.index, time);
   for (const auto& change : entry.changes)
     park_class_at_gate(change, lead_->waiting.ready(), lead_->entries);
   lead_->talk.send_entry();
@@ -559,9 +566,10 @@ void scheduler_state::applied(const applied_entry& entry) {
   answer_settled();
 }
 
-void scheduler_state::react(const task_change& change, uint64_t index) {
+void scheduler_state::react(const task_change& change, uint64_t index, timestamp time) {
   lead_->waiting.follow(change, index);
   lead_->starts.follow(change);
+  lead_->starts.judge_worker(change, time);
   if (change.kind == change_kind::started)
     lead_->entries.note_start(change.spec->importance);
   if (const auto reason = wait_of(change.state); reason.cause == wait_cause::node)
@@ -650,8 +658,9 @@ void scheduler_state::park_paused() {
 
 void scheduler_state::set_alarm() {
   auto next = lead_->waiting.next_time();
-  if (auto limit = lead_->driven.next_limit(); limit && (!next || *limit < *next))
-    next = limit;
+  for (const auto other : {lead_->driven.next_limit(), lead_->starts.on_probation().next_time()})
+    if (other && (!next || *other < *next))
+      next = other;
   auto& alarm = lead_->next_time;
   if (!next || (alarm.at && *alarm.at <= *next))
     return;
@@ -676,6 +685,7 @@ void scheduler_state::time_comes(uint64_t alarm) {
       miss_deadline(due.id);
   }
   promote_due_tasks();
+  lead_->starts.on_probation().advance(options_.clock());
   for (auto& late : lead_->driven.take_late())
     if (lead_->running.take(late, nullptr))
       end_attempt(std::move(late));

@@ -88,7 +88,7 @@ private:
   void enter(propose_request&& x, propose_promise promise);
   void enter_early();
   void schedule_send();
-  void react(const task_change& change, uint64_t index);
+  void react(const task_change& change, uint64_t index, timestamp time);
   void settle_commands(const applied_entry& entry);
   void use_setting(const std::string& key, const std::string& value);
   void resize(const fleet::pool& pool);

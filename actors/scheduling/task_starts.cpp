@@ -4,6 +4,8 @@
 #include "actors/state/machine/partition_state.hpp"
 #include "actors/state/tasks/ready_index.hpp"
 #include "actors/state/values/constraint_class.hpp"
+#include "messages/held_tasks.hpp"
+#include "messages/steps.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -68,6 +70,7 @@ bool holds_up(standstill x, const std::string& task_type) {
 void task_starts::add_to(command_batch& entry, size_t limit, timestamp now, standstill still) {
   auto submits = entry.commands.size();
   awaiting_slots_.clear();
+  probations_.advance(now);
   if (std::exchange(fleet_changes_, nodes_.changes()) != nodes_.changes())
     ready_.wake_queues();
   if (still == standstill::none)
@@ -124,6 +127,14 @@ void task_starts::follow(const task_change& x) {
   for (const auto& limit : ready_limits_of(*x.spec))
     if (const auto aged = aged_groups_.find(group_hash_of(x.spec->task_type, queue, limit)); aged != aged_groups_.end())
       aged->second.first = std::max(aged->second.first, x.backlog_since);
+}
+
+void task_starts::judge_worker(const task_change& x, timestamp now) {
+  const auto has_ended = x.before == task_status::running && x.state.status != task_status::running;
+  const auto* attempt = has_ended ? running_.find(x.spec->id) : nullptr;
+  if (attempt != nullptr && attempt->reporter != nullptr && !x.spec->further.get(rollback_of))
+    probations_.note(*attempt->reporter, is_held(*x.spec) ? worker_sign::failing : attempt->sign,
+                     attempt->state.started_at.value_or(now), now);
 }
 
 // Returns those whose next task has a pool. `to` gets them, and those without a task in memory.
@@ -233,6 +244,7 @@ void task_starts::start(const ready_key& task, fleet::pool& pool, passed_priorit
                         command_batch& entry) {
   running_.start(task.id, pool, task.demand);
   nodes_.count_start(pool, task.demand.importance, passed, now);
+  probations::count_start(pool, task, now);
   if (auto& reserved = pool.machine().work.reserved_for; reserved == task.id)
     reserved.reset();
   entry.commands.emplace_back(start_command{task.id, pool.host->name, pool.name});

@@ -3,6 +3,7 @@
 #include "actors/scheduling/attempts.hpp"
 #include "actors/scheduling/contenders.hpp"
 #include "actors/scheduling/limit_races.hpp"
+#include "actors/scheduling/probations.hpp"
 #include "actors/state/log/command.hpp"
 
 #include <array>
@@ -34,7 +35,7 @@ class task_starts {
 public:
   /// `reserve_after`: for so long others may pass.
   task_starts(std::chrono::seconds reserve_after, ready_queue& ready, fleet& nodes, attempts& running)
-    : reserve_after_{reserve_after}, ready_{ready}, nodes_{nodes}, running_{running} {}
+    : reserve_after_{reserve_after}, ready_{ready}, nodes_{nodes}, running_{running}, probations_{nodes} {}
 
   /// Puts starts behind the commands of a log entry, up to `limit` commands: of what waits, and of what this entry
   /// submits. What starts has its slot from now on.
@@ -42,6 +43,11 @@ public:
 
   /// Notes failed attempts. A backlog is no older than the tasks that a start has left in it.
   void follow(const task_change& x);
+
+  /// Call it before `attempts::follow`.
+  void judge_worker(const task_change& x, timestamp now);
+
+  probations& on_probation() { return probations_; }
 
   /// The state machine has applied or refused the task's start.
   void settle(const task_id& id, bool started);
@@ -56,6 +62,7 @@ public:
     crowded_until_.fill({});
     aged_groups_.clear();
     races_.forget_times();
+    probations_.forget_times();
   }
 
   /// How often it has looked at a task type or a ready queue. This measures its work.
@@ -78,6 +85,7 @@ private:
   ready_queue& ready_;
   fleet& nodes_;
   attempts& running_;
+  probations probations_;
   std::map<std::string, std::pair<task_id, timestamp>> waiting_; // by task type
   std::map<task_id, timestamp> suspects_;                        // since when each has waited for an idle worker
   std::set<std::string> awaiting_slots_;                         // task types without prefetch in the current entry

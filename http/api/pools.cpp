@@ -69,7 +69,8 @@ void add_attached_worker(object_writer& json, const worker_status& x, const work
     .text_or_null("version", identity.version)
     .integer("running", x.running)
     .boolean("drained", known.drained_workers.contains(identity.name))
-    .boolean("retired", version != known.versions.end() && version->second.retired_types.contains(x.task_type));
+    .boolean("retired", version != known.versions.end() && version->second.retired_types.contains(x.task_type))
+    .boolean("probation", known.probations.contains(x.id) && known.probations.at(x.id).contains(x.task_type));
 }
 
 response workers(service& s, const request&) {
@@ -78,7 +79,11 @@ response workers(service& s, const request&) {
     return error_response(reply.error());
   // Like the list itself, this needs no leader.
   auto excluded = s.ask<worker_versions_reply>(worker_versions_request{consistency::local});
-  const auto known = excluded ? std::move(*excluded) : worker_versions_reply{};
+  auto known = excluded ? std::move(*excluded) : worker_versions_reply{};
+  constexpr milliseconds leader_patience{1'000}; // only the leaders know of a probation
+  if (std::ranges::any_of(reply->workers, [](const worker_status& x) { return !x.name.empty() && x.failed > 0; }))
+    if (auto current = s.gateway.ask<worker_versions_reply>(worker_versions_request{}, leader_patience))
+      known = std::move(*current);
   return list_response("workers", reply->workers, [&known](std::string& out, const worker_status& x) {
     object_writer worker{out};
     add_fields(worker, fields::worker_fields(), x);

@@ -45,7 +45,7 @@ std::vector<route> worker_version_routes() {
     route{"POST", "/api/overwatch/worker-versions/{version}/retire", needs::operator_,
           asks<retire_version_request, retirement_response, path_name, true>}
       .named("retireWorkerVersion", "Retire a version")
-      .details("Applies to those of its task types that a worker of another version, or without one, serves now. For "
+      .details("Applies to those of its task types that other workers serve now, in all of its subsystems. For "
                "these types, its workers get only the tasks that are pinned to it, also after restarts.")
       .takes(version_parameter())
       .returns(200, "RetiredVersion", "Its task types.")

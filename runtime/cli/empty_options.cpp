@@ -1,6 +1,6 @@
 #include "runtime/cli/empty_options.hpp"
 
-#include "runtime/cli/client/command.hpp"
+#include "runtime/cli/client/arguments.hpp"
 
 #include <algorithm>
 #include <array>

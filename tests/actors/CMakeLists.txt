@@ -4,6 +4,7 @@ add_subdirectory(health)
 overwatch_test(actors
   SOURCES
     automation/cron_test.cpp
+    automation/declaration_book_test.cpp
     automation/document_changes_test.cpp
     automation/failure_share_test.cpp
     automation/gate_condition_test.cpp

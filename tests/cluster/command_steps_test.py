@@ -96,6 +96,14 @@ SCRIPTS = {
         send='for item in tea milk tea; do "$OVERWATCH_BIN" signal "$CART" add "\\"$item\\""; done'
         step send --max-attempts 2 --backoff fixed:1ms -- sh -c "$send"'; ! mkdir "$EFFECTS.sent"'
     """,
+    "replayed-sends": """
+        . "$SHARED/sender"
+        for item in tea tea; do "$OVERWATCH_BIN" signal "$CART" add "\\"$item\\""; done
+        if mkdir "$EFFECTS.failed"; then exit 1; fi
+        step first --sleep 10ms
+        "$OVERWATCH_BIN" signal "$CART" add '"milk"'
+        step second --sleep 10ms
+    """,
     "counted": "step nap --sleep 1s",
     "confined": """
         step escalate --undo refund -- true 2>&1 || true
@@ -315,6 +323,13 @@ class CommandStepsTest(unittest.TestCase):
         (self.home / "sender").write_text(f"export CART={cart} OVERWATCH_KEY={key} OVERWATCH_CA_FILE={ca}")
         self.ended(self.submit("sends"))
         self.assertEqual(self.signals(cart), ["tea", "milk", "tea"])
+
+    def test_signals_outside_steps_are_sent_again_only_until_the_task_has_a_step(self):
+        cart = self.submit("order")
+        key, ca = self.keys["operator"], self.home / "ca/ca.crt"
+        (self.home / "sender").write_text(f"export CART={cart} OVERWATCH_KEY={key} OVERWATCH_CA_FILE={ca}")
+        self.ended(self.submit("replayed-sends", 2))
+        self.assertEqual(self.signals(cart), ["tea"] * 4 + ["milk"])
 
     def test_a_repeated_name_holds_the_task_until_its_advice_is_followed(self):
         for command in "loop", "counted-loop":

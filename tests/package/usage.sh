@@ -55,7 +55,7 @@ first() {
   [[ $refusal == *"usermod -aG overwatch nobody"* ]] || fail "the refusal does not name the group: $refusal"
   usermod -aG overwatch nobody
   says completed person create-task "after the installation" --type system_health --wait
-  person gates close deploy --reason "kept over upgrades" >/dev/null
+  person gates set deploy --kind manual --closed --reason "kept over upgrades" >/dev/null
   person schedules set nightly --cron "0 3 * * *" --type noop >/dev/null
   says "is valid" person config check "$configuration"
   says "hello from overwatch" person create-task "say hello" --payload '{"command": "hello"}' --follow

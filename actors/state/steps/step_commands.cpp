@@ -367,6 +367,8 @@ void step_commands::settle_steps(task_entry& x, applied_entry& out) {
   if (context_.format < steps_format)
     return;
   const auto id = x.spec->id;
+  if (x.state.status == task_status::completed && x.spec->further.get(parent_task))
+    lifecycle_.pins().remember(x);
   if (context_.format >= settlement_format) // first, so that its parent sees whether it is settled
     begin_settlement(x, out);
   if (auto parent = x.spec->further.get(parent_task)) {

@@ -260,6 +260,7 @@ step_commands::child_undo step_commands::undo_child(const task_entry& parent, ui
   if (!rolls_back(*child, *all)) {
     state.undone_with_parent = true;
     state.floor = all->count;
+    lifecycle_.pins().restore(*child, *parent.spec);
     cancel_children(child_id, out);
     lifecycle_.set_undo_status(child_id, rollback_status::running, {}, out);
     settle(child_id, out);

@@ -44,6 +44,18 @@ std::optional<std::string> task_pins::take(task_entry& x) {
   return version;
 }
 
+void task_pins::remember(task_entry& child) {
+  if (const auto version =
+        context_.format >= type_rules_format ? child.spec->further.get(pinned_version) : std::nullopt)
+    tasks_.edit_spec(child).further.set(completed_on_version, *version);
+}
+
+void task_pins::restore(task_entry& child, const task_spec& parent) {
+  if (const auto version = child.spec->further.get(completed_on_version);
+      version && version == parent.further.get(pinned_version))
+    pin(child, *version);
+}
+
 void task_pins::adopt(task_entry& x) {
   const auto version = context_.format >= versions_format ? x.spec->further.get(pinned_version) : std::nullopt;
   if (!version)

@@ -31,6 +31,12 @@ public:
   /// Removes the pin and returns it.
   std::optional<std::string> take(task_entry& x);
 
+  /// A child has completed, and is about to lose its pin.
+  void remember(task_entry& child);
+
+  /// The parent begins to undo its completed child.
+  void restore(task_entry& child, const task_spec& parent);
+
   /// Call it for each new task. Only a rollback task may begin with a pin, so any other copy of a spec loses it.
   void adopt(task_entry& x);
 

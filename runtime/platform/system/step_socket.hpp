@@ -14,6 +14,7 @@
 /// The connection between `overwatch step` and the attempt whose command runs it: one per step, over a Unix socket.
 /// The program sends a `step_call` and gets a `step_reply`. If that has a key, it runs its command, sends a
 /// `step_report` and gets the next reply, which has a key again for another try. The structs may grow at their ends.
+/// A call of kind `signal` has the digest of a signal as its name, and the reply has its message id as the key.
 namespace overwatch {
 
 /// The environment variable with `step_listener::address`.

@@ -175,7 +175,16 @@ void command_steps::serve(session& x, uid_t user) {
   }
 }
 
+// Without a node there are no steps, and so no replay.
+step_reply command_steps::name_signal(const step_call& call) try {
+  return {.key = steps_.message_id_for(std::string{front_bytes(call.name, task_limits::type_bytes)})};
+} catch (const attempt_failed&) {
+  return {};
+}
+
 step_reply command_steps::perform(const owned_fd& connection, const step_call& call) {
+  if (call.kind == step_kind::signal)
+    return name_signal(call);
   if (call.kind == step_kind::run && (call.retry.max_attempts == 1 || command_.interrupted != "count"))
     return run(connection, call);
   if (command_.interrupted == "count")

@@ -53,6 +53,7 @@ private:
   void serve(session& x, uid_t user);
   step_reply perform(const owned_fd& connection, const step_call& call);
   step_reply run(const owned_fd& connection, const step_call& call);
+  step_reply name_signal(const step_call& call);
   step_reply run_children(const step_call& call);
   step_reply wait_for_first(const step_call& call);
   std::string next_contender(const std::string& race);

@@ -246,7 +246,7 @@ TEST_F(MetricsTest, SlotsOfAttachedWorkersAreSummedByTaskType) {
     return x;
   };
   auto families = worker_families(
-    {pool("mail", "n:1", 4, 3), pool("resize", "n:1", 2, 0), pool("mail", "n:2", 8, 1), pool("noop", "", 64, 9)});
+    {pool("mail", "n:1", 4, 3), pool("resize", "n:1", 2, 0), pool("mail", "n:2", 8, 1), pool("noop", "", 64, 9)}, {});
   auto values = [&](const std::string& name) {
     std::map<std::string, double> result;
     for (const auto& sample : find(families, name)->samples)

@@ -175,6 +175,88 @@ TEST_F(WorkerVersionsTest, ARetiredVersionGetsOnlyItsPinnedTasksAlsoAfterARestar
   EXPECT_THAT(run_all(old), ElementsAre("free"));
 }
 
+TEST_F(WorkerVersionsTest, AVersionKeepsATypeOfWhichItAloneServesASubsystem) {
+  attach("old", "v1", 1, "noop", {"eu", "us"});
+  attach("new", "v2", 1, "noop", {"eu"});
+  EXPECT_THAT(retire("v1").kept_types, ElementsAre("noop"));
+  attach("other", "v2", 1, "noop", {"us"});
+  EXPECT_THAT(retire("v1").retired_types, ElementsAre("noop"));
+}
+
+// The sound worker is busy, and the broken one has failed nine tasks.
+class ProbationTest : public WorkerVersionsTest {
+protected:
+  void SetUp() override {
+    WorkerVersionsTest::SetUp();
+    sound = attach("sound");
+    submit("long");
+    long_attempt = take_assigned(sound).at(0);
+    broken = attach("broken", "v2");
+    for (int i = 0; i < 9; ++i)
+      fail_one();
+  }
+
+  void fail_one() {
+    submit("job");
+    fail_on(broken);
+  }
+
+  pool_actor sound;
+  pool_actor broken;
+  assignment long_attempt;
+};
+
+TEST_F(ProbationTest, TheTenthFailureLeavesOneProbePerPauseUntilOneCompletes) {
+  fail_one();
+  EXPECT_EQ(versions().probations.size(), 1U);
+  for (const auto pause : {1s, 2s, 4s, 8s, 16s, 30s}) {
+    EXPECT_THAT(sentence_for(submit("probe").id), HasSubstr("broken keeps failing, so it is on probation"));
+    advance(pause - 100ms);
+    ASSERT_THAT(take_assigned(broken), IsEmpty()) << pause;
+    advance(100ms);
+    fail_on(broken);
+  }
+  submit("a");
+  submit("b");
+  advance(30s);
+  EXPECT_THAT(run_all(broken), ElementsAre("a", "b"));
+  EXPECT_THAT(versions().probations, IsEmpty());
+}
+
+TEST_F(ProbationTest, AProbeIsNoTaskThatHasFailedThere) {
+  submit_retried();
+  fail_on(broken);
+  advance(5s);
+  EXPECT_THAT(take_assigned(broken), IsEmpty());
+  report(sound, outcome_of(long_attempt));
+  EXPECT_THAT(run_all(sound), ElementsAre("job"));
+}
+
+TEST_F(ProbationTest, AFailureThatIsNotRetryableDoesNotCount) {
+  submit("bad input");
+  auto outcome = outcome_of(take_assigned(broken).at(0), violation::exception);
+  outcome.retryable = false;
+  report(broken, std::move(outcome));
+  EXPECT_THAT(versions().probations, IsEmpty());
+  fail_one();
+  EXPECT_EQ(versions().probations.size(), 1U);
+}
+
+TEST_F(ProbationTest, AnOutageOfAllWorkersPutsNoneOnProbation) {
+  report(sound, outcome_of(long_attempt, violation::exception));
+  submit("long");
+  ASSERT_EQ(take_assigned(sound).size(), 1U);
+  fail_one();
+  EXPECT_THAT(versions().probations, IsEmpty());
+}
+
+TEST_F(ProbationTest, ItEndsWhenTheOtherWorkerTakesNoTasks) {
+  fail_one();
+  submit("waiting");
+  ask<drain_worker_reply>(gateway_handle, drain_worker_request{"sound"});
+  EXPECT_THAT(run_all(broken), ElementsAre("waiting"));
+}
+
 TEST_F(WorkerVersionsTest, ADrainedWorkerFinishesItsAttemptAndGetsNoOther) {
   const auto drained = attach("web-3", "v1", 2);
   submit("running");

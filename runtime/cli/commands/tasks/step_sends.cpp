@@ -26,6 +26,17 @@ size_t number_of_send(const char* path, const std::string& digest) {
   return number;
 }
 
+// The attempt knows whether this is a replay. Any other sender is not replayed.
+std::string message_id_outside_steps(const signal_request& x) {
+  constexpr size_t reply_bytes = 4'096;
+  const char* address = std::getenv(step_address_variable);
+  const auto attempt = address != nullptr ? connect_to_attempt(address) : owned_fd{};
+  step_reply reply;
+  if (attempt && send_step_message(attempt, encode(step_call{step_kind::signal, digest_of_send({}, x)})))
+    receive_step_message(attempt, reply_bytes, reply);
+  return reply.key.empty() ? random_message_id() : reply.key;
+}
+
 } // namespace
 
 // A path, because many programs close the descriptors that they inherit.
@@ -39,7 +50,7 @@ owned_fd count_sends_of_step() {
 std::string message_id_of_send(const signal_request& x) {
   const char* key = std::getenv(step_key_variable);
   if (key == nullptr)
-    return random_message_id();
+    return message_id_outside_steps(x);
   const auto digest = digest_of_send(key, x);
   const char* sends = std::getenv(sends_variable);
   return digest + '.' + std::to_string(sends != nullptr ? number_of_send(sends, digest) : 1);

@@ -12,7 +12,7 @@ namespace overwatch::cli {
 /// Begins the count of one try, for the processes that are started while the result is open.
 owned_fd count_sends_of_step();
 
-/// Derives the id from the key of the surrounding step or undo. Outside of one, the id is random.
+/// Derives the id from the key of the surrounding step or undo. Elsewhere in a named command, its attempt chooses.
 std::string message_id_of_send(const signal_request& x);
 
 } // namespace overwatch::cli

@@ -31,6 +31,8 @@ table::cell state_of_worker(const boost::json::value& worker) {
   std::string text = busy ? "busy" : "idle";
   if (is_true(worker, "drained") || is_true(worker, "retired"))
     return {text + (is_true(worker, "drained") ? ", drained" : ", retired"), colour::yellow};
+  if (is_true(worker, "probation"))
+    return {text + ", on probation", colour::red};
   return {text, busy ? colour::cyan : colour::plain};
 }
 
@@ -166,7 +168,7 @@ exit_code retire_worker_version(const command_context& context, const std::strin
       context.console.out << printable(version) << " is retired for " << printable(retired) << '\n';
     if (const auto kept = joined_field(content, "kept_types"); !kept.empty())
       context.console.out << printable(version) << " is not retired for " << printable(kept)
-                          << ", which no other version serves\n";
+                          << ", which no other version serves in all of its subsystems\n";
   });
   return retired.empty() ? exit_code::failed : exit_code::good;
 }
