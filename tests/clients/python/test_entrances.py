@@ -31,7 +31,7 @@ class EntranceTest(NodeTestCase):
         self.client.request("POST", "/tasks", task)
 
     def by_batch(self, task):
-        [result] = self.client.request("POST", "/tasks/batch", {"tasks": [task]})["results"]
+        [result] = self.client.request("POST", "/tasks/batch", {"tasks": [task]})["tasks"]
         if "error" in result:
             raise overwatch.ApiError(result["error"]["message"], "refused")
 
@@ -104,7 +104,7 @@ class EntranceTest(NodeTestCase):
                 ids.append(task["id"])
         self.assertEqual(self.paid, [])
         for each in ids:
-            self.client.request("POST", f"/tasks/{each}/approve", {"gate": "review"})
+            self.client.request("POST", f"/tasks/{each}/approve", {"gate": "review", "by": "ann", "reason": "checked"})
         eventually(lambda: sorted(self.paid) == sorted(ids))
 
     def test_an_undeclared_gate_is_refused_with_the_nearest_name(self):
@@ -123,4 +123,4 @@ class EntranceTest(NodeTestCase):
 
 
 class PartitionedEntranceTest(EntranceTest):
-    node_arguments = ("--partitions=4",)
+    node_arguments = ("--cluster-partitions=4",)

@@ -90,7 +90,7 @@ class DefinitionTest(RuleTestCase):
 
     def test_switching_a_misspelt_gate_declares_nothing(self):
         self.client.set_gate(self.name, open=True)
-        self.assertIn(f'nearest is "{self.name}"', self.cli("gates", "close", self.name + "x").stderr)
+        self.assertIn(f'nearest is "{self.name}"', self.cli("gates", "close", self.name + "x", "--reason=r").stderr)
         self.assertRaises(overwatch.NotFoundError, self.client.get_gate, self.name + "x")
 
     def test_a_manual_run_starts_when_the_unfinished_one_has_ended(self):
