@@ -10,7 +10,9 @@
 #include "messages/held_tasks.hpp"
 #include "messages/hold_choices.hpp"
 #include "messages/lock_order.hpp"
+#include "messages/owed_database.hpp"
 #include "messages/owed_undo.hpp"
+#include "messages/receiving_server.hpp"
 #include "messages/replacement.hpp"
 #include "messages/required_gates.hpp"
 #include "messages/retry.hpp"
@@ -316,6 +318,8 @@ std::vector<task_row> make_task_rows() {
     internal("dropped_by", dropped_by.number),
     internal("pinned_version", pinned_version.number, filters),
     internal("completed_on_version", completed_on_version.number),
+    internal("database_overtaken_by", database_overtaken_by.number),
+    internal("placed_by_receiver", placed_by_receiver.number, submits),
     internal("pin_is_due", pin_is_due.number),
     internal("accepts_pins", accepts_pins.number),
     internal("checks_gates", checks_gates.number, submits),

@@ -1,5 +1,6 @@
 #include "messages/type_constraints.hpp"
 
+#include "messages/constraint_scope.hpp"
 #include "messages/exclusive_names.hpp"
 #include "messages/flow_control.hpp"
 #include "messages/lock_order.hpp"
@@ -121,8 +122,8 @@ const type_constraints* type_constraint_table::find(std::string_view task_type) 
 }
 
 std::shared_ptr<task_spec> type_constraint_table::bind(const task_spec& x) const {
-  const auto* constraints = find(x.task_type);
-  return constraints == nullptr ? nullptr : with_constraints(x, *constraints);
+  const auto constraints = constraints_of(*this, x);
+  return constraints ? with_constraints(x, *constraints) : nullptr;
 }
 
 } // namespace overwatch

@@ -1,6 +1,7 @@
 #include "actors/automation/declaration_book.hpp"
 
 #include "actors/state/values/setting_suffix.hpp"
+#include "messages/constraint_scope.hpp"
 #include "messages/flow_control.hpp"
 #include "messages/snapshot_scope.hpp"
 #include "messages/worker.hpp"
@@ -127,35 +128,38 @@ bool declaration_book::keeps_own_schedules(const std::string& app) const {
 
 // A type without a counting worker takes the constraints of its other workers, which may get its tasks at any time.
 std::vector<command> declaration_book::constraint_changes(time_point now) {
-  std::set<std::string_view> counted_types;
+  std::set<std::string_view> counted;
   for (const auto& digest : counting_)
     if (const auto x = documents_.find(digest); x != documents_.end())
-      counted_types.insert_range(std::views::keys(x->second.declared.types));
-  for (auto& [task_type, x] : types_)
-    for (auto& one : x.claims)
-      one.until = counted_types.contains(task_type)
-                    ? one.until.or_else([now] { return std::optional{now + constraint_patience}; })
-                    : std::nullopt;
+      counted.insert_range(std::views::keys(x->second.declared.types));
+  const auto is_counted = [&](const std::string& scope) {
+    return counted.contains(scope) || counted.contains(type_of_scope(scope));
+  };
+  for (auto& [scope, x] : types_)
+    for (auto& one : x.claims) {
+      one.missed += now - one.missed_since.value_or(now);
+      one.missed_since = is_counted(scope) ? std::optional{now} : std::nullopt;
+    }
   for (const auto& [digest, x] : documents_) {
     if (!attached_.contains(digest))
       continue;
-    for (const auto& [task_type, declared] : x.declared.types) {
-      if (declared.empty() || (!counting_.contains(digest) && counted_types.contains(task_type)))
+    for (const auto& [scope, declared] : x.declared.types) {
+      if (declared.empty() || (!counting_.contains(digest) && is_counted(scope)))
         continue;
-      auto& claims = types_[task_type].claims;
+      auto& claims = types_[scope].claims;
       const auto same =
         std::ranges::find(claims, encode(declared), [](const claim& y) { return encode(y.constraints); });
-      (same != claims.end() ? *same : claims.emplace_back(declared)).until.reset();
+      (same != claims.end() ? *same : claims.emplace_back()) = {declared};
     }
   }
   std::vector<command> result;
-  for (auto& [task_type, x] : types_) {
-    std::erase_if(x.claims, [now](const claim& one) { return one.until && *one.until <= now; });
+  for (auto& [scope, x] : types_) {
+    std::erase_if(x.claims, [](const claim& one) { return one.missed >= constraint_patience; });
     type_constraints all;
     for (const auto& one : x.claims)
       all.merge(one.constraints);
     if (auto value = all.empty() ? std::string{} : encode(all); value != x.stored)
-      result.emplace_back(setting_command{std::string{type_constraints_setting} + task_type, std::move(value)});
+      result.emplace_back(setting_command{std::string{type_constraints_setting} + scope, std::move(value)});
   }
   std::erase_if(types_, [](const auto& x) { return x.second.claims.empty() && x.second.stored.empty(); });
   return result;

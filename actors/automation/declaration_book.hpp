@@ -95,7 +95,8 @@ private:
   // Constraints that a worker has declared, or that were in force when this book began.
   struct claim {
     type_constraints constraints;
-    std::optional<time_point> until{}; // nothing while they are declared, or the type has no counting worker
+    time_point::duration missed{};            // for how long workers that count have run without them
+    std::optional<time_point> missed_since{}; // not yet in `missed`
   };
 
   struct type_entry {
@@ -111,7 +112,7 @@ private:
                                           timestamp now) const;
 
   std::map<std::string, entry> documents_;
-  std::map<std::string, type_entry> types_; // that have constraints
+  std::map<std::string, type_entry> types_; // by scope, those that have constraints
   worker_exclusions exclusions_;
   std::set<std::string> attached_; // the `worker_identity::declarations` of all workers
   std::set<std::string> counting_;

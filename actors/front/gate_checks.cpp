@@ -3,6 +3,7 @@
 #include "actors/front/gateway_requests.hpp"
 #include "actors/state/values/format.hpp"
 #include "actors/state/values/undeclared_gate.hpp"
+#include "messages/declarations.hpp"
 #include "messages/definition_pause.hpp"
 #include "messages/guarded_name.hpp"
 
@@ -206,7 +207,9 @@ answer<std::string> gate_checks::find_user(std::string gate) {
       user = kind + " \"" + name_of_record(*found) + "\" requires it: change or end that first";
     return !user.empty();
   };
-  if (has_user("schedule", (co_await gateway_.ask(links.generator, schedules_request{})).schedules))
+  auto schedules = (co_await gateway_.ask(links.generator, schedules_request{})).schedules;
+  std::erase_if(schedules, [](const auto& x) { return undeclared_time_of(x.definition).has_value(); });
+  if (has_user("schedule", schedules))
     co_return user;
   if (has_user("rule", (co_await gateway_.ask(links.generator, rules_request{})).rules))
     co_return user;

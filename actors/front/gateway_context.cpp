@@ -2,8 +2,10 @@
 
 #include "actors/front/gateway_requests.hpp"
 #include "actors/state/documents/declared_types.hpp"
+#include "actors/state/documents/drain_setting.hpp"
 #include "actors/state/values/format.hpp"
 #include "actors/state/values/submission_rules.hpp"
+#include "messages/receiving_server.hpp"
 
 #include <algorithm>
 
@@ -76,6 +78,10 @@ void gateway_context::learn_types(const std::map<std::string, std::string>& sett
   types = options.task_types;
   types.merge(declared_types(settings));
   constraints = type_constraint_table{settings};
+  drained_servers.clear();
+  for (const auto& [key, value] : settings)
+    if (auto node = drained_node(key))
+      drained_servers.insert(std::move(*node));
 }
 
 bool gateway_context::knows(const submission& x) const {
@@ -84,6 +90,10 @@ bool gateway_context::knows(const submission& x) const {
 }
 
 failure gateway_context::check_task(const submission& x) const {
+  if (is_placed_by_receiver(x) && drained_servers.contains(x.spec->placement.node))
+    return {ec::invalid, "/placement",
+            "the task would use the files of server " + x.spec->placement.node +
+              ", which is drained: name the node that is meant with --node (placement.node)"};
   if (x.spec && needs_lock_of_type(*x.spec))
     return check_submission(as_checked(x, constraints), types, options.snapshot_roots);
   return check_submission(x, types, options.snapshot_roots);

@@ -90,7 +90,8 @@ struct gateway_context {
   disk_report disk;
   bool leaving = false;        ///< the node stops
   std::set<std::string> types; ///< of tasks, that are known: those of the options, and those that the log declares
-  type_constraint_table constraints; ///< as they were when they were read last; the state machine applies them
+  type_constraint_table constraints;     ///< as they were when they were read last; the state machine applies them
+  std::set<std::string> drained_servers; ///< likewise
   task_id_generator ids{1};
   std::vector<std::weak_ptr<const std::string>> gate_deletions; ///< the gates' names; one expires with its deletion
 

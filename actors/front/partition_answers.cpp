@@ -1,8 +1,11 @@
 #include "actors/front/partition_answers.hpp"
 
 #include "actors/front/gateway_requests.hpp"
+#include "messages/owed_database.hpp"
+#include "messages/owed_undo.hpp"
 
 #include <algorithm>
+#include <format>
 
 namespace overwatch {
 
@@ -89,11 +92,22 @@ answer<task_record> partition_answers::approve(approve_request x) {
 }
 
 answer<task_record> partition_answers::roll_back(rollback_request x) {
+  if (!take_force(x)) {
+    const auto task = co_await gateway_.read(gateway_.links.replica, get_request{x.id});
+    if (const auto later = task.spec.further.get(database_overtaken_by); later && owed_undo_of(task.spec))
+      co_return make_error(
+        ec::conflict,
+        std::format(
+          "task {} has completed since, and this rollback would displace all changes to the database since {:%FT%TZ}: "
+          "give it up with --give-up, or repeat it with --force",
+          to_string(*later),
+          std::chrono::floor<std::chrono::seconds>(task.state.started_at.value_or(task.spec.created_at))));
+  }
   if (x.by.empty())
     x.by = "api";
   if (x.reason.empty())
     x.reason = "no reason given";
-  return gateway_.ask(gateway_.links.scheduler, std::move(x));
+  co_return co_await gateway_.ask(gateway_.links.scheduler, std::move(x));
 }
 
 answer<snapshot_record> partition_answers::snapshot(get_snapshot_request x) {

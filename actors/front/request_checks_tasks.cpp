@@ -7,6 +7,7 @@
 #include "messages/compensation.hpp"
 #include "messages/fields/tables.hpp"
 #include "messages/front_bytes.hpp"
+#include "messages/owed_database.hpp"
 #include "messages/settlement.hpp"
 #include "messages/snapshot_scope.hpp"
 
@@ -244,8 +245,10 @@ failure check_request(const patch_request& x) {
 }
 
 failure check_request(const rollback_request& x) {
+  auto plain = x;
+  take_force(plain);
   return field_checker{}
-    .text("/by", x.by, task_limits::label_bytes)
+    .text("/by", plain.by, task_limits::label_bytes)
     .text("/reason", x.reason, task_limits::message_bytes);
 }
 

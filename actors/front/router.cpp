@@ -59,6 +59,9 @@ router_state::interface::behavior_type router(router_state::pointer self, router
     if constexpr (std::is_same_v<std::decay_t<decltype(x)>, put_monitor_request> ||
                   std::is_same_v<std::decay_t<decltype(x)>, put_schedule_request>)
       state.propose_home(x.definition);
+    if constexpr (std::is_same_v<std::decay_t<decltype(x)>, submit_workflow_request>)
+      for (auto& member : x.tasks)
+        state.place_here(member.task);
     if constexpr (std::is_same_v<std::decay_t<decltype(x)>, declare_request>)
       if (x.declared.schedules)
         for (auto& [name, definition] : *x.declared.schedules)

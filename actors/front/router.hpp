@@ -40,6 +40,7 @@ public:
   void propose_home(monitor_definition& x) const;
   /// The same for the schedule keeper.
   void propose_home(schedule_definition& x) const;
+  void place_here(submission& x) const;
   void connect(partition_id partition, partition_gateway_actor own);
   void set_sessions(caf::actor sessions) { sessions_ = std::move(sessions); }
   void set_disk(const disk_report& x) { disk_ = x.state; }

@@ -1,9 +1,14 @@
 #include "actors/front/router_requests.hpp"
 
 #include "config/monitors/monitor_home.hpp"
+#include "config/text/json.hpp"
+#include "config/text/json_member.hpp"
+#include "messages/compensation.hpp"
 #include "messages/fields/tables.hpp"
+#include "messages/receiving_server.hpp"
 #include "messages/schedule_home.hpp"
 #include "messages/machine_tasks.hpp"
+#include "messages/steps.hpp"
 
 namespace overwatch {
 
@@ -21,6 +26,32 @@ void router_state::propose_home(schedule_definition& x) const {
   auto spec = std::make_shared<task_spec>(*x.task.spec);
   spec->further.set(home_of_schedule, {options_.node, {}});
   x.task.spec = std::move(spec);
+}
+
+// Any other server has other files under the same paths.
+void router_state::place_here(submission& x) const {
+  if (peers_.empty() || !x.spec)
+    return;
+  if (auto undo = x.spec->further.get(compensating_task);
+      undo && undo->spec && is_machine_task(undo->spec->task_type)) {
+    place_here(*undo);
+    auto step = std::make_shared<task_spec>(*x.spec);
+    step->further.set(compensating_task, *undo);
+    x.spec = std::move(step);
+  }
+  const auto& given = *x.spec;
+  if (!is_machine_task(given.task_type) || !given.placement.node.empty() || !given.placement.labels.empty() ||
+      (given.origin.kind != origin_kind::api && given.origin.kind != origin_kind::task) ||
+      given.further.get(parent_task) || given.further.get(placed_by_receiver).has_value())
+    return;
+  boost::json::value payload;
+  const auto is_readable = x.payload && !parse_json(*x.payload, {}, payload);
+  if (!works_with_local_files(given.task_type, is_readable ? member_text(&payload, "source") : ""))
+    return;
+  auto spec = std::make_shared<task_spec>(given);
+  spec->placement.node = options_.node;
+  spec->further.set(placed_by_receiver, true);
+  x.spec = std::move(spec);
 }
 
 // An edge node takes no tests, so only a service that is the same from everywhere is checked in its place.

@@ -84,6 +84,8 @@ partition_id router_state::partition_for(const task_spec& x, partition_id spread
 caf::result<submit_reply> router_state::submit(submit_request& x) {
   if (!x.client)
     x.client = client_number(self_->current_sender());
+  for (auto& task : x.tasks)
+    place_here(task);
   std::vector<partition_id> places;
   places.reserve(x.tasks.size());
   auto spread = partitions_ > 1 ? next_spread() : control_partition;

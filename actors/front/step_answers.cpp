@@ -8,6 +8,7 @@
 #include "actors/state/values/undeclared_gate.hpp"
 #include "actors/state/values/worker_children.hpp"
 #include "actors/state/values/wrong_clock.hpp"
+#include "messages/constraint_scope.hpp"
 #include "messages/front_bytes.hpp"
 #include "messages/hold_choices.hpp"
 #include "messages/required_gates.hpp"
@@ -189,8 +190,10 @@ caf::result<step_page> step_answers::write(write_steps_request& x) {
 answer<task_record> step_answers::read_with_constraints(request_ptr x) {
   std::set<std::string> keys;
   for (const auto& step : x->steps)
-    if (step.task.spec)
-      keys.insert(std::string{type_constraints_setting} + step.task.spec->task_type);
+    if (const auto& spec = step.task.spec) {
+      keys.insert(std::string{type_constraints_setting} + spec->task_type);
+      keys.insert(std::string{type_constraints_setting} + subsystem_scope(spec->task_type, spec->subsystem));
+    }
   if (!keys.empty()) {
     auto settings = co_await gateway_.read_settings(std::ranges::to<std::vector>(keys));
     for (const auto& key : keys)
@@ -228,9 +231,9 @@ void step_answers::prepare_children(const request_ptr& x, const task_record& par
     auto child = child_spec(*spec, parent.spec, time);
     if (x->worker_role && !child->unique_key.empty())
       child->further.set(submitting_key, key_tag_of(parent.state.worker).value_or(""));
-    const auto* constraints = gateway_.constraints.find(child->task_type);
+    const auto constraints = constraints_of(gateway_.constraints, *child);
     if (own == control_partition || (choose_partition(*child, own, partitions) != control_partition &&
-                                     (constraints == nullptr || !constraints->has_limits()))) {
+                                     (!constraints || !constraints->has_limits()))) {
       child->id = gateway_.ids.next(time, own);
       spec = std::move(child);
       continue;

@@ -5,6 +5,7 @@
 #include "actors/state/values/submission_rules.hpp"
 #include "actors/state/values/task_memory.hpp"
 #include "actors/state/values/wrong_clock.hpp"
+#include "messages/receiving_server.hpp"
 #include "messages/required_gates.hpp"
 #include "messages/settlement.hpp"
 
@@ -66,7 +67,7 @@ caf::result<submit_reply> task_intake::submit(submit_request& x) {
   auto known = [this](const submit_request& y) {
     return std::all_of(y.tasks.begin(), y.tasks.end(), [this](const auto& task) { return gateway_.knows(task); });
   };
-  if (known(x)) {
+  if (known(x) && std::ranges::none_of(x.tasks, is_placed_by_receiver)) { // else the drains are read, too
     admit(x, promise);
     return promise;
   }

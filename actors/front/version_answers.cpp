@@ -3,6 +3,7 @@
 #include "actors/front/gateway_requests.hpp"
 #include "actors/front/request_checks.hpp"
 #include "actors/state/values/worker_exclusions.hpp"
+#include "messages/constraint_scope.hpp"
 #include "messages/worker_identity.hpp"
 
 #include <algorithm>
@@ -143,8 +144,8 @@ answer<drain_worker_reply> version_answers::drain(drain_worker_request x) {
 answer<declare_reply> version_answers::declare(declare_request x) {
   auto& declared = x.declared;
   const auto& handled = gateway_.options.handled_types;
-  for (auto& [task_type, constraints] : declared.types)
-    if (handled.contains(task_type))
+  for (auto& [scope, constraints] : declared.types)
+    if (handled.contains(type_of_scope(scope)))
       constraints = {};
   if (declared.worker_role && declared.schedules) {
     if (declared.limits.task_types.empty())

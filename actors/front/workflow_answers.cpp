@@ -5,6 +5,7 @@
 #include "actors/state/values/workflow_order.hpp"
 #include "actors/state/values/wrong_clock.hpp"
 #include "messages/compensation.hpp"
+#include "messages/receiving_server.hpp"
 #include "messages/required_gates.hpp"
 #include "messages/snapshot_scope.hpp"
 
@@ -111,7 +112,7 @@ answer<workflow_record> workflow_answers::submit(submit_workflow_request x) {
       return gateway_.knows(one.task) && (!undo || gateway_.knows(*undo));
     });
   };
-  if (!is_known())
+  if (!is_known() || std::ranges::any_of(x.tasks, [](const auto& one) { return is_placed_by_receiver(one.task); }))
     co_await gateway_.when_declared(is_known);
   if (auto fault = check(x))
     co_return make_error(fault);

@@ -28,6 +28,7 @@ probations::census probations::census_of(const std::string& task_type) const {
       ++result.takers;
       result.on_probation += x->work.probation.is_on ? 1 : 0;
       result.has_sound_one |= x->work.probation.failures == 0;
+      result.is_outage &= x->work.probation.failures >= failures_until_probation;
     }
   return result;
 }
@@ -48,7 +49,12 @@ void probations::note(fleet::pool& x, worker_sign sign, timestamp started, times
   }
   if (own.is_on || own.failures < failures_until_probation || !x.remote || !takes_new_tasks(x))
     return;
-  if (const auto all = census_of(x.task_type); !all.has_sound_one || 2 * (all.on_probation + 1) > all.takers)
+  const auto all = census_of(x.task_type);
+  if (all.is_outage && all.on_probation > 0) // those were only the first to meet it
+    for (const auto* other : nodes_.pools_of(x.task_type))
+      if (other->work.probation.is_on)
+        end(*nodes_.find(other->who));
+  if (!all.has_sound_one || 2 * (all.on_probation + 1) > all.takers)
     return;
   own = {.failures = own.failures, .is_on = true, .pause = first_probe_pause, .since = now};
   begin_probe_pause(own, now);

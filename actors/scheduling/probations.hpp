@@ -39,6 +39,7 @@ private:
     size_t takers = 0;
     size_t on_probation = 0;
     bool has_sound_one = false;
+    bool is_outage = true; // all of them keep failing
   };
 
   census census_of(const std::string& task_type) const;

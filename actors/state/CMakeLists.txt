@@ -1,5 +1,6 @@
 overwatch_library(actors_state LOOPS
   SOURCES
+    lifecycle/displaced_keys.cpp
     values/attempt_verdict.cpp
     values/constraint_class.cpp
     values/described_checks.cpp

@@ -2,6 +2,7 @@
 #include "http/api/door_limits.hpp"
 #include "http/api/shared_parameters.hpp"
 #include "http/json/task_reader.hpp"
+#include "messages/owed_database.hpp"
 
 /// Changing one task, approving it, and its rollback snapshot.
 namespace overwatch::http {
@@ -66,16 +67,26 @@ response approve_task(service& s, const request& x, const task_id& id) {
   return task_response(s.ask<task_record>(std::move(approval)));
 }
 
+constexpr std::array<field_rule<bool>, 1> own_rollback_members{{
+  {"force", [](const input& in, bool& x) { read_boolean(in, x); }},
+}};
+
 // `Request` is a `rollback_request`, or another one with the same fields.
 template <class Request>
 response ask_about_undo(service& s, const request& x, const task_id& id) {
   rollback_request rollback;
   rollback.id = id;
-  if (auto error = read_optional_body(x, {{fields::rollback_fields(), rollback}}))
+  auto is_forced = false;
+  const auto own =
+    std::is_same_v<Request, rollback_request> ? own_members{own_rollback_members, is_forced} : own_members{};
+  if (auto error = x.body.empty() ? std::nullopt : read_body_fields(x, {{fields::rollback_fields(), rollback}}, own))
     return std::move(*error);
   if (auto refused = refuse_rollback(s, x.who, id))
     return std::move(*refused);
-  return task_response(s.ask<task_record>(Request{id, author(x.who, std::move(rollback.by)), rollback.reason}));
+  rollback.by = author(x.who, std::move(rollback.by));
+  if (is_forced)
+    rollback = forced(std::move(rollback));
+  return task_response(s.ask<task_record>(Request{id, rollback.by, rollback.reason}));
 }
 
 } // namespace
@@ -103,7 +114,7 @@ std::vector<route> task_control_routes() {
                "Responds when the rollback has finished; `rollback_message` names the tasks whose later changes it "
                "has erased. For a task that still owes its restore, it tries that again.")
       .takes(task_id_parameter())
-      .allows_body("Rollback")
+      .allows_body("ForcedRollback")
       .example("wrong", R"({"by": "ann", "reason": "the wrong file"})")
       .returns(200, "WholeTask", "The complete task.")
       .fails_with({404, 409, 507}),

@@ -1,6 +1,7 @@
 #include "http/api/described_bodies.hpp"
 #include "http/api/door_limits.hpp"
 #include "http/api/shared_parameters.hpp"
+#include "messages/constraint_scope.hpp"
 #include "messages/machine_tasks.hpp"
 #include "messages/type_constraints.hpp"
 #include "messages/vehicle.hpp"
@@ -33,6 +34,21 @@ bool is_always_known(const std::string& task_type) {
          task_type == "custom";
 }
 
+void append_subsystem_constraints(object_writer& json, const std::string& task_type, const settings_reply& settings,
+                                  const type_constraint_table& constraints) {
+  const auto prefix = std::string{type_constraints_setting} + subsystem_scope(task_type, "");
+  std::vector<std::pair<std::string, const type_constraints*>> all;
+  for (auto i = settings.values.lower_bound(prefix); i != settings.values.end() && i->first.starts_with(prefix); ++i)
+    if (const auto* declared = constraints.find(i->first.substr(type_constraints_setting.size())))
+      all.emplace_back(i->first.substr(prefix.size()), declared);
+  if (!all.empty())
+    json.array("subsystems", all, [](std::string& out, const auto& x) {
+      object_writer one{out};
+      append_fields(one.text("subsystem", x.first).member("constraints"), fields::type_constraint_fields(), *x.second);
+      one.close();
+    });
+}
+
 response list_task_types(service& s, const request& /*unused*/) {
   auto settings = s.ask<settings_reply>(settings_request{});
   if (!settings)
@@ -56,6 +72,7 @@ response list_task_types(service& s, const request& /*unused*/) {
       .boolean("declared", !type.second.is_built_in || settings->values.contains(declaration_setting(type.first)));
     if (const auto* declared = constraints.find(type.first))
       append_fields(json.member("constraints"), fields::type_constraint_fields(), *declared);
+    append_subsystem_constraints(json, type.first, *settings, constraints);
     json.close();
   });
 }

@@ -6,10 +6,12 @@
 #include "http/json/json_text.hpp"
 #include "http/json/task_template.hpp"
 #include "messages/codec.hpp"
+#include "messages/constraint_scope.hpp"
 #include "messages/fields/tables.hpp"
 #include "messages/needs_upgrade.hpp"
 
 #include <ranges>
+#include <utility>
 
 namespace overwatch::http {
 
@@ -108,6 +110,14 @@ std::optional<problem> limit_declarations(const caller& who, stated_declarations
         return refused;
       }
   return std::nullopt;
+}
+
+void restrict_to_subsystems(const std::vector<std::string>& subsystems, stated_declarations& x) {
+  if (subsystems.empty())
+    return;
+  for (const auto& [task_type, constraints] : std::exchange(x.declared.types, {}))
+    for (const auto& subsystem : subsystems)
+      x.declared.types[subsystem_scope(task_type, subsystem)] = constraints;
 }
 
 std::string digest_of(const caller& who, const stated_declarations& x) {

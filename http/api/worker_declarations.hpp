@@ -22,6 +22,9 @@ stated_declarations read_declarations(const input& in, const std::string& app, c
 /// Applies the limits of the caller's key, as for a task that it submits.
 std::optional<problem> limit_declarations(const caller& who, stated_declarations& x);
 
+/// Restricts the constraints to the subsystems that the worker serves. None: it serves all.
+void restrict_to_subsystems(const std::vector<std::string>& subsystems, stated_declarations& x);
+
 /// The same for all workers that run the same code with equal keys.
 std::string digest_of(const caller& who, const stated_declarations& x);
 

@@ -140,10 +140,12 @@ response create_worker(service& s, const request& x) {
       return error_response(*refused);
   if (auto refused = whole.stated ? limit_declarations(x.who, *whole.stated) : std::nullopt)
     return error_response(*refused);
-  if (whole.stated)
+  if (whole.stated) {
+    restrict_to_subsystems(body.subsystems, *whole.stated);
     whole.declarations = digest_of(x.who, *whole.stated);
-  else if (whole.app && !whole.app->empty())
+  } else if (whole.app && !whole.app->empty()) {
     whole.declarations = mark_of_app_without_declarations(*whole.app);
+  }
   body.worker.address = x.who.address;
   whole.key_tag = key_tag(x.who);
   auto reply = s.ask<worker_registration>(attach_request{whole});

@@ -7,6 +7,7 @@
 #include "http/compat/open_types.hpp"
 #include "http/api/service.hpp"
 #include "http/json/task_reader.hpp"
+#include "messages/receiving_server.hpp"
 #include "messages/required_gates.hpp"
 
 namespace overwatch::http {
@@ -99,6 +100,7 @@ submission complete(orchestrated_task&& x, timestamp time) {
   auto allowed = std::chrono::round<milliseconds>(std::chrono::duration<double>(x.deadline_seconds));
   if (!spec.required_gates.empty()) // in this API, a gate that nobody has set is open
     spec.further.set(checks_gates, false);
+  leave_unplaced(spec);
   spec.created_at = time;
   spec.deadline = time + allowed;
   spec.timeout = allowed; // only the deadline ends an attempt here

@@ -15,7 +15,9 @@ bool may_be_empty(const CLI::Option& x) {
   constexpr std::array<std::string_view, 11> free_text{"--description", "--reason", "--by",        "--text",
                                                        "--value",       "--unit",   "--condition", "--search",
                                                        "--prefix",      "--after",  "--cursor"};
-  return x.get_positional() || (x.get_group() != "Filters" && std::ranges::contains(free_text, x.get_name()));
+  const auto is_optional = x.get_expected_min() == 0; // a bare `--wait` has an empty result
+  return is_optional || x.get_positional() ||
+         (x.get_group() != "Filters" && std::ranges::contains(free_text, x.get_name()));
 }
 
 } // namespace

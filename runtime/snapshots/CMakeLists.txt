@@ -1,6 +1,7 @@
 overwatch_library(snapshots LOOPS
   SOURCES
     capture.cpp
+    sqlite_group.cpp
     change_records.cpp
     changed_paths.cpp
     content.cpp

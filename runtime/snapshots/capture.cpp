@@ -3,10 +3,14 @@
 #include "runtime/snapshots/content.hpp"
 #include "runtime/snapshots/mapped_writes.hpp"
 #include "runtime/snapshots/metadata.hpp"
+#include "runtime/snapshots/sqlite_files.hpp"
+#include "runtime/snapshots/sqlite_group.hpp"
 #include "runtime/snapshots/trouble.hpp"
 
 #include <fcntl.h>
 
+#include <algorithm>
+#include <chrono>
 #include <map>
 
 namespace overwatch::snapshots {
@@ -15,6 +19,10 @@ namespace {
 
 /// A file that changes while it is read is read again so many times.
 constexpr int max_tries = 3;
+
+/// A busy database gets more tries for this long.
+constexpr std::chrono::seconds database_patience{1};
+constexpr uint64_t smallest_database_bytes = 512; // every size is a multiple
 
 /// More files than this are made durable by one sync of the file system.
 constexpr size_t synced_alone = 16;
@@ -29,14 +37,19 @@ public:
     : x_{x}, target_{target}, pack_{pack}, limits_{limits}, stop_{stop} {}
 
   void run() {
+    find_companions();
     for (uint32_t i = 0; i < x_.entries.size(); ++i) {
       check_stopped(stop_);
       leave_directories_until(x_.entries[i].parent);
       auto& entry = x_.entries[i];
       if (entry.kind == captured_kind::directory)
         enter(i);
-      else if (entry.kind == captured_kind::file && entry.link_of == no_entry)
+      else if (const auto database = database_of_.find(i); database != database_of_.end() && !taken_.contains(i))
+        copy_database(database->second, i);
+      else if (entry.kind == captured_kind::file && entry.link_of == no_entry && !taken_.contains(i))
         copy(i);
+      if (const auto content = taken_.extract(i); content && !content.mapped().empty())
+        pack_(i, content.mapped());
     }
     leave_directories_until(no_entry);
     make_durable();
@@ -94,6 +107,11 @@ private:
       throw tree_changed{path};
     if (!file)
       fail("read", path);
+    if (entry.size >= smallest_database_bytes && entry.size % smallest_database_bytes == 0 &&
+        is_sqlite_database(file.get())) {
+      copy_database(number, number);
+      return;
+    }
     auto has_telling_time = is_written_out(file.get(), entry.device);
     for (int i = 0; i < max_tries; ++i) {
       struct stat before {};
@@ -117,6 +135,98 @@ private:
     }
     throw tree_changed{path};
   }
+
+  // -- SQLite databases
+
+  /// An encrypted database has no header, so the names of its companions also make a group.
+  void find_companions() {
+    std::map<std::pair<uint32_t, std::string>, std::vector<uint32_t>> companions; // by their database
+    const auto place_of = [this](uint32_t i) {
+      const auto& x = x_.entries[i];
+      return std::pair{x.parent, x.parent == no_entry ? x_.path_of(i) : x.name};
+    };
+    const auto is_copied = [](const saved_entry& x) { return x.kind == captured_kind::file && x.link_of == no_entry; };
+    for (uint32_t i = 0; i < x_.entries.size(); ++i)
+      if (std::string database; (is_copied(x_.entries[i]) || x_.entries[i].kind == captured_kind::absent) &&
+                                is_sqlite_companion(place_of(i).second, database))
+        companions[{x_.entries[i].parent, database}].push_back(i);
+    for (uint32_t i = 0; i < x_.entries.size() && !companions.empty(); ++i)
+      if (const auto own = companions.find(place_of(i)); own != companions.end() && is_copied(x_.entries[i])) {
+        database_of_[i] = i;
+        for (const auto companion : own->second) {
+          database_of_[companion] = i;
+          companion_entries_[x_.path_of(companion)] = companion;
+        }
+      }
+  }
+
+  /// `current`: the entry of the group that the loop has reached.
+  void copy_database(uint32_t database, uint32_t current) {
+    const auto directory = directory_with(current);
+    const auto path = x_.path_of(database);
+    const auto end = std::chrono::steady_clock::now() + database_patience;
+    for (int i = 0; i < max_tries || std::chrono::steady_clock::now() < end; ++i) {
+      check_stopped(stop_);
+      if (copy_group_once(sqlite_group{directory, path}, database, path))
+        return;
+    }
+    throw tree_changed{path};
+  }
+
+  bool copy_group_once(const sqlite_group& group, uint32_t database, const std::string& path) {
+    std::vector<std::pair<const sqlite_group::member*, uint32_t>> members;
+    for (const auto& one : group.members())
+      if (const auto known = companion_entries_.find(path + one.ending); known != companion_entries_.end())
+        members.emplace_back(&one, known->second);
+      else if (one.ending.empty())
+        members.emplace_back(&one, database);
+      else if (one.file) // it has come since the scan, and may go again
+        return false;
+    if (!group.members().front().file)
+      throw tree_changed{path};
+    for (const auto& [one, number] : members)
+      taken_[number] = copy_member(*one, number);
+    return group.is_unchanged() && std::ranges::all_of(members, [this](const auto& x) {
+             return !x.first->file || !x.first->must_stay() || has_same_bytes(*x.first, x.second);
+           });
+  }
+
+  /// Only a companion that is a scope of its own can come or go without a change of a directory in the scope.
+  std::string copy_member(const sqlite_group::member& x, uint32_t number) {
+    auto& entry = x_.entries[number];
+    const auto path = x_.path_of(number);
+    if (entry.parent != no_entry && (!x.file || x.status.st_ino != entry.inode))
+      throw tree_changed{path};
+    struct stat st {};
+    if (!x.file) {
+      saved_entry absent;
+      absent.name = entry.name;
+      entry = std::move(absent);
+      return {};
+    }
+    const auto has_telling_time = is_written_out(x.file.get(), x.status.st_dev);
+    if (::fstat(x.file.get(), &st) != 0)
+      fail("stat", path);
+    take_size(st, entry, path);
+    entry.metadata.attributes = read_attributes(x.file.get(), path);
+    if (!has_telling_time || !x.must_stay())
+      entry.changed = {};
+    return copy_once(x.file.get(), st, number, path);
+  }
+
+  /// The times of a file show no write that closely follows another one.
+  bool has_same_bytes(const sqlite_group::member& x, uint32_t number) const {
+    const auto& entry = x_.entries[number];
+    const auto path = x_.path_of(number);
+    const timestamp changed{std::chrono::seconds{entry.changed.seconds + 1}};
+    if (entry.changed != file_time{} && changed + limits_.recent < x_.started)
+      return true;
+    if (entry.place != content_place::alone)
+      return read_piece(x.file.get(), 0, entry.size, path) == taken_.at(number);
+    return same_content(open_file(target_, content_name(number)).get(), x.file.get(), entry.size, path, stop_);
+  }
+
+  // -- single files
 
   /// From then on a change through a mapping, too, changes the file's time.
   bool is_written_out(int file, uint64_t device) {
@@ -179,10 +289,13 @@ private:
   const content_sink& pack_;
   const snapshot_limits& limits_;
   const std::function<bool()>& stop_;
-  std::vector<open_one> inside_;         // the directories from the top of a scope to the current entry
-  owned_fd outside_;                     // the one above the top
-  std::vector<owned_fd> alone_;          // to be synced one by one, while they are few
-  std::map<uint64_t, bool> written_out_; // file systems by their device
+  std::vector<open_one> inside_;                      // the directories from the top of a scope to the current entry
+  owned_fd outside_;                                  // the one above the top
+  std::vector<owned_fd> alone_;                       // to be synced one by one, while they are few
+  std::map<uint32_t, uint32_t> database_of_;          // of the entries of databases that have companions
+  std::map<std::string, uint32_t> companion_entries_; // by path
+  std::map<uint32_t, std::string> taken_; // copied with their group, and what is to be packed when the loop is there
+  std::map<uint64_t, bool> written_out_;  // file systems by their device
 };
 
 } // namespace

@@ -135,38 +135,38 @@ void file_keeper::prepare(std::vector<candidate> files) {
     sort_by_priority(files);
   recent_directory directories;
   for (const auto& x : files)
-    files_[x.path] = try_to_keep(directories.parent_of(x.path), x, fate::unlinked);
+    files_[x.path] = try_to_keep(directories.parent_of(x.path), x);
   sync();
 }
 
 // A file that has appeared or changed since `prepare` is kept on its own.
-bool file_keeper::keep(int directory, const candidate& x, fate how) {
+bool file_keeper::keep(int directory, const candidate& x) {
   if (!S_ISREG(x.status.st_mode) && !S_ISLNK(x.status.st_mode))
     return true;
   auto& known = files_[x.path];
   const auto& before = known.status;
   const auto is_unchanged = before.st_size == x.status.st_size && modified_of(before) == modified_of(x.status);
-  if (!is_same_inode(before, x.status) || (known.is_link ? how == fate::overwritten : !is_unchanged)) {
+  if (!is_same_inode(before, x.status) || (known.is_link ? x.how == fate::overwritten : !is_unchanged)) {
     if (is_same_inode(before, x.status))
       take_back(known);
     if (const auto cost = cost_of(x, directories_); cost > allowance_ && !is_short_)
       guarded([&] { request(cost - allowance_, 0); });
-    known = try_to_keep(directory, x, how);
+    known = try_to_keep(directory, x);
     sync();
   }
   if (!std::exchange(known.is_displaced, true) && known.place.empty())
     lost_.add(x.path);
   if (const auto database = database_needed_by(directory, x);
       database && !known.place.empty() && !files_.contains(database->path))
-    keep(directory, *database, fate::overwritten); // a copy, because the live file may stay
+    keep(directory, {database->path, database->status, fate::overwritten}); // a copy, because the live file may stay
   return !known.place.empty();
 }
 
-file_keeper::kept_file file_keeper::try_to_keep(int directory, const candidate& x, fate how) {
+file_keeper::kept_file file_keeper::try_to_keep(int directory, const candidate& x) {
   check_stopped(stop_);
   kept_file result{x.status};
   const auto cost = cost_of(x, directories_);
-  const auto obstacle = cost > allowance_ ? lack_of_space : guarded([&] { result = put(directory, x, how); }).message;
+  const auto obstacle = cost > allowance_ ? lack_of_space : guarded([&] { result = put(directory, x); }).message;
   if (result.place.empty()) {
     check_stopped(stop_);
     if (first_obstacle_.empty())
@@ -180,11 +180,11 @@ file_keeper::kept_file file_keeper::try_to_keep(int directory, const candidate& 
 
 // Another link would let the kept file change, and a file of another user is restored in place. A link that exists
 // already is that of an interrupted restore.
-file_keeper::kept_file file_keeper::put(int directory, const candidate& x, fate how) {
+file_keeper::kept_file file_keeper::put(int directory, const candidate& x) {
   open_target(directory_of(x.path));
   const auto& st = x.status;
   const auto original = name_of(x.path);
-  const auto may_link = how == fate::unlinked && st.st_nlink == 1 && (user_ == 0 || user_ == st.st_uid);
+  const auto may_link = x.how == fate::unlinked && st.st_nlink == 1 && (user_ == 0 || user_ == st.st_uid);
   const auto link_as = [&](const std::string& name) {
     return may_link && ::linkat(directory, original.c_str(), target_.get(), name.c_str(), 0) == 0;
   };
@@ -192,7 +192,7 @@ file_keeper::kept_file file_keeper::put(int directory, const candidate& x, fate 
     return {st, target_place_ + original, true};
   auto is_link = false;
   const auto name = free_name(target_.get(), original, [&](const struct stat& other) {
-    return is_link = how == fate::unlinked && is_same_inode(st, other);
+    return is_link = x.how == fate::unlinked && is_same_inode(st, other);
   });
   is_link = is_link || (name != original && link_as(name));
   if (!is_link)

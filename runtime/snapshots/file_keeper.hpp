@@ -23,9 +23,12 @@ namespace overwatch::snapshots {
 /// Not thread-safe. It blocks, and throws `trouble` only when `stop` says so.
 class file_keeper {
 public:
+  enum class fate : uint8_t { unlinked, overwritten };
+
   struct candidate {
     std::string path;
     struct stat status {};
+    fate how = fate::unlinked;
   };
 
   /// `work` returns the stamps of the paths that are as the work has left them. It is called only if space is short.
@@ -44,10 +47,8 @@ public:
   /// and then the smallest. If the work is not known, the newest do.
   void prepare(std::vector<candidate> files);
 
-  enum class fate : uint8_t { unlinked, overwritten };
-
   /// Call it right before a file is displaced. Returns whether it is kept, or has no content to keep.
-  bool keep(int directory, const candidate& x, fate how = fate::unlinked);
+  bool keep(int directory, const candidate& x);
 
   /// The restore has run out of space. Removes older kept files, or else its own. False if nothing is left to remove.
   bool give_up_space();
@@ -66,8 +67,8 @@ private:
   static uint64_t cost_of(const candidate& x, const path_set& directories);
   void request(uint64_t bytes, int64_t growth);
   void sort_by_priority(std::vector<candidate>& files) const;
-  kept_file try_to_keep(int directory, const candidate& x, fate how);
-  kept_file put(int directory, const candidate& x, fate how);
+  kept_file try_to_keep(int directory, const candidate& x);
+  kept_file put(int directory, const candidate& x);
   void copy(int directory, const candidate& x, const std::string& name);
   void open_target(const std::string& path);
   void take_back(const kept_file& x);

@@ -20,7 +20,7 @@ constexpr uint32_t name_length_mask = 0xfff;
 constexpr std::array<std::string_view, 8> always_fetched{"/objects/",       "/FETCH_HEAD/", "/refs/remotes/",
                                                          "/refs/prefetch/", "/shallow/",    "/gc.log/",
                                                          "/gc.pid/",        "/sharedindex."};
-constexpr std::array<std::string_view, 2> sometimes_fetched{"/refs/", "/packed-refs/"};
+constexpr std::array<std::string_view, 4> sometimes_fetched{"/refs/", "/packed-refs/", "/reftable/", "/logs/"};
 
 // The index does not say how long its ids are, so this fails if the names do not fit `id_bytes`.
 std::optional<std::string> parse_index(std::string_view index, size_t id_bytes) {
@@ -67,7 +67,7 @@ bool is_git_side_effect(std::string_view path, bool has_fetched) {
   const auto inside = std::string{path.substr(git_directory_of(path).size())} + '/';
   const auto has_part = [&inside](std::string_view part) { return inside.contains(part); };
   return path.ends_with(".lock") || std::ranges::any_of(always_fetched, has_part) ||
-         (has_fetched && (inside.ends_with("/logs/") || std::ranges::any_of(sometimes_fetched, has_part)));
+         (has_fetched && std::ranges::any_of(sometimes_fetched, has_part));
 }
 
 std::string staged_entries_of(const readable_file& index) {

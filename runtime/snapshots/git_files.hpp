@@ -15,7 +15,7 @@ std::string_view git_directory_of(std::string_view path);
 bool is_git_index(std::string_view path);
 
 /// Whether a change of this path in a `.git` directory is only that of a reader or a fetch. `has_fetched`: the
-/// repository's `FETCH_HEAD` has changed too, which explains changes of tags and branches.
+/// repository's `FETCH_HEAD` has changed too, which explains changes of tags, branches and their logs.
 bool is_git_side_effect(std::string_view path, bool has_fetched);
 
 /// The names, modes and object ids in an index. Empty if it cannot be parsed. Blocks, and throws `trouble`.

@@ -288,8 +288,13 @@ void restorer::put_in_place(int directory, const std::string& temporary, uint32_
     remove(directory, name, path);
   else if (st)
     keeper_.keep(directory, {path, *st});
-  if (::renameat(directory, temporary.c_str(), directory, name.c_str()) != 0)
-    fail("move into place", path);
+  if (::renameat(directory, temporary.c_str(), directory, name.c_str()) != 0) {
+    const auto error = errno;
+    if (error != EBUSY || x_.entries[number].kind != captured_kind::file ||
+        !write_in_place(directory, number, st, in_place::for_mount))
+      fail("move into place", path, error);
+    ::unlinkat(directory, temporary.c_str(), 0);
+  }
   touched(directory);
 }
 

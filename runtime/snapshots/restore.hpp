@@ -22,8 +22,8 @@ struct restore_selection {
 };
 
 /// Makes the scopes of a capture what they were. What did not change is not written; a file that did gets its content
-/// under a temporary name, which is synced and renamed. Nothing is remembered between runs: after a crash the next run
-/// compares everything again.
+/// under a temporary name, which is synced and renamed, unless a container may see it through a mount. Nothing is
+/// remembered between runs: after a crash the next run compares everything again.
 ///
 /// Every file that it displaces goes to a `file_keeper` first. It never touches an SQLite database that is in use.
 ///
@@ -112,7 +112,9 @@ private:
   bool is_same_node(int directory, const saved_entry& x, const struct stat& st, const std::string& path) const;
   void make_node(int directory, const std::string& temporary, uint32_t number);
   void write_file(const shared_directory& directory, uint32_t number, const std::optional<struct stat>& st);
-  bool write_in_place(int directory, uint32_t number, const std::optional<struct stat>& st);
+  enum class in_place : uint8_t { for_owner, if_unused, for_mount };
+  bool write_in_place(int directory, uint32_t number, const std::optional<struct stat>& st, in_place why);
+  bool suits_a_mount(int directory, uint32_t number, const struct stat& st) const;
   void fill(int file, uint32_t number);
   bool set_metadata(int file, const file_metadata& x, const std::string& path);
   bool set_metadata(int directory, const std::string& name, uint32_t number);

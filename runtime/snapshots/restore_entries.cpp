@@ -1,10 +1,14 @@
 #include "runtime/snapshots/content.hpp"
+#include "runtime/snapshots/file_digest.hpp"
 #include "runtime/snapshots/metadata.hpp"
 #include "runtime/snapshots/restore.hpp"
+#include "runtime/snapshots/sqlite_files.hpp"
 #include "runtime/snapshots/trouble.hpp"
 
 #include <fcntl.h>
 #include <sys/stat.h>
+
+#include <csignal>
 
 /// What a restore does to a single entry.
 namespace overwatch::snapshots {
@@ -16,6 +20,17 @@ constexpr uint64_t block_device = 1ULL << 63;
 
 timestamp time_of(const file_time& x) {
   return timestamp{std::chrono::seconds{x.seconds} + std::chrono::microseconds{x.nanoseconds / 1000}};
+}
+
+constexpr uint64_t max_in_place_bytes = 1 << 20;
+
+/// Null if another process has the file open or mapped. Until it is closed, those that open it wait.
+owned_fd open_if_unused(int directory, const std::string& name) {
+  owned_fd file{::openat(directory, name.c_str(), O_RDWR | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC)};
+  // They would otherwise end this process with SIGIO, whereas SIGURG is ignored.
+  const auto is_unused =
+    file && ::fcntl(file.get(), F_SETSIG, SIGURG) == 0 && ::fcntl(file.get(), F_SETLEASE, F_WRLCK) == 0;
+  return is_unused ? std::move(file) : owned_fd{};
 }
 
 } // namespace
@@ -152,6 +167,9 @@ void restorer::fill(int file, uint32_t number) {
 void restorer::write_file(const shared_directory& directory, uint32_t number, const std::optional<struct stat>& old) {
   const auto& x = x_.entries[number];
   auto path = x_.path_of(number);
+  if (old && suits_a_mount(directory->get(), number, *old) &&
+      write_in_place(directory->get(), number, old, in_place::if_unused))
+    return;
   waiting next;
   next.directory = directory;
   next.entry = number;
@@ -162,7 +180,7 @@ void restorer::write_file(const shared_directory& directory, uint32_t number, co
   struct stat st {};
   if (!next.file || ::fstat(next.file.get(), &st) != 0) {
     const auto error = errno;
-    if (error != EACCES || !write_in_place(directory->get(), number, old))
+    if (error != EACCES || !write_in_place(directory->get(), number, old, in_place::for_owner))
       fail("create", path, error);
     return;
   }
@@ -170,7 +188,7 @@ void restorer::write_file(const shared_directory& directory, uint32_t number, co
   auto& kept = queue_.emplace_back(std::move(next)); // an error removes it
   const auto has_owner = (st.st_uid == x.metadata.owner && st.st_gid == x.metadata.group) ||
                          ::fchown(file, x.metadata.owner, x.metadata.group) == 0;
-  if (!has_owner && write_in_place(directory->get(), number, old)) {
+  if (!has_owner && write_in_place(directory->get(), number, old, in_place::for_owner)) {
     ::unlinkat(directory->get(), kept.temporary.c_str(), 0);
     queue_.pop_back();
     return;
@@ -186,20 +204,38 @@ void restorer::write_file(const shared_directory& directory, uint32_t number, co
   wait(std::move(whole));
 }
 
-/// For a file that this process may write, but cannot replace with one of the same owner. It is not atomic. Returns
-/// false if it cannot be done, or would change another file through a new hard link.
-bool restorer::write_in_place(int directory, uint32_t number, const std::optional<struct stat>& st) {
+/// A bind mount of one file stays with its inode, so a container would keep what a rename displaces. The task has kept
+/// this inode too. A connection to a database or a running program would not survive a change in place.
+bool restorer::suits_a_mount(int directory, uint32_t number, const struct stat& st) const {
   const auto& x = x_.entries[number];
-  if (!st || st->st_uid != x.metadata.owner || (st->st_ino != x.inode && st->st_nlink > 1))
+  if (std::string database; x.kind != captured_kind::file || x.link_of != no_entry || !S_ISREG(st.st_mode) ||
+                            st.st_dev != x.device || st.st_ino != x.inode || st.st_nlink != 1 ||
+                            std::max<uint64_t>(x.size, st.st_size) > max_in_place_bytes ||
+                            is_sqlite_companion(x.name, database))
+    return false;
+  const auto file = open_if_unused(directory, x.name);
+  return file && !is_sqlite_database(file.get()) && !is_database_in(captured_, x_.path_of(number));
+}
+
+/// It is not atomic. Returns false if it cannot be done, or would change another file through a new hard link.
+/// `for_owner`: this process may write the file, but cannot replace it with one of the same owner.
+bool restorer::write_in_place(int directory, uint32_t number, const std::optional<struct stat>& st, in_place why) {
+  const auto& x = x_.entries[number];
+  if (!st || (why == in_place::for_owner && st->st_uid != x.metadata.owner) ||
+      (st->st_ino != x.inode && st->st_nlink > 1))
     return false;
   const auto path = x_.path_of(number);
-  const owned_fd file{::openat(directory, x.name.c_str(), O_WRONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC)};
+  keeper_.keep(directory, {path, *st, file_keeper::fate::overwritten}); // it could not read a file under a lease
+  const auto file = why == in_place::if_unused
+                      ? open_if_unused(directory, x.name)
+                      : owned_fd{::openat(directory, x.name.c_str(), O_WRONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC)};
   if (struct stat opened{}; !file || ::fstat(file.get(), &opened) != 0 || opened.st_ino != st->st_ino)
     return false;
-  keeper_.keep(directory, {path, *st}, file_keeper::fate::overwritten);
   if (::ftruncate(file.get(), 0) != 0)
     fail("write", path);
   fill(file.get(), number);
+  if (why == in_place::for_mount && ::fsync(file.get()) != 0) // it may be on another file system than its directory
+    fail("write", path);
   claim(number, *st);
   touched(directory);
   return true;

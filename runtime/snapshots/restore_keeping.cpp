@@ -57,7 +57,10 @@ void restorer::keep_displaced(const path_set& present) {
     if (old != replaced.end() && stays_in_place(directory, old->second, st, path))
       replaced.erase(old);
     else if (!is_in_use(directory, path, st))
-      displaced.push_back({path, st});
+      displaced.push_back({path, st,
+                           old != replaced.end() && suits_a_mount(directory, old->second, st)
+                             ? file_keeper::fate::overwritten
+                             : file_keeper::fate::unlinked});
   }
   for (const auto& [path, number] : replaced)
     keeper_.expect_write(x_.entries[number].device, x_.entries[number].size);

@@ -1,4 +1,5 @@
 #include "actors/seams/restore_remark.hpp"
+#include "messages/owed_database.hpp"
 #include "runtime/snapshots/changed_paths.hpp"
 #include "runtime/snapshots/guarded.hpp"
 #include "runtime/snapshots/owed_paths.hpp"
@@ -7,6 +8,7 @@
 
 #include <sys/stat.h>
 
+#include <format>
 #include <utility>
 
 /// The part of the store that restores snapshots.
@@ -36,7 +38,7 @@ private:
   void end_change(const path_set& owed);
   path_set present_paths();
   path_set restore_files(const snapshots::restorer::snapshot& from);
-  void describe_created_directories();
+  void describe_files_of_others();
   std::string describe_owed_databases() const;
 
   snapshot_store& store_;
@@ -52,6 +54,7 @@ private:
   bool has_run_ = false;
   bool needs_alert_ = false;
   path_tally owed_databases_;
+  timestamp captured_at_;
   std::string remark_;
 };
 
@@ -79,6 +82,7 @@ void snapshot_store::restore_run::restore() {
     return;
   const auto x = std::make_shared<const snapshots::manifest>(std::move(*found));
   result_.hook_state = x->hook_state;
+  captured_at_ = x->started;
   selection_.only = snapshots::read_owed_paths(store_.options_.directory, name_);
   if (!selection_.only && plan_ != nullptr && plan_->is_done) {
     remark_ = plan_->remark;
@@ -95,7 +99,7 @@ void snapshot_store::restore_run::restore() {
   end_change(owed);
   if (plan_ == nullptr)
     return;
-  describe_created_directories();
+  describe_files_of_others();
   if (!plan_->left.empty())
     add_remark(remark_,
                "the restore left " + plan_->left.describe("path that others changed", "paths that others changed"));
@@ -184,7 +188,7 @@ path_set snapshot_store::restore_run::restore_files(const snapshots::restorer::s
 
 // -- the remark ----------------------------------------------------------------
 
-void snapshot_store::restore_run::describe_created_directories() {
+void snapshot_store::restore_run::describe_files_of_others() {
   const auto exists = [](const std::string& path) {
     struct stat st {};
     return ::lstat(path.c_str(), &st) == 0;
@@ -194,6 +198,13 @@ void snapshot_store::restore_run::describe_created_directories() {
   for (const auto& path : plan_->added)
     if (!exists(path))
       removed.add(path);
+  path_tally foreign;
+  for (const auto& path : plan_->foreign)
+    if (!exists(path))
+      foreign.add(path);
+  if (!foreign.empty())
+    add_remark(remark_, "the restore removed " + foreign.describe("file that this task did not create",
+                                                                  "files that this task did not create"));
   for (const auto& path : plan_->created)
     if (struct stat st{}; ::lstat(path.c_str(), &st) == 0 && S_ISDIR(st.st_mode))
       remaining.add(path);
@@ -203,12 +214,14 @@ void snapshot_store::restore_run::describe_created_directories() {
   if (!remaining.empty())
     add_remark(remark_, "files of others remain in " +
                           remaining.describe("directory that the work created", "directories that the work created"));
-  needs_alert_ = !removed.empty() || !remaining.empty();
+  needs_alert_ = !foreign.empty() || !removed.empty() || !remaining.empty();
 }
 
 std::string snapshot_store::restore_run::describe_owed_databases() const {
-  return "all was restored except " + owed_databases_.describe("SQLite database in use", "SQLite databases in use") +
-         ": stop the service first and then run `overwatch rollback` for this task, or give up with `--give-up`";
+  return std::format("{}{}, where a rollback would displace all changes since {:%FT%TZ}: give the restore up with "
+                     "`--give-up`, or stop the service first and then run `overwatch rollback` for this task",
+                     owed_database_lead, owed_databases_.describe("SQLite database in use", "SQLite databases in use"),
+                     std::chrono::floor<std::chrono::seconds>(captured_at_));
 }
 
 // -- the store -----------------------------------------------------------------

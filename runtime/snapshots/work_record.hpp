@@ -73,6 +73,7 @@ public:
     path_tally left{};    ///< the changed files that stay
     bool is_done = false; ///< the restore has already run
     std::string remark{}; ///< of that restore
+    path_set foreign{};   ///< the other new files among `paths` that the snapshot's own task has not created
   };
 
   plan plan_undo(undo_cause cause, const capture_filter& is_compensated, const path_stamps& captured,

@@ -86,6 +86,15 @@ TEST_F(ChangeRuleTest, StatusAndFetchOfOthersAreNoConflict) {
   git("cd app; git fsck; test $(git describe --tags) = v1; test -z \"$(git status --porcelain)\"");
 }
 
+TEST_F(ChangeRuleTest, TheHousekeepingAfterAFetchIsNoConflict) {
+  clone();
+  run_with("release", [this] { git("git -C app checkout -q v2"); });
+  read_and_fetch("v3");
+  git("git -C app gc -q");
+  EXPECT_EQ(undo(undo_cause::cancel, "release").outcome, undo_outcome::restored);
+  git("cd app; git fsck; test $(git describe --tags) = v1");
+}
+
 TEST_F(ChangeRuleTest, StatusAndFetchOfTheWorkflowDoNotMakeTheRepositoryItsPath) {
   clone();
   run_with("release", [this] { read_and_fetch("v3"); });

@@ -15,9 +15,17 @@ TEST_F(UndoPathsTest, OtherWritersKeepTheirFilesAlsoAfterARestart) {
   EXPECT_FALSE(store->drop("neighbour"));
   write({{"/uploads/b", "b"}});
   reopen(at.options());
-  EXPECT_EQ(undo(undo_cause::cancel).outcome, undo_outcome::restored);
+  EXPECT_EQ(undo(undo_cause::cancel).outcome, undo_outcome::restored_with_alert);
+  EXPECT_TRUE(remark.contains("removed 1 file that this task did not create ('" + tree("/cache/page"))) << remark;
   EXPECT_EQ(found(), with({{"/prices", "5"}, {"/upload", "a"}, {"/uploads/b", "b"}}));
   EXPECT_FALSE(exists(tree("/cache")));
+}
+
+TEST_F(UndoPathsTest, ItsOwnFilesAndThoseOfGitRaiseNoAlert) {
+  run("release", "", {{"/new.js", "1"}, {"/.git/HEAD", "1"}}, {workflow});
+  run_in_workflow({{"/.git/ORIG_HEAD", "1"}, {"/conf", "1"}});
+  EXPECT_EQ(undo(undo_cause::cancel, "release").outcome, undo_outcome::restored);
+  EXPECT_EQ(found(), with({{"/version", "1"}}));
 }
 
 TEST_F(UndoPathsTest, TheRemarkNamesWhatOthersHaveChanged) {

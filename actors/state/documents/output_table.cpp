@@ -84,12 +84,12 @@ void output_table::trim(const task_id& id, attempt_output& x, uint64_t limit) {
 }
 
 // Not compressed: every replica must store the same bytes, whatever version of zstd it has.
-void output_table::add(const task_id& id, const std::vector<log_entry>& lines) {
+void output_table::add(const task_id& id, const std::vector<log_entry>& lines, bool has_steps) {
   for (auto line = lines.begin(); line != lines.end();) {
     output_command x{id, line->attempt, default_output_limit, true, {}};
     for (; line != lines.end() && line->attempt == x.attempt && !x.chunk.is_full(); ++line)
       x.chunk.add(*line);
-    add(x, x.attempt);
+    add(x, x.attempt, has_steps);
   }
 }
 

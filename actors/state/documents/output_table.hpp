@@ -59,8 +59,8 @@ public:
   /// A task with steps has an attempt for each wait, so it keeps `stepped_attempts` while they fit in the same bytes.
   void add(const output_command& x, uint32_t newest_attempt, bool has_steps = false);
 
-  /// Stores the lines of an imported task.
-  void add(const task_id& id, const std::vector<log_entry>& lines);
+  /// Appends lines that no pool has written, such as those of an imported task.
+  void add(const task_id& id, const std::vector<log_entry>& lines, bool has_steps = false);
 
   /// Erases all output of a task.
   void erase(const task_id& id);

@@ -1,6 +1,7 @@
 #include "actors/state/lifecycle/task_lifecycle.hpp"
 
 #include "actors/state/documents/alert_document.hpp"
+#include "actors/state/lifecycle/displaced_keys.hpp"
 #include "actors/state/log/command_replies.hpp"
 #include "actors/state/documents/edge_documents.hpp"
 #include "actors/state/documents/edge_incarnation.hpp"
@@ -582,10 +583,13 @@ void task_lifecycle::restore_keys(task_entry& x, applied_entry& out) {
   auto saved = tasks_.find_saved(x.spec->id);
   if (!saved)
     return;
+  displaced_keys displaced{context_.now(), x.state.fence.attempt};
   std::set<std::string> wanted;
   for (const auto& key : saved->keys) {
     wanted.insert(key.key);
     const auto* present = documents_.find(document_kind::key, key.key);
+    if (present != nullptr && *present->value != key.value)
+      displaced.add(key.key, *present->value, false);
     if (!present || present->version != key.version)
       documents_.put(document_kind::key, key.key, std::make_shared<const std::string>(key.value),
                      ++context_.totals.last_version, context_.now(), out);
@@ -593,8 +597,12 @@ void task_lifecycle::restore_keys(task_entry& x, applied_entry& out) {
   std::vector<std::string> appeared;
   for (const auto& prefix : prefixes_of(*x.spec))
     for (auto [i, last] = documents_.with_prefix(document_kind::key, prefix); i != last; ++i)
-      if (!wanted.contains(i->first.second))
+      if (!wanted.contains(i->first.second)) {
         appeared.push_back(i->first.second);
+        displaced.add(i->first.second, *i->second.value, true);
+      }
+  if (context_.format >= type_rules_format)
+    outputs_.add(x.spec->id, displaced.take_lines(), steps_.summary(x.spec->id) != nullptr);
   for (const auto& key : appeared)
     documents_.put(document_kind::key, key, nullptr, ++context_.totals.last_version, context_.now(), out);
 }

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "actors/state/documents/output_table.hpp"
 #include "actors/state/lifecycle/admission_control.hpp"
 #include "actors/state/tasks/dependency_graph.hpp"
 #include "actors/state/documents/document_table.hpp"
@@ -20,9 +21,9 @@ namespace overwatch {
 class task_lifecycle {
 public:
   task_lifecycle(partition_context& context, task_table& tasks, submission_keys& keys, admission_control& admission,
-                 dependency_graph& dependencies, document_table& documents, step_table& steps)
+                 dependency_graph& dependencies, document_table& documents, step_table& steps, output_table& outputs)
     : context_{context}, tasks_{tasks}, keys_{keys}, admission_{admission}, dependencies_{dependencies},
-      documents_{documents}, steps_{steps} {}
+      documents_{documents}, steps_{steps}, outputs_{outputs} {}
 
   /// Returns the existing task instead if it keeps the same unique key or, with `check_id`, has the same id. A task
   /// that `waits` has one more parent, for which the caller calls `settle_parent_of`. The task gets the constraints of
@@ -157,6 +158,7 @@ private:
   dependency_graph& dependencies_;
   document_table& documents_;
   step_table& steps_;
+  output_table& outputs_;
   type_constraint_table constraints_;
   type_health_table health_{context_};
   task_pins pins_{context_, tasks_};

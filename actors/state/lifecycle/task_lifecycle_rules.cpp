@@ -2,6 +2,7 @@
 #include "actors/state/values/shared_limit.hpp"
 #include "actors/state/values/undeclared_gate.hpp"
 #include "messages/compensation.hpp"
+#include "messages/constraint_scope.hpp"
 #include "messages/required_gates.hpp"
 #include "messages/retry.hpp"
 #include "messages/settlement.hpp"
@@ -31,8 +32,8 @@ failure task_lifecycle::check_gates(const task_spec& x) const {
 
 // A retry cannot leave the partition of its original.
 failure task_lifecycle::check_partition(const task_spec& x) const {
-  const auto* constraints = context_.partition == control_partition ? nullptr : constraints_.find(x.task_type);
-  if (constraints == nullptr || !constraints->has_limits() || x.further.get(retry_of) || x.further.get(rollback_of))
+  const auto constraints = context_.partition == control_partition ? std::nullopt : constraints_of(constraints_, x);
+  if (!constraints || !constraints->has_limits() || x.further.get(retry_of) || x.further.get(rollback_of))
     return {};
   return {ec::unavailable, std::string{belongs_in_control_field},
           "the type " + x.task_type + " has just got limits, which another partition enforces; try again"};
@@ -61,17 +62,15 @@ void task_lifecycle::omit_locks_of_ancestors(const task_spec& x, type_constraint
 }
 
 std::shared_ptr<task_spec> task_lifecycle::with_rules(const task_spec& x) {
-  const auto* all = constraints_.find(x.task_type);
-  if (context_.format < type_rules_format || (all == nullptr && x.required_gates.empty()) || x.further.get(rollback_of))
+  auto all = constraints_of(constraints_, x);
+  if (context_.format < type_rules_format || (!all && x.required_gates.empty()) || x.further.get(rollback_of))
     return nullptr;
   std::shared_ptr<task_spec> spec;
-  if (all != nullptr && context_.partition != control_partition) {
+  if (all && context_.partition != control_partition) {
     spec = with_constraints(x, {all->gates, all->on_closed_gate, all->cancel_on_gate_close});
-  } else if (all != nullptr && (x.further.get(parent_task) || x.further.get(retry_of))) {
-    auto own = *all;
-    omit_locks_of_ancestors(x, own);
-    spec = with_constraints(x, own);
-  } else if (all != nullptr) {
+  } else if (all) {
+    if (x.further.get(parent_task) || x.further.get(retry_of))
+      omit_locks_of_ancestors(x, *all);
     spec = with_constraints(x, *all);
   }
   if (!x.required_gates.empty() && !x.further.get(checks_gates).has_value()) {

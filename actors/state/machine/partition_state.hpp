@@ -160,7 +160,7 @@ private:
   output_table outputs_{context_};
   series_table series_{context_};
   step_table steps_{context_};
-  task_lifecycle lifecycle_{context_, tasks_, keys_, admission_, dependencies_, documents_, steps_};
+  task_lifecycle lifecycle_{context_, tasks_, keys_, admission_, dependencies_, documents_, steps_, outputs_};
   step_commands step_commands_{context_, tasks_, dependencies_, steps_, lifecycle_};
   task_retries retries_{context_, tasks_, keys_, dependencies_, workflows_, step_commands_, documents_};
   owed_undos undos_{context_, tasks_, admission_, workflows_, lifecycle_};

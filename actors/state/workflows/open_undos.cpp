@@ -2,6 +2,7 @@
 
 #include "actors/state/values/keys.hpp"
 #include "messages/front_bytes.hpp"
+#include "messages/owed_database.hpp"
 #include "messages/owed_undo.hpp"
 
 #include <algorithm>
@@ -77,6 +78,14 @@ void open_undos::update(const task_entry& x) {
     erase(id);
   else if (entries_.insert_or_assign(id, std::move(*listed)).second)
     context_.unwritten.put(key_space::state, open_undos_prefix(context_.partition) + row_name(id), {});
+}
+
+std::vector<task_id> open_undos::owing_databases() const {
+  std::vector<task_id> result;
+  for (const auto& [id, x] : entries_)
+    if (x.shown && !x.shown->restored_at && x.shown->reason.starts_with(owed_database_lead))
+      result.push_back(id);
+  return result;
 }
 
 void open_undos::erase(const task_id& id) {

@@ -25,6 +25,9 @@ public:
   /// The tasks that are restored if later tasks are rolled back.
   std::vector<task_id> refused() const;
 
+  /// The tasks whose latest restore has left a database that was in use.
+  std::vector<task_id> owing_databases() const;
+
   /// What a new leader has to follow: undos that wait for their node, are due again, or are superseded.
   std::vector<task_record> waiting() const;
 

@@ -3,6 +3,7 @@
 #include "actors/state/log/command_replies.hpp"
 #include "actors/state/values/scope_set.hpp"
 #include "messages/compensation.hpp"
+#include "messages/owed_database.hpp"
 
 #include <algorithm>
 #include <ranges>
@@ -63,6 +64,19 @@ void owed_undos::compensation_moved(task_entry& step, applied_entry& out) {
   admission_.end_reservation(*step.spec, out);
 }
 
+void owed_undos::overtake_owed_databases(const task_entry& later) {
+  if (context_.format < type_rules_format || later.spec->snapshot.files.empty())
+    return;
+  const auto own = file_scopes_on(*later.spec, later.state.node);
+  const auto overlaps = [&own](const std::string& x) {
+    return std::ranges::any_of(own, [&x](const std::string& y) { return x.starts_with(y) || y.starts_with(x); });
+  };
+  for (const auto& id : open_.owing_databases())
+    if (auto* x = tasks_.lookup(id); x != nullptr && !x->spec->further.get(database_overtaken_by) &&
+                                     std::ranges::any_of(file_scopes_on(*x->spec, x->state.node), overlaps))
+      tasks_.edit_spec(*x).further.set(database_overtaken_by, later.spec->id);
+}
+
 void owed_undos::task_ended(task_entry& x, applied_entry& out) {
   if (context_.format < owed_undo_format)
     return;
@@ -70,6 +84,7 @@ void owed_undos::task_ended(task_entry& x, applied_entry& out) {
     list(x);
   if (x.state.status == task_status::completed && x.state.fence.attempt > 0 && has_snapshot_scope(*x.spec)) {
     kept_.add_change(x);
+    overtake_owed_databases(x);
     if (x.state.snapshot_until && workflows_.may_compensate(x.spec->workflow)) {
       tasks_.edit_spec(x).further.set(kept_for_workflow, true);
       const auto is_own = [&](const task_change& change) { return change.spec->id == x.spec->id; };

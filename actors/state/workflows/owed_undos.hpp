@@ -48,6 +48,7 @@ private:
   void owe_compensation(task_entry& step);
   void list(const task_entry& x);
   std::vector<task_id> later_key_changes(const task_entry& x) const;
+  void overtake_owed_databases(const task_entry& later);
   void restore_keys_once(task_entry& x, applied_entry& out);
   void drop_snapshot(task_entry& x);
   void end_refused(task_entry& task, applied_entry& out);

@@ -9,6 +9,7 @@
 #include "http/api/totals.hpp"
 #include "http/compat/compat_service.hpp"
 #include "messages/front_bytes.hpp"
+#include "messages/receiving_server.hpp"
 
 #include <algorithm>
 #include <cmath>
@@ -108,6 +109,7 @@ std::optional<response> read_definition(const request& x, submission& out) {
   auto payload = describe_work(spec, description, find_member(body, "context"));
   spec.created_at = now();
   spec.timeout = longest_attempt;
+  leave_unplaced(spec);
   if (auto refused = read_labels(body, spec))
     return refused;
   out = {std::make_shared<task_spec>(std::move(spec)), std::make_shared<std::string>(std::move(payload))};

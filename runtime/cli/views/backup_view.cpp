@@ -50,6 +50,13 @@ std::string sources_of(const json::value& backup) {
   return result;
 }
 
+std::string job_of(const json::value& backup) {
+  const auto exclusions = joined_field(backup, "exclude");
+  const auto schedule = text_of(backup, "schedule");
+  return sources_of(backup) + (exclusions.empty() ? "" : " except " + exclusions) +
+         (schedule.empty() ? "" : " (schedule " + schedule + ')');
+}
+
 void print_backups(const console& console, const json::value& result, std::string_view field) {
   table rows{{{"BACKUP", false, true},
               {"STARTED", false, true},
@@ -57,7 +64,7 @@ void print_backups(const console& console, const json::value& result, std::strin
               {"FILES", true, true, 3},
               {"SIZE", true, true},
               {"STORED", true, true, 2},
-              {"SOURCES"},
+              {"JOB"},
               {"FLAWS"}}};
   for (const auto& backup : list_of(result, field))
     rows.add(
@@ -67,7 +74,7 @@ void print_backups(const console& console, const json::value& result, std::strin
        text_of(backup, "files"),
        bytes_field(backup, "bytes"),
        bytes_field(backup, "stored_bytes"),
-       sources_of(backup),
+       job_of(backup),
        {flaws_of(backup), colour_of_flaws(backup)}});
   if (rows.empty())
     console.out << "no backups\n";

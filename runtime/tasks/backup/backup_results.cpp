@@ -88,6 +88,8 @@ void add(json::object& result, const manifest& x) {
   add_origin(result, x);
   if (!x.excludes.empty())
     result["exclude"] = texts(x.excludes);
+  if (x.schedule && !x.schedule->empty())
+    result["schedule"] = *x.schedule;
   result["finished"] = iso_time(x.finished);
   result["duration_s"] = seconds_between(x.started, x.finished);
   result["files"] = c.files;

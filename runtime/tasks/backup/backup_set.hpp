@@ -9,7 +9,7 @@
 
 namespace overwatch::backup {
 
-/// What the backups of one history have in common. Each set in a repository has its own retention.
+/// What the backups have in common among which a restore without an id takes the newest.
 struct backup_set {
   std::string host;
   std::vector<std::string> sources; ///< as they were given
@@ -20,5 +20,17 @@ struct backup_set {
 
 /// A manifest without parts has no dumps; see `infer_parts`.
 backup_set backup_set_of(const manifest& x);
+
+/// What the backups of one history have in common. Each job in a repository has its own retention.
+struct backup_job {
+  backup_set set;
+  std::set<std::string> exclusions;
+  std::optional<std::string> schedule; ///< as in a manifest
+
+  auto operator<=>(const backup_job&) const = default;
+};
+
+/// A backup whose schedule is unknown belongs to `current` if all else is equal.
+backup_job backup_job_of(const manifest& x, const std::optional<backup_job>& current = {});
 
 } // namespace overwatch::backup

@@ -107,6 +107,7 @@ manifest create_backup(const repository& to, const create_options& options, prob
   result.host = options.host;
   result.sources = options.sources;
   result.excludes = options.excludes;
+  result.schedule = options.schedule;
 
   auto sources = resolve_sources(options.sources);
   auto is_hidden = false;

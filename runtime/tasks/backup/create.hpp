@@ -26,6 +26,7 @@ struct create_options {
   expected_mounts* mounts = nullptr; ///< null: lost mounts are not noticed
   std::vector<dump> dumps;
   std::string host;
+  std::string schedule; ///< whose run this is; empty: none
   int level = 3;
   bool one_file_system = false;
   bool sqlite = true;        ///< take SQLite databases through their online backup

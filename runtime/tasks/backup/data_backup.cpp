@@ -1,5 +1,6 @@
 #include "runtime/tasks/backup/data_backup.hpp"
 
+#include "actors/state/documents/run_retry.hpp"
 #include "config/settings/cluster_nodes.hpp"
 #include "config/text/strings.hpp"
 #include "runtime/tasks/backup/backup_request.hpp"
@@ -151,6 +152,7 @@ private:
     options.excludes = request_.exclude;
     options.dumps = postgres_dumps(request_.postgresql, ctx_.stop_fd());
     options.host = host_name();
+    options.schedule = schedule_of(ctx_.task());
     options.level = static_cast<int>(request_.level);
     options.one_file_system = request_.one_file_system;
     options.sqlite = request_.sqlite;
@@ -174,7 +176,7 @@ private:
         result["fix"] = first->fix;
     } else if (request_.keep.any()) {
       auto own = pruning();
-      own.only = backup_set_of(made);
+      own.only = backup_job_of(made);
       auto pruned = prune_repository(to, own, problems);
       result["pruned"] = to_json(pruned);
       if (!pruned.removed.empty())
@@ -273,10 +275,28 @@ private:
     return finish(std::move(result), summary, problems, failed == 0);
   }
 
+  std::string restore_command(const manifest& x) const {
+    auto result = "`overwatch backup restore " + x.id;
+    const auto add = [&result](const char* flag, const std::string& path) {
+      if (!path.empty())
+        result += std::string{" "} + flag + ' ' + strings::shell_quoted(printable_path(path));
+    };
+    add("--destination", request_.destination);
+    add("--key-file", request_.key_file);
+    add("--target", request_.target);
+    for (const auto& path : request_.paths | std::views::take(max_named_candidates))
+      add("--path", path);
+    return result + (request_.overwrite ? " --overwrite" : "") + (request_.dry_run ? " --dry-run`" : "`");
+  }
+
   outcome ask_for_id(const repository& from, const latest_choice& choice, const problem_list& problems) const {
     auto result = result_on(from);
-    const auto refusal = "nothing was restored, because " + printable_path(choice.doubt) +
-                         ". Name a backup: `overwatch backup restore ID`, or payload.backup";
+    const auto refusal =
+      "nothing was restored, because " + printable_path(choice.doubt) +
+      (choice.offers_both
+         ? ". To get those files back, run " + restore_command(choice.candidates.back()) +
+             ". To restore the newest backup all the same, run " + restore_command(choice.candidates.front())
+         : ". Name a backup: `overwatch backup restore ID`, or payload.backup");
     result["refusal"] = refusal;
     const auto damaged = from.known_damage();
     auto& listed = result["candidates"].emplace_array();

@@ -83,7 +83,7 @@ private:
     const auto damaged = from_.known_damage();
     const auto is_damaged = damaged.contains(newest.id);
     if (!is_damaged && !lacks_paths(newest))
-      return {{}, {newest}};
+      return unless_emptied(newest);
     const auto damage = "backup, " + newest.id + ", is DAMAGED, as verify has found (`overwatch backup restore " +
                         newest.id + "` restores its intact files)";
     latest_choice result{"the newest " + (is_damaged ? damage : incompleteness_of(newest)), {newest}};
@@ -93,6 +93,31 @@ private:
     if (good != all_.end())
       result.candidates.push_back(*good);
     return result;
+  }
+
+  /// The backup after an accidental deletion is complete, and has nothing to restore.
+  latest_choice unless_emptied(const manifest& newest) {
+    for (const auto& part : newest.parts) {
+      if (part.has_files || !is_requested(newest, part))
+        continue;
+      const auto has_files = [&](const manifest& x) {
+        return x.host == newest.host && contents_of(x) == contents_of(newest) &&
+               std::ranges::any_of(x.parts, [&](const backup_part& y) {
+                 return y.has_files && normal_path(y.name) == normal_path(part.name);
+               });
+      };
+      if (const auto older = std::ranges::find_if(all_, has_files); older != all_.end())
+        return {"the source '" + part.name + "' has no files in the newest backup, and has some in an older one",
+                {newest, *older},
+                true};
+    }
+    return {{}, {newest}};
+  }
+
+  bool is_requested(manifest x, const backup_part& part) {
+    x.sources = {part.name};
+    x.parts = {part};
+    return paths_.empty() || held_paths(x) > 0;
   }
 
   /// A later backup whose manifest cannot be read may be the one that is meant. Empty if there is none.

@@ -13,6 +13,7 @@ struct latest_choice {
   /// Why a restore needs an id. If it is empty, `candidates` has exactly the backup to restore.
   std::string doubt;
   std::vector<manifest> candidates; ///< newest first
+  bool offers_both = false;         ///< a source has no files in the first candidate, and some in the second
 };
 
 /// Chooses the newest backup of `host` whose sources hold `paths` (none: everything). If `host` has no backup, the

@@ -25,8 +25,8 @@ struct stored_manifest {
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, stored_manifest& x) {
   auto& m = x.plain;
-  return f(m.version, m.id, m.host, m.sources, m.excludes, m.started, m.finished, m.counts, x.tree, m.parts,
-           m.failures);
+  return f(m.version, m.id, m.host, m.sources, m.excludes, m.started, m.finished, m.counts, x.tree, m.parts, m.failures,
+           m.schedule);
 }
 
 [[noreturn]] void damaged(const std::string& id, const std::string& why) {

@@ -3,6 +3,7 @@
 #include "messages/time.hpp"
 #include "runtime/tasks/backup/vault.hpp"
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -59,8 +60,9 @@ struct manifest {
   timestamp finished;
   backup_counts counts;
   std::vector<chunk_id> tree;
-  std::vector<backup_part> parts;    ///< empty up to 0.5.0; see `infer_parts`
-  std::vector<std::string> failures; ///< the paths that `counts.unreadable` counts; fewer if not all are known
+  std::vector<backup_part> parts;      ///< empty up to 0.5.0; see `infer_parts`
+  std::vector<std::string> failures;   ///< the paths that `counts.unreadable` counts; fewer if not all are known
+  std::optional<std::string> schedule; ///< whose run made it; empty: none. Unknown up to 0.9.0.
 };
 
 /// The file's bytes: a mark, the manifest (sealed when the repository is), a hash of all before.

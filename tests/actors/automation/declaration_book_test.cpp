@@ -85,6 +85,29 @@ TEST_F(DeclarationBookTest, AConstraintStaysWhileNoWorkerStatesDeclarations) {
   EXPECT_EQ(limit_after(60s), 0U);
 }
 
+TEST_F(DeclarationBookTest, TheTimesOfShortLivedWorkersAddUp) {
+  declare("a", with_limit(2));
+  declare("b", with_limit(0));
+  attach({"a"});
+  EXPECT_EQ(limit_after(0s), 2U);
+  for (const auto left : {2U, 2U, 0U}) {
+    attach({"b"});
+    EXPECT_EQ(limit_after(1h), 2U);
+    attach({});
+    EXPECT_EQ(limit_after(20s), left);
+  }
+}
+
+TEST_F(DeclarationBookTest, AWorkerOfOneSubsystemEndsNoConstraintOfTheOthers) {
+  declare("a", with_limit(2));
+  declare("b", {"shop", {{"mail/eu", {}}}});
+  attach({"a"});
+  EXPECT_EQ(limit_after(0s), 2U);
+  attach({"b"});
+  EXPECT_EQ(limit_after(0s), 2U);
+  EXPECT_EQ(limit_after(1h), 2U);
+}
+
 TEST_F(DeclarationBookTest, AnUndeclaredScheduleIsKeptForADay) {
   declare("a", {.app = "shop", .schedules = std::map<std::string, schedule_definition>{}});
   attach({"a"});

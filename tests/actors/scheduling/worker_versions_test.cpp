@@ -250,6 +250,17 @@ TEST_F(ProbationTest, AnOutageOfAllWorkersPutsNoneOnProbation) {
   EXPECT_THAT(versions().probations, IsEmpty());
 }
 
+TEST_F(ProbationTest, ItEndsWhenEveryOtherWorkerKeepsFailingToo) {
+  fail_one();
+  report(sound, outcome_of(long_attempt, violation::exception));
+  for (int i = 0; i < 9; ++i) {
+    EXPECT_EQ(versions().probations.size(), 1U);
+    submit("job");
+    fail_on(sound);
+  }
+  EXPECT_THAT(versions().probations, IsEmpty());
+}
+
 TEST_F(ProbationTest, ItEndsWhenTheOtherWorkerTakesNoTasks) {
   fail_one();
   submit("waiting");

@@ -48,7 +48,8 @@ struct lifecycle_tables : state_tables {
   dependency_graph dependencies{context, tasks};
   document_table documents{db, 0};
   step_table steps{context};
-  task_lifecycle lifecycle{context, tasks, unique_keys, admission, dependencies, documents, steps};
+  output_table outputs{context};
+  task_lifecycle lifecycle{context, tasks, unique_keys, admission, dependencies, documents, steps, outputs};
 };
 
 using TaskTableTest = state_tables;
@@ -93,9 +94,10 @@ TEST_F(SubmissionKeysTest, StoredKeysExpire) {
   EXPECT_EQ(table.holder_of("u"), id_of(1));
   context.totals.last_time += milliseconds{10};
   EXPECT_FALSE(table.holder_of("u"));
-  EXPECT_NE(table.find_result(spec), nullptr);
+  const auto no_task = [](const task_id&) -> const task_spec* { return nullptr; };
+  EXPECT_NE(table.find_result(spec, no_task), nullptr);
   context.totals.last_time += milliseconds{10};
-  EXPECT_EQ(table.find_result(spec), nullptr);
+  EXPECT_EQ(table.find_result(spec, no_task), nullptr);
 }
 
 TEST_F(AdmissionControlTest, ReleasedNameGoesToTheTaskThatWasParkedFirst) {

@@ -34,6 +34,21 @@ class FailoverTest(TestCase):
     def worker_nodes(self):
         return {worker["node"] for worker in self.client.request("GET", "/workers")["workers"]}
 
+    def test_a_task_with_local_files_is_placed_on_the_server_that_received_it(self):
+        client = overwatch.Client(self.nodes["c"].url, timeout=WAIT)
+        later = {"name": "files", "task_type": "data_backup", "scheduled_at": "+1h"}
+
+        def node_of(task):
+            return (client.request("GET", f"/tasks/{task['id']}")["placement"] or {}).get("node")
+
+        self.assertEqual(node_of(client.request("POST", "/tasks", later)), "c")
+        self.assertEqual(node_of(client.request("POST", "/workflows", {"name": "w", "tasks": [later]})["tasks"][0]), "c")
+        self.assertFalse(node_of(client.request("POST", "/tasks", {**later, "payload": {"source": "node"}})))
+        client.request("POST", "/cluster/nodes/c/drain", {})
+        with self.assertRaisesRegex(overwatch.InvalidRequestError, "drained.*--node"):
+            client.request("POST", "/tasks", later)
+        self.assertEqual(node_of(client.request("POST", "/tasks", {**later, "placement": {"node": "c"}})), "c")
+
     def test_everything_continues_when_a_node_dies_and_another_is_drained(self):
         self.spawn_worker(self.url, "--task-type=add", "--task-type=wait_for_file")
         eventually(lambda: self.worker_nodes() == {"a"})

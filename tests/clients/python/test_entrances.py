@@ -121,6 +121,18 @@ class EntranceTest(NodeTestCase):
         self.start_worker(app)
         self.assertEqual(first.retry().info()["waits_for"], "gate:review")
 
+    def test_a_worker_of_one_subsystem_constrains_only_that(self):
+        app = overwatch.App(self.node.url, timeout=WAIT)
+        app.task(task_type := uuid.uuid4().hex, **CONSTRAINTS)(lambda ctx: None)
+        self.start_worker(app, subsystems=["eu"])
+        listed = {x["task_type"]: x for x in self.client.request("GET", "/task-types")["task_types"]}
+        self.assertEqual(listed[task_type]["subsystems"][0]["constraints"]["required_gates"], ["review"])
+        for subsystem, exclusive in ("eu", ["ledger"]), ("us", []):
+            for submit in self.by_rest, self.by_step:
+                submit({"name": (name := uuid.uuid4().hex), "task_type": task_type, "subsystem": subsystem})
+                [task] = [x for x in self.client.list_tasks(task_type=task_type) if name in x["name"]]
+                self.assertEqual(self.client.handle(task["id"]).info()["resources"]["exclusive"], exclusive)
+
 
 class PartitionedEntranceTest(EntranceTest):
     node_arguments = ("--cluster-partitions=4",)

@@ -128,6 +128,9 @@ class FilterTest(RuleTestCase):
         eventually(lambda: sorted(runs) == ["bad", "bad", "good"])
         self.assertEqual(self.client.bulk("retry", {"task_type": self.name, "status": "completed"}, dry_run=True)["matched"], 2)
 
+    def test_an_option_whose_value_is_optional_needs_none(self):
+        self.assertEqual(self.cli("create-task", "n", "--type", "system_health", "--wait").returncode, 0)
+
     def test_an_empty_value_selects_nothing(self):
         task = self.client.submit(self.name)
         self.assertRaisesRegex(ValueError, "fairness_key", self.client.bulk, "cancel", {"fairness_key": None})

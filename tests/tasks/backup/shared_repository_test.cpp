@@ -109,6 +109,40 @@ TEST_F(SharedRepositoryTest, ARunPrunesOnlyItsOwnSet) {
   EXPECT_EQ(open(false).backups().size(), 4U);
 }
 
+TEST_F(SharedRepositoryTest, OtherExclusionsOrAnotherScheduleMakeAnotherJob) {
+  paths kept;
+  for (int i = 0; i < 2; ++i) {
+    kept.push_back(back_up({tree("/site")}, {{"exclude", list_of({"*.mp4"})}}));
+    options.schedule = "nightly";
+    kept.push_back(back_up_on(host_name(), {tree("/site")}));
+  }
+  auto of_earlier_release = open(false).read_backup(back_up({tree("/site")}));
+  of_earlier_release.schedule.reset();
+  open().write_backup(of_earlier_release);
+  kept.push_back(back_up({tree("/site")}, keep_one));
+  EXPECT_EQ(open(false).backups(), kept);
+  ASSERT_EQ(run({{"action", "prune"}, {"keep", object{{"last", 1}}}}), "");
+  EXPECT_EQ(open(false).backups().size(), 3U);
+}
+
+TEST_F(SharedRepositoryTest, RemovingABackupAppliesNoConfiguredRule) {
+  const paths all{back_up({tree("/site")}), back_up({tree("/site")}), back_up({tree("/mail")})};
+  config.backup.destination = destination();
+  config.backup.keep_last = 1;
+  ASSERT_EQ(run({{"action", "prune"}, {"remove", list_of({all[2]})}}), "");
+  EXPECT_THAT(open(false).backups(), ElementsAre(all[0], all[1]));
+}
+
+TEST_F(SharedRepositoryTest, ARestoreRefusesARequestedSourceThatHasLostAllItsFiles) {
+  const auto full = back_up({tree("/site"), tree("/mail")});
+  test::remove_all(tree("/site/file"));
+  const auto emptied = back_up({tree("/site"), tree("/mail")});
+  for (const auto& wanted : {paths{}, paths{tree("/site/file")}})
+    EXPECT_THAT(restore_latest(wanted), testing::AllOf(HasSubstr("back, run `overwatch backup restore " + full),
+                                                       HasSubstr("same, run `overwatch backup restore " + emptied)));
+  EXPECT_EQ(restore_latest({tree("/mail")}), emptied);
+}
+
 TEST_F(SharedRepositoryTest, ARestoreTakesThisHostsBackupAndNamesIt) {
   const auto own = back_up({tree("/site")});
   write_file(tree("/site/file"), "staging");

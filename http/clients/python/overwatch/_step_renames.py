@@ -158,7 +158,7 @@ def _describe(suspect: Suspect, run: LookAhead) -> str:
     missing = run.missing
     stored = ", ".join(f"{_identity_of(x).noun} {x['name']!r}" for x in missing[:_LISTED_NAMES])
     stored += f" and {len(missing) - _LISTED_NAMES} more" if len(missing) > _LISTED_NAMES else ""
-    problem = f"the handler no longer calls the stored {stored}"
+    problem = f"the handler no longer calls the stored {stored} in the stored part of its run"
     if run.error and not run.is_halted:
         error = describe(run.error)[:_QUOTED_CHARACTERS]
         problem = f"a replay without its result does not reach the stored {stored} ({error})"

@@ -673,8 +673,8 @@ class Steps:
         """The handler is about to submit a task through a client, outside its steps."""
         if not (may_repeat or self._attempt.get("rollback_of") or self.order.closed) and self._repeats_stored_work:
             raise self._refuse(
-                f"the handler submits a task of the type {task_type!r} outside a step, and this task has already "
-                "submitted it; put `ctx.submit` behind `ctx.version`, then retry the task: "
+                f"the handler submits a task of the type {task_type!r} outside a step, and unless the call is new, "
+                "this task has already submitted it; put `ctx.submit` behind `ctx.version`, then retry the task: "
                 f"`if ctx.version({task_type!r}): ctx.submit({task_type!r}, task.spec(...))`"
             )
         self._loose_submit = task_type

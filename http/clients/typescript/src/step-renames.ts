@@ -118,7 +118,7 @@ class LookAhead {
     const stored = names.join(', ') + (missing.length > LISTED_NAMES ? ` and ${missing.length - LISTED_NAMES} more` : '');
     const problem =
       this.#error === undefined
-        ? `the handler no longer calls the stored ${stored}`
+        ? `the handler no longer calls the stored ${stored} in the stored part of its run`
         : `a replay without its result does not reach the stored ${stored} (${describe(this.#error).slice(0, QUOTED_CHARACTERS)})`;
     const ways = 'After a rename, keep the old name. Otherwise make the new call only behind ctx.version, or call the old name first if both are to run';
     return `the new ${NOUNS[kind]} '${name}' might repeat an effect: ${problem}. ${ways}. Then retry the task`;

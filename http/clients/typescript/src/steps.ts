@@ -313,7 +313,7 @@ export class Steps implements CallListener {
   /** The handler is about to submit a task or workflow outside of its steps. Throws if that repeats a submit. */
   noteSubmit(name: string, mayRepeat: boolean): void {
     if (!mayRepeat && !this.records.assignment.rollbackOf && this.scheduler?.repeatsStoredWork) {
-      const problem = `'${name}' is submitted outside a step, and this task has already submitted it`;
+      const problem = `'${name}' is submitted outside a step, and unless the call is new, this task has already submitted it`;
       const example = `if (ctx.version('${name}')) await ctx.submit('${name}', task.spec(...))`;
       throw this.#refuse(`${problem}; put ctx.submit behind ctx.version, then retry the task: ${example}`);
     }

@@ -151,8 +151,12 @@ void check_required_gates(const node_answers& answers, report& out) {
   for (const auto& x : list_of(answers.at("/monitors"), "monitors"))
     if (const auto* repair = find_field(x, "repair"))
       check("the repair of monitor " + text_of(x, "name"), find_field(*repair, "task"));
-  for (const auto& x : list_of(answers.at("/task-types"), "task_types"))
-    check("task type " + text_of(x, "task_type"), find_field(x, "constraints"));
+  for (const auto& x : list_of(answers.at("/task-types"), "task_types")) {
+    const auto owner = "task type " + text_of(x, "task_type");
+    check(owner, find_field(x, "constraints"));
+    for (const auto& one : list_of(x, "subsystems"))
+      check(owner + " in " + text_of(one, "subsystem"), find_field(one, "constraints"));
+  }
 }
 
 void check_monitor_placements(const json::value& monitors, report& out) {

@@ -179,6 +179,8 @@ void add_control_commands(CLI::App& app, command_context& context) {
   add_account_flags(account, false);
   rollback->add_flag("--give-up", undo->gives_up, "Give up the restores and compensations that it still owes")
     ->needs(undone);
+  account.sets("--force", "force", "Restore an owed database although a later task with its scope has completed")
+    ->excludes("--give-up");
   rollback->footer("Waits for the rollback to finish. The exit code is 1 if anything could not be restored.\n"
                    "Example:\n"
                    "  overwatch rollback 019ab3d2-8f41-7c05-a3e1-5d0c9f2b7a64 --reason \"wrong release\"");

@@ -69,9 +69,13 @@ exit_code show_pools(const command_context& context) {
   facts.add("maximum concurrent tasks", text_of(content, "max_concurrent_tasks"));
   facts.add("types without a handler here", joined_field(content, "types_without_handler"));
   const auto types = content_of(context.client().request("GET", "/task-types"));
-  for (const auto& type : list_of(types, "task_types"))
+  for (const auto& type : list_of(types, "task_types")) {
+    const auto label = "constraints of " + text_of(type, "task_type");
     if (const auto* constraints = find_field(type, "constraints"))
-      facts.add("constraints of " + text_of(type, "task_type"), constraints_text(*constraints));
+      facts.add(label, constraints_text(*constraints));
+    for (const auto& x : list_of(type, "subsystems"))
+      facts.add(label + " in " + text_of(x, "subsystem"), constraints_text(x.at("constraints")));
+  }
   facts.print(context.console);
   return exit_code::good;
 }

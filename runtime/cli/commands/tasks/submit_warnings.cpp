@@ -37,7 +37,10 @@ void warn_of_unknown_names(const console& console, const rest_client& client, co
   std::set<std::string> commands;
   std::set<std::string> unplaced; // types of machine tasks
   for (const auto& task : tasks) {
-    if (auto type = text_of(task, "task_type"); is_machine_task(type) && find_field(task, "placement") == nullptr)
+    const auto* payload = find_field(task, "payload");
+    if (auto type = text_of(task, "task_type");
+        is_machine_task(type) && find_field(task, "placement") == nullptr &&
+        !works_with_local_files(type, payload != nullptr ? text_of(*payload, "source") : ""))
       unplaced.insert(std::move(type));
     if (auto command = local_command_of(task); !command.empty())
       commands.insert(std::move(command));
