@@ -66,7 +66,7 @@ Inspector::result_type inspect(Inspector& f, declare_request& x) {
 struct declare_reply {};
 template <class Inspector>
 Inspector::result_type inspect(Inspector& f, declare_reply& /*unused*/) {
-  return f();
+  return in_envelope(f, {});
 }
 
 } // namespace overwatch

@@ -10,8 +10,6 @@ partition_id first_of(const std::vector<partition_id>& places) {
   return places.empty() ? control_partition : places.front();
 }
 
-bool has_parents(const submission& x) { return x.spec && !x.spec->depends_on.empty(); }
-
 // Two senders with the same number only wait for each other more than they need to.
 uint64_t client_number(const caf::strong_actor_ptr& sender) {
   return sender ? std::hash<caf::node_id>{}(sender->node()) + sender->id() : 0;
@@ -92,9 +90,9 @@ caf::result<submit_reply> router_state::submit(submit_request& x) {
   for (const auto& task : x.tasks) // one without a spec is refused there
     places.push_back(task.spec ? partition_for(*task.spec, spread) : control_partition);
   auto doubtful = may_be_in_control(x, places);
-  auto is_plain = first_of(places) == control_partition || std::none_of(x.tasks.begin(), x.tasks.end(), has_parents);
-  if (is_plain && doubtful.empty() && are_one(places) && leads_alone(first_of(places)))
-    return self_->delegate(own_[first_of(places)], std::move(x));
+  // Another partition may refuse a task that belongs in the control partition, so the router has to see its reply.
+  if (first_of(places) == control_partition && doubtful.empty() && are_one(places) && leads_alone(control_partition))
+    return self_->delegate(own_[control_partition], std::move(x));
   auto promise = self_->make_response_promise<submit_reply>();
   auto request = std::make_shared<submit_request>(std::move(x));
   if (doubtful.empty()) {

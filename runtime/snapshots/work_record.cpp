@@ -214,9 +214,9 @@ work_record::plan work_record::plan_undo(undo_cause cause, const capture_filter&
         result.paths.insert(path);
   add_created_directories(result, work, by_tasks, captured, main_file);
   for (const auto& path : result.paths)
-    if (const auto& seen = stamp_at(seen_, path); seen.status != 0 && !seen.is_directory() &&
-                                                  stamp_at(captured, path).status == 0 && !own_.contains(path) &&
-                                                  !result.added.contains(path) && main_file(path) == path)
+    if (const auto& seen = stamp_at(seen_, path);
+        seen.status != 0 && !seen.is_directory() && stamp_at(captured, path).status == 0 && !own_.contains(path) &&
+        !result.added.contains(path) && main_file(path) == path && !path.contains("/__pycache__/"))
       result.foreign.insert(path);
   since.by_others.merge(by_tasks);
   for (const auto& path : since.by_others)

@@ -28,7 +28,7 @@ std::string body_of(const http::route& x) {
   const std::vector<std::pair<std::string, std::string>> bodies{
     {"POST /api/overwatch/tasks", R"({"name":"n"})"},
     {"POST /api/overwatch/tasks/batch", R"({"name":"n"})"},
-    {"POST /api/overwatch/tasks/bulk", R"({"action":"cancel","filter":{}})"},
+    {"POST /api/overwatch/tasks/bulk", R"({"action":"cancel","all":true,"filter":{}})"},
     {"POST /api/overwatch/tasks/wait", R"({"ids":["01935000-0000-7000-8000-00000000002a"],"wait":5})"},
     {"POST /api/overwatch/import", R"([{"id":"a","problem_id":"p","status":"failed"}])"},
     {"PATCH /api/overwatch/tasks/{id}", R"({"priority":"low"})"},

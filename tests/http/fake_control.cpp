@@ -1,5 +1,7 @@
 #include "tests/http/fake_control.hpp"
 
+#include "messages/guarded_name.hpp"
+
 #include <algorithm>
 
 namespace overwatch::fake {
@@ -230,12 +232,14 @@ caf::result<schedule_record> get_schedule(fake_node& node, const schedule_reques
   return find(node.schedules, x.name);
 }
 
+std::string without_guard(const std::string& name) { return name.substr(0, name.find(guard_separator)); }
+
 caf::result<schedule_record> put_schedule(fake_node& node, const put_schedule_request& x) {
   schedule_record record;
-  record.name = x.name;
+  record.name = without_guard(x.name);
   record.definition = x.definition;
   record.created_at = now();
-  return node.schedules[x.name] = record;
+  return node.schedules[record.name] = record;
 }
 
 caf::result<schedule_record> remove_schedule(fake_node& node, const remove_schedule_request& x) {
@@ -281,8 +285,8 @@ caf::result<rules_reply> rules(fake_node& node, const rules_request&) {
 caf::result<rule_record> get_rule(fake_node& node, const rule_request& x) { return find(node.rules, x.name); }
 
 caf::result<rule_record> put_rule(fake_node& node, const put_rule_request& x) {
-  auto& rule = node.rules[x.name];
-  rule.name = x.name;
+  auto& rule = node.rules[without_guard(x.name)];
+  rule.name = without_guard(x.name);
   rule.definition = x.definition;
   return rule;
 }

@@ -31,6 +31,9 @@ caf::result<key_page> list_keys(fake_node& node, const list_keys_request& x);
 
 caf::result<schedules_reply> schedules(fake_node& node, const schedules_request& x);
 caf::result<schedule_record> get_schedule(fake_node& node, const schedule_request& x);
+/// The fakes do not check the conditions of changes.
+std::string without_guard(const std::string& name);
+
 caf::result<schedule_record> put_schedule(fake_node& node, const put_schedule_request& x);
 caf::result<schedule_record> remove_schedule(fake_node& node, const remove_schedule_request& x);
 caf::result<schedule_record> control_schedule(fake_node& node, const control_schedule_request& x);

@@ -17,8 +17,8 @@ caf::result<monitors_reply> monitors(fake_node& node, const monitors_request& x)
 caf::result<monitor_record> put_monitor(fake_node& node, const put_monitor_request& x) {
   if (node.refusal)
     return make_error(node.refusal);
-  auto& monitor = node.monitors[x.name];
-  monitor.name = x.name;
+  auto& monitor = node.monitors[without_guard(x.name)];
+  monitor.name = without_guard(x.name);
   monitor.definition = x.definition;
   monitor.by = x.by;
   monitor.created_at = now();

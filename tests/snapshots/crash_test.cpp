@@ -2,6 +2,8 @@
 #include "tests/snapshots/random_tree.hpp"
 #include "tests/snapshots/scratch.hpp"
 
+#include <filesystem>
+#include <fstream>
 #include <random>
 
 /// kill -9 between any two system calls of a capture, a drop and a restore.
@@ -108,11 +110,13 @@ TEST_F(CrashTest, ReplacedFileIsOldOrRightAtEveryMoment) {
   remove_all(tree());
   make_directory(tree());
   write_file(tree("/file"), std::string(100'000, 'a'));
+  const std::ifstream original{tree("/file")}; // so that no other file gets its inode
   capture();
   auto body = [&] { require(store->restore("one", {}).error); };
   for (uint64_t call = 1;; ++call) {
     remove_all(at.store() + "/kept.d");
-    write_file(tree("/file"), std::string(100'000, 'b'));
+    write_file(tree("/new"), std::string(100'000, 'b'));
+    std::filesystem::rename(tree("/new"), tree("/file"));
     auto made = run_in_child(body, call);
     if (!made)
       GTEST_SKIP() << "no process may be traced here";
@@ -124,6 +128,27 @@ TEST_F(CrashTest, ReplacedFileIsOldOrRightAtEveryMoment) {
       break;
   }
   EXPECT_EQ(file_content(tree("/file")), std::string(100'000, 'a'));
+}
+
+TEST_F(CrashTest, ARestoreInPlaceCanBeRepeatedAndKeepsWhatItDisplaced) {
+  remove_all(tree());
+  make_directory(tree());
+  write_file(tree("/file"), std::string(100'000, 'a'));
+  capture();
+  auto body = [&] { require(store->restore("one", {}).error); };
+  for (uint64_t call = 1;; ++call) {
+    remove_all(at.store() + "/kept.d");
+    write_file(tree("/file"), std::string(100'000, 'b'));
+    const auto made = run_in_child(body, call);
+    if (!made)
+      GTEST_SKIP() << "no process may be traced here";
+    ASSERT_TRUE(run_in_child(body, whole_run));
+    ASSERT_TRUE(file_content(tree("/file")) == std::string(100'000, 'a')) << "call " << call;
+    ASSERT_TRUE(file_content(at.store() + "/kept.d/one" + tree("/file")) == std::string(100'000, 'b'))
+      << "call " << call;
+    if (*made < call)
+      break;
+  }
 }
 
 TEST_F(CrashTest, DropIsDoneOrCanBeRepeated) {

@@ -135,7 +135,8 @@ TEST_F(DatabasesTest, OneInUseStaysOwedAndIsThenRestoredAlone) {
   for (int i = 0; i < 2; ++i) {
     const auto error = store->restore("migrate", {}).error;
     EXPECT_EQ(error.code, ec::conflict);
-    EXPECT_TRUE(error.message.contains(database + "'): stop the service first")) << error.message;
+    EXPECT_TRUE(error.message.contains(database + "'), where a rollback would displace all changes since 2"))
+      << error.message;
   }
   EXPECT_EQ(file_content(tree("/conf")), "0");
   service->order("desk");

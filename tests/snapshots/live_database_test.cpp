@@ -58,7 +58,9 @@ protected:
       service.run("DELETE FROM orders WHERE number < (SELECT max(number) - 300 FROM orders); COMMIT");
       committed = std::stoi(service.run(newest_order));
       committed.notify_all();
-      std::this_thread::sleep_for(std::chrono::microseconds{random() % 3'000});
+      service.run(std::format("WITH RECURSIVE n(i) AS (SELECT 0 UNION ALL SELECT i + 1 FROM n WHERE i < {}) "
+                              "SELECT max(i) FROM n", // other work between two commits
+                              random() % 15'000));
     }
   }
 

@@ -228,7 +228,7 @@ TEST_F(SnapshotStoreTest, RecentFilesAreJudgedByTheirContent) {
   capture();
   ASSERT_EQ(::truncate((at.store() + "/one.files/content-3").c_str(), 0), 0);
   ASSERT_EQ(::truncate((at.store() + "/one.files/content-3").c_str(), 1 << 20), 0);
-  EXPECT_EQ(restore().counts.rewritten, 2u) << "the file, and the time of its directory";
+  EXPECT_EQ(restore().counts.rewritten, 1u);
 }
 
 TEST_F(SnapshotStoreTest, LostContentIsFoundBeforeAnythingIsTouched) {

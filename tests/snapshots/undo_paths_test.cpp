@@ -21,9 +21,9 @@ TEST_F(UndoPathsTest, OtherWritersKeepTheirFilesAlsoAfterARestart) {
   EXPECT_FALSE(exists(tree("/cache")));
 }
 
-TEST_F(UndoPathsTest, ItsOwnFilesAndThoseOfGitRaiseNoAlert) {
+TEST_F(UndoPathsTest, ItsOwnFilesAndThoseOfGitAndPythonRaiseNoAlert) {
   run("release", "", {{"/new.js", "1"}, {"/.git/HEAD", "1"}}, {workflow});
-  run_in_workflow({{"/.git/ORIG_HEAD", "1"}, {"/conf", "1"}});
+  run_in_workflow({{"/.git/ORIG_HEAD", "1"}, {"/conf", "1"}, {"/__pycache__/app.pyc", "1"}});
   EXPECT_EQ(undo(undo_cause::cancel, "release").outcome, undo_outcome::restored);
   EXPECT_EQ(found(), with({{"/version", "1"}}));
 }
@@ -209,7 +209,8 @@ TEST_F(UndoPathsTest, AnInterruptedUndoIsNotTakenForAnotherWriter) {
     const auto result = store->undo(
       "deploy", undo_cause::cancel, [](const auto&) { return false; },
       [left = checks]() mutable { return --left <= 0; });
-    ASSERT_EQ(result.decision.value_or(undo_decision{{}, undo_outcome::refused}).outcome, undo_outcome::restored);
+    ASSERT_EQ(result.decision.value_or(undo_decision{{}, undo_outcome::refused}).outcome,
+              result.restored.error ? undo_outcome::restored : undo_outcome::restored_with_alert);
     if (!result.restored.error)
       break;
     reopen(at.options());

@@ -50,7 +50,7 @@ std::string sources_of(const json::value& backup) {
   return result;
 }
 
-std::string job_of(const json::value& backup) {
+std::string history_label(const json::value& backup) {
   const auto exclusions = joined_field(backup, "exclude");
   const auto schedule = text_of(backup, "schedule");
   return sources_of(backup) + (exclusions.empty() ? "" : " except " + exclusions) +
@@ -74,7 +74,7 @@ void print_backups(const console& console, const json::value& result, std::strin
        text_of(backup, "files"),
        bytes_field(backup, "bytes"),
        bytes_field(backup, "stored_bytes"),
-       job_of(backup),
+       history_label(backup),
        {flaws_of(backup), colour_of_flaws(backup)}});
   if (rows.empty())
     console.out << "no backups\n";

@@ -228,7 +228,7 @@ std::string parse_request(std::string_view payload, const settings& config, back
   auto configured_place = request.destination == config.backup.destination;
   in.path("key_file", request.key_file);
   in.number("level", 1, 19, request.level);
-  if (!configured_place || own_sources || in.find("remove") != nullptr)
+  if (!configured_place || own_sources || (request.what == action::prune && in.find("remove") != nullptr))
     request.keep = {};
   if (const auto* keep = in.find("keep"))
     if (auto error = read_keep(*keep, request.keep); !error.empty())

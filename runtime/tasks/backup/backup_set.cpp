@@ -13,8 +13,8 @@ backup_set backup_set_of(const manifest& x) {
   return result;
 }
 
-backup_job backup_job_of(const manifest& x, const std::optional<backup_job>& current) {
-  backup_job own{backup_set_of(x), {x.excludes.begin(), x.excludes.end()}, x.schedule};
+backup_history backup_history_of(const manifest& x, const std::optional<backup_history>& current) {
+  backup_history own{backup_set_of(x), {x.excludes.begin(), x.excludes.end()}, x.schedule};
   return current && !own.schedule && own.set == current->set && own.exclusions == current->exclusions ? *current : own;
 }
 

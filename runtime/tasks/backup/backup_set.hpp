@@ -21,16 +21,16 @@ struct backup_set {
 /// A manifest without parts has no dumps; see `infer_parts`.
 backup_set backup_set_of(const manifest& x);
 
-/// What the backups of one history have in common. Each job in a repository has its own retention.
-struct backup_job {
+/// What the backups of one history have in common. Each history in a repository has its own retention.
+struct backup_history {
   backup_set set;
   std::set<std::string> exclusions;
   std::optional<std::string> schedule; ///< as in a manifest
 
-  auto operator<=>(const backup_job&) const = default;
+  auto operator<=>(const backup_history&) const = default;
 };
 
 /// A backup whose schedule is unknown belongs to `current` if all else is equal.
-backup_job backup_job_of(const manifest& x, const std::optional<backup_job>& current = {});
+backup_history backup_history_of(const manifest& x, const std::optional<backup_history>& current = {});
 
 } // namespace overwatch::backup

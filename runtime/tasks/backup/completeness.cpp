@@ -126,10 +126,10 @@ std::vector<manifest> read_evaluated_backups(const repository& which, const stop
 }
 
 std::vector<bool> backups_to_keep(const keep_rules& rules, const std::vector<manifest>& all,
-                                  const std::set<std::string>& damaged, const std::optional<backup_job>& current) {
-  std::map<backup_job, std::vector<size_t>> groups;
+                                  const std::set<std::string>& damaged, const std::optional<backup_history>& current) {
+  std::map<backup_history, std::vector<size_t>> groups;
   for (size_t i = 0; i < all.size(); ++i)
-    groups[backup_job_of(all[i], current)].push_back(i);
+    groups[backup_history_of(all[i], current)].push_back(i);
   std::vector<bool> keep(all.size(), false);
   for (const auto& [key, group] : groups) {
     auto intact = group;

@@ -28,10 +28,11 @@ void infer_parts(const repository& which, std::vector<manifest>& all, const stop
 /// The repository's backups with readable manifests, oldest first. `missing_parts` is right for each of them.
 std::vector<manifest> read_evaluated_backups(const repository& which, const stop_check& stop);
 
-/// Which of `all` to keep. The rules apply separately to each `backup_job`. Within these, they apply once to the
+/// Which of `all` to keep. The rules apply separately to each `backup_history`. Within these, they apply once to the
 /// good backups alone, so that none that is incomplete or among the ids of `damaged` takes the place of one. The newest
 /// backup with files of a part is always kept, and so is the newest that has all of it.
 std::vector<bool> backups_to_keep(const keep_rules& rules, const std::vector<manifest>& all,
-                                  const std::set<std::string>& damaged, const std::optional<backup_job>& current = {});
+                                  const std::set<std::string>& damaged,
+                                  const std::optional<backup_history>& current = {});
 
 } // namespace overwatch::backup

@@ -176,7 +176,7 @@ private:
         result["fix"] = first->fix;
     } else if (request_.keep.any()) {
       auto own = pruning();
-      own.only = backup_job_of(made);
+      own.only = backup_history_of(made);
       auto pruned = prune_repository(to, own, problems);
       result["pruned"] = to_json(pruned);
       if (!pruned.removed.empty())

@@ -69,7 +69,7 @@ private:
     const auto keep = backups_to_keep(options_.keep, all, which_.known_damage(), options_.only);
     std::vector<manifest> kept;
     for (size_t i = 0; i < all.size(); ++i) {
-      if (keep[i] || (options_.only && backup_job_of(all[i], options_.only) != *options_.only))
+      if (keep[i] || (options_.only && backup_history_of(all[i], options_.only) != *options_.only))
         kept.push_back(std::move(all[i]));
       else
         result_.removed.push_back(all[i].id);

@@ -7,11 +7,11 @@
 namespace overwatch::backup {
 
 struct prune_options {
-  keep_rules keep;                 ///< none: no backup is removed by its age
-  std::optional<backup_job> only;  ///< the job that `keep` applies to; none: every job
-  std::vector<std::string> remove; ///< ids of backups to remove in any case
-  bool dry_run = false;            ///< only say what would be done
-  int level = 3;                   ///< of what is written again
+  keep_rules keep;                    ///< none: no backup is removed by its age
+  std::optional<backup_history> only; ///< the one that `keep` applies to; none: all
+  std::vector<std::string> remove;    ///< ids of backups to remove in any case
+  bool dry_run = false;               ///< only say what would be done
+  int level = 3;                      ///< of what is written again
   progress_report progress;
   stop_check stop;
 };

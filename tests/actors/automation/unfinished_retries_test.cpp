@@ -242,14 +242,14 @@ TEST_P(RunRetriesTest, AnEarlierFormatGivesNoLockButItsRetriesAreRecognizedLater
   EXPECT_TRUE(next_slot().is_nil());
 }
 
-TEST_P(RunRetriesTest, RetriesAndManualRunsWaitForNoOrdinaryRun) {
+TEST_P(RunRetriesTest, AManualRunWaitsForAnOrdinaryRunButARetryDoesNot) {
   put(overlap_policy::skip);
   const auto first = failed(next_slot());
   const auto run = next_slot();
   EXPECT_TRUE(find(run).spec.resources.exclusive.empty());
   EXPECT_TRUE(starts(run));
   EXPECT_TRUE(starts(retry(first)));
-  EXPECT_TRUE(starts(run_by_hand()));
+  EXPECT_FALSE(starts(run_by_hand()));
 }
 
 TEST_P(RunRetriesTest, ADueRunIsSkippedUntilAllRetriesHaveEnded) {

@@ -732,6 +732,8 @@ TEST_F(HealthManagerTest, LoadGateIsEvaluatedForTheNodeThatWouldRunTheTask) {
   submit_on("here");
   EXPECT_TRUE(take_assigned(here).empty());
   ask<gate_record>(gates, remove_gate_request{"calm"}); // only the gateway refuses that
+  EXPECT_TRUE(take_assigned(here).empty()) << "an undeclared gate is closed";
+  ask<gate_record>(gates, set_gate_request{"calm", gate_definition{}, true, {}, {}});
   EXPECT_EQ(take_assigned(here).size(), 1u);
 }
 

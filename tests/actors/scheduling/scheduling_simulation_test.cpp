@@ -129,7 +129,8 @@ constexpr std::string_view irrelevant_fields =
   " records_paths cause_of_undo has_restored_keys latest_undo workflow_ancestor works_for_ancestor"
   " submit_signal keep_locks has_kept_locks unsettled may_owe signal_successor"
   " unfit_signal restarts_children outdated_attempt uncounted_attempts dropped_by home_of_schedule"
-  " checks_gates cancel_requested_at"
+  " checks_gates cancel_requested_at added_gates share_keys limited_submitter undeclared_since"
+  " placed_by_receiver database_overtaken_by completed_on_version"
   " replaced_by first_replaced key_version earlier_failures ";
 
 // No client sets them; `store_pinning_step` does.

@@ -68,7 +68,7 @@ TEST_F(AdmissionTest, TaskThatWaitsForAGateStartsOnceItOpens) {
 }
 
 TEST_F(AdmissionTest, GateThatClosesBeforeTheStartParksTheTaskAgain) {
-  apply({submit(1, waits_for_gate("g"))});
+  apply({gate("g", true), submit(1, waits_for_gate("g"))});
   EXPECT_EQ(status(1), task_status::queued);
   apply({gate("g", false)});
   EXPECT_FALSE(starts(1));
@@ -142,14 +142,15 @@ TEST_F(AdmissionTest, ABatchWaitsAtAGateInItsOwnOrderWhateverItsIds) {
 TEST_F(AdmissionTest, AllGatesMustBeOpen) {
   apply({gate("a", false), gate("b", false)});
   apply({submit(1, [](task_spec& x) {
-    x.required_gates = {"a", "b", "undeclared"};
+    x.required_gates = {"a", "b"};
     x.on_closed_gate = gate_policy::wait;
   })});
   EXPECT_EQ(waits_for(1), "gate:a");
   apply({gate("a", true), promote_command{id_of(1)}});
   EXPECT_EQ(waits_for(1), "gate:b");
-  EXPECT_THAT(apply({put_command{document_kind::gate, "b", {}, {}}}).freed, Contains("gate:b"))
-    << "a gate that is removed is open";
+  EXPECT_THAT(apply({put_command{document_kind::gate, "b", {}, {}}}).freed, IsEmpty()) << "a removed gate is closed";
+  EXPECT_EQ(code(promote_command{id_of(1)}), ec::conflict);
+  EXPECT_THAT(apply({gate("b", true)}).freed, Contains("gate:b"));
   apply({promote_command{id_of(1)}});
   EXPECT_TRUE(starts(1));
 }

@@ -99,6 +99,7 @@ TEST_F(LockKeepersTest, RetryThatWakesFromASleepJoinsTheBack) {
 TEST_F(LockKeepersTest, RetryReturnsFromItsGateOrTenantBeforeYoungerTasks) {
   const std::string pause = std::string{paused_tenants_setting} + "shop";
   uint64_t n = 0;
+  play(gate("crm", true));
   for (const auto& stop : {command{gate("crm", false)}, command{setting_command{pause, "1"}}}) {
     const auto both = [](task_spec& x) {
       waits_for_gate("crm")(x);

@@ -93,6 +93,7 @@ TEST(PoolsTest, PrintsSlotsAndWhatIsMissing) {
   node.on("GET /pools",
           {200, R"({"pools":[{"task_type":"noop","node":"n1","description":"Does nothing","slots":4,"busy":1,
     "waiting":3,"abandoned":2,"started":1000}],"types_without_handler":["data_backup"],"max_concurrent_tasks":10})"});
+  node.on("GET /task-types", {200, R"({"task_types":[]})"});
   const auto run = run_command({"pools", "--url", node.url()});
   EXPECT_THAT(run.out, HasSubstr("noop      4  1 +2 stuck        3    1,000  n1    Does nothing\n"));
   EXPECT_THAT(run.out, HasSubstr("types without a handler here  data_backup\n"));

@@ -31,7 +31,7 @@ class EntranceTest(NodeTestCase):
         self.client.request("POST", "/tasks", task)
 
     def by_batch(self, task):
-        [result] = self.client.request("POST", "/tasks/batch", {"tasks": [task]})["tasks"]
+        [result] = self.client.request("POST", "/tasks/batch", [task])["tasks"]
         if "error" in result:
             raise overwatch.ApiError(result["error"]["message"], "refused")
 

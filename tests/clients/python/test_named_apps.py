@@ -31,12 +31,12 @@ class OwnerTest(NodeTestCase):
         self.start_worker(billing)
         self.assertEqual(self.client.submit("delete_user").result(WAIT), "billing")
 
-    def test_a_workers_key_makes_an_owner_and_an_unnamed_app_is_not_checked(self) -> None:
+    def test_a_workers_key_makes_an_owner_and_other_apps_are_refused(self) -> None:
         key = self.client.request("POST", "/access/keys", {"name": "worker", "role": "worker"})["secret"]
         self.start_worker(named_app(self.node.url, "mailer", "mail", key=key))
-        self.start_worker(named_app(self.node.url, None, "mail"))
-        with self.assertRaises(overwatch.ConflictError):
-            self.start_worker(named_app(self.node.url, "newsletter", "mail", key=key))
+        for name in None, "newsletter":
+            with self.assertRaises(overwatch.ConflictError):
+                self.start_worker(named_app(self.node.url, name, "mail", key=key))
 
     def test_of_apps_that_start_together_exactly_one_is_accepted(self) -> None:
         def is_accepted(number: int) -> bool:

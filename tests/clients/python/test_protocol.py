@@ -196,4 +196,4 @@ class SessionTest(NodeTestCase):
         self.start_worker(self.app)
         with self.assertLogs("overwatch.worker", "ERROR") as logs:
             self.assertEqual(task.submit().result(WAIT), 2)
-        self.assertRegex(logs.output[0], "too old.*upgrade every node")
+        self.assertRegex(logs.output[0], "too old.*upgrade every server")

@@ -121,7 +121,7 @@ class StepKeysTest(NodeTestCase):
             assert completes
 
         def retry(**options: bool) -> tuple[int, list[tuple[str, Any]]]:
-            body = {"action": "retry", "filter": {"task_type": "sandbox"}, **options}
+            body = {"action": "retry", "filter": {"task_type": "sandbox", "status": ["completed", "failed"]}, **options}
             reply = self.client.request("POST", "/tasks/bulk", body)
             return reply["done"], [(x["id"], x["error"]) for x in reply["failures"]]
 
@@ -133,7 +133,8 @@ class StepKeysTest(NodeTestCase):
         choices = [task for task, error in refused if [x["field"] for x in error["errors"]] == ["/force"]]
         rollbacks = [(task, error) for task, error in refused if "no steps left to undo" in error["message"]]
         self.assertEqual((choices, len(rollbacks)), ([x.id for x in handles[:2]], 2))
-        self.assertIn("would retry 1 of 5", self.command("bulk", "retry", "--type", "sandbox", "--dry-run"))
+        selection = ("--type", "sandbox", "--status", "completed,failed")
+        self.assertIn("would retry 1 of 5", self.command("bulk", "retry", *selection, "--dry-run"))
         self.assertEqual([retry(dry_run=True, force=True), retry(dry_run=True, fresh=True)], [(0, rollbacks)] * 2)
         self.assertEqual(retry(), (1, refused))
 

@@ -225,7 +225,7 @@ describe('steps', { concurrency: 6 }, () => {
     const task = app.task('early', { maxAttempts: 1 }, (ctx) => ctx.step('charge', () => ctx.attempt));
     await start(t, app);
     assert.equal(await (await task.submit()).result(), 2);
-    assert.match(errors[0].message, /too old.*upgrade every node/);
+    assert.match(errors[0].message, /too old.*upgrade every server/);
   });
 });
 

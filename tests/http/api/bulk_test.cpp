@@ -58,7 +58,7 @@ TEST_F(BulkTest, TheCursorOfARetryIsAUuid) {
     task.state.status = task_status::failed;
     node->tasks[task.spec.id] = task;
   }
-  auto reply = change(R"({"action":"retry","filter":{}})");
+  auto reply = change(R"({"action":"retry","all":true,"filter":{}})");
   EXPECT_EQ(count(reply, "matched"), 10'000);
   const std::string cursor{reply.at("next").as_string()};
   EXPECT_TRUE(parse_task_id(cursor)) << cursor;
@@ -66,7 +66,7 @@ TEST_F(BulkTest, TheCursorOfARetryIsAUuid) {
     std::lock_guard lock{node->mutex}; // the fake gateway would list the retries, whatever their status
     node->tasks.erase(node->tasks.upper_bound(newest), node->tasks.end());
   }
-  reply = change(R"({"action":"retry","filter":{},"cursor":")" + cursor + "\"}");
+  reply = change(R"({"action":"retry","all":true,"filter":{},"cursor":")" + cursor + "\"}");
   EXPECT_EQ(count(reply, "matched"), 3);
   EXPECT_TRUE(reply.at("next").is_null());
 }
@@ -113,7 +113,7 @@ TEST_F(BulkTest, WhatCouldMeanTooManyIsRefused) {
     {R"({"action":"delete","filter":null})", "/filter"},
     {R"({"action":"delete","ids":[]})", "/ids"},
     {R"({"action":"delete","ids":["x"]})", "/ids/0"},
-    {R"({"action":"priority","filter":{}})", "/priority"},
+    {R"({"action":"priority","all":true,"filter":{}})", "/priority"},
   };
   for (const auto& [body, field] : wrong) {
     auto reply = call("POST", "/tasks/bulk", body);

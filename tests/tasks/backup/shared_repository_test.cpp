@@ -109,7 +109,7 @@ TEST_F(SharedRepositoryTest, ARunPrunesOnlyItsOwnSet) {
   EXPECT_EQ(open(false).backups().size(), 4U);
 }
 
-TEST_F(SharedRepositoryTest, OtherExclusionsOrAnotherScheduleMakeAnotherJob) {
+TEST_F(SharedRepositoryTest, OtherExclusionsOrAnotherScheduleMakeAnotherHistory) {
   paths kept;
   for (int i = 0; i < 2; ++i) {
     kept.push_back(back_up({tree("/site")}, {{"exclude", list_of({"*.mp4"})}}));
@@ -187,6 +187,7 @@ TEST_F(SharedRepositoryTest, APathMayBeSpelledWithOrWithoutItsLink) {
 }
 
 TEST_F(SharedRepositoryTest, ADeletedFileDoesNotLeadToAnOlderBackup) {
+  write_file(tree("/site/other"), "stays");
   back_up({tree("/site")});
   std::filesystem::remove(tree("/site/file"));
   const auto newest = back_up({tree("/site")});

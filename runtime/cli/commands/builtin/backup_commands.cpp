@@ -123,7 +123,7 @@ void add_prune(const backup_group& to) {
   payload.list("--remove", "remove", "Remove this backup regardless of the retention rules", "BACKUP", pattern_text);
   payload.sets("--dry-run", "dry_run", "Only report what would be removed");
   payload.command()->footer(
-    "Retention rules apply separately to each host and list of sources. Without a rule, all backups are kept.\n"
+    "Retention rules apply separately to each job that `list` shows. Without a rule, all backups are kept.\n"
     "Example:\n"
     "  overwatch backup prune --keep-last 3 --keep-monthly 12 --dry-run");
 }
