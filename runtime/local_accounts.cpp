@@ -9,6 +9,8 @@
 #include <algorithm>
 #include <cerrno>
 #include <format>
+#include <fstream>
+#include <limits>
 
 namespace overwatch {
 
@@ -33,10 +35,23 @@ std::optional<std::string> account_name(Id id, int (*look_up)(Id, Entry*, char*,
 
 std::optional<std::string> name_of_local_user(uid_t user) { return account_name(user, ::getpwuid_r, &passwd::pw_name); }
 
+// See user_namespaces(7). A kernel without them has no map.
+std::optional<uid_t> read_overflow_id() {
+  constexpr uid_t usual = 65'534;
+  uid_t inside = 0;
+  uid_t outside = 0;
+  uid_t count = 0;
+  std::ifstream map{"/proc/self/uid_map"};
+  if (!map || (map >> inside >> outside >> count && count == std::numeric_limits<uid_t>::max()))
+    return std::nullopt;
+  uid_t id = 0;
+  return std::ifstream{"/proc/sys/kernel/overflowuid"} >> id ? id : usual;
+}
+
 } // namespace
 
 local_accounts::local_accounts(const settings& config, identity node)
-  : node_{node}, listed_{config.http.trusted_users} {
+  : node_{node}, overflow_id_{read_overflow_id()}, listed_{config.http.trusted_users} {
   confine_users_of(config);
 }
 
@@ -53,6 +68,7 @@ void local_accounts::confine_users_of(const settings& config) {
 }
 
 std::optional<http::account_rights> local_accounts::cached_rights_of(std::optional<uid_t> user) {
+  user = unless_shared(user);
   if (user == uid_t{0} || user == node_.user)
     return http::account_rights{.is_trusted = true};
   const std::scoped_lock lock{mutex_};
@@ -63,6 +79,7 @@ std::optional<http::account_rights> local_accounts::cached_rights_of(std::option
 }
 
 http::account_rights local_accounts::rights_of(std::optional<uid_t> user) {
+  user = unless_shared(user);
   if (const auto cached = cached_rights_of(user))
     return *cached;
   std::unique_lock lock{mutex_};
@@ -82,6 +99,11 @@ http::account_rights local_accounts::rights_of(std::optional<uid_t> user) {
   return rights;
 }
 
+std::optional<std::string> local_accounts::own_group() const {
+  const auto name = account_name(node_.group, ::getgrgid_r, &group::gr_name);
+  return name == name_of_local_user(node_.user) && node_.user != overflow_id_ ? name : std::nullopt;
+}
+
 bool local_accounts::is_listed_or_member(std::optional<uid_t> user) const {
   if (std::ranges::contains(listed_, "*"))
     return true;
@@ -94,26 +116,28 @@ bool local_accounts::is_listed_or_member(std::optional<uid_t> user) const {
   if (std::ranges::any_of(listed_, is_user))
     return true;
   const auto account = name_of_local_user(*user).and_then(find_user);
-  return account && std::ranges::contains(account->groups, node_.group);
+  return account && std::ranges::contains(account->groups, node_.group) && own_group();
 }
 
 std::string local_accounts::refusal_of(std::optional<uid_t> user) const {
   constexpr std::string_view key_fix = "create one as root or as the node's user with `overwatch access create NAME "
                                        "--role ROLE`, and send it as `Authorization: Bearer KEY` or in OVERWATCH_KEY";
-  const auto node_group = account_name(node_.group, ::getgrgid_r, &group::gr_name);
-  const auto group_text = node_group.value_or(std::to_string(node_.group));
   if (!user)
-    return std::format("the node cannot determine which local user opened this connection, so it cannot check for "
-                       "membership of the group {}. Use an access key: {}. To trust every local connection, set "
-                       "http.trusted-users to [\"*\"]",
-                       group_text, key_fix);
+    return std::format("the node cannot determine which local user opened this connection. Use an access key: {}. To "
+                       "trust every local connection, set http.trusted-users to [\"*\"]",
+                       key_fix);
+  if (user == overflow_id_)
+    return std::format("the node's user namespace shows every account that it does not map as the id {}, so this id "
+                       "cannot be trusted. Run the node and this client under another id that is mapped there, or use "
+                       "an access key: {}",
+                       *user, key_fix);
+  const auto node_group = own_group();
   const auto name = name_of_local_user(*user);
   const auto user_text = name.value_or(std::to_string(*user));
   // The group of root gives access to much more than the node.
-  const auto may_join_group = name && node_group && node_.group != 0;
   const auto fix =
-    may_join_group
-      ? std::format("to the node's group (`sudo usermod -aG {} {}`) or to http.trusted-users", group_text, user_text)
+    name && node_group && node_.group != 0
+      ? std::format("to the node's group (`sudo usermod -aG {} {}`) or to http.trusted-users", *node_group, user_text)
       : "to http.trusted-users";
   return std::format("the local user {} is not trusted. Add it {}, or use an access key: {}", user_text, fix, key_fix);
 }

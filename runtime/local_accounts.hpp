@@ -13,8 +13,11 @@ namespace overwatch {
 
 struct settings;
 
-/// The accounts of this machine that need no access key: root, the node's user, the members of its group, and those in
-/// `http.trusted-users`. The `user` of a command or MCP server is trusted too, but confined.
+/// The accounts of this machine that need no access key: root, the node's user, the members of its own group, and those
+/// in `http.trusted-users`. The `user` of a command or MCP server is trusted too, but confined.
+///
+/// No id that unrelated accounts share is trusted: a group that is not named after the node's user, or the id under
+/// which a user namespace shows all accounts that it does not map.
 ///
 /// Only trust is cached, so an account that joins the group has access with its next request.
 class local_accounts final : public http::account_policy {
@@ -43,9 +46,14 @@ private:
     std::chrono::steady_clock::time_point until;
   };
 
+  std::optional<uid_t> unless_shared(std::optional<uid_t> user) const {
+    return user == overflow_id_ ? std::nullopt : user;
+  }
+  std::optional<std::string> own_group() const;
   bool is_listed_or_member(std::optional<uid_t> user) const;
 
   const identity node_;
+  const std::optional<uid_t> overflow_id_; // nothing if every account has an id of its own
   const std::vector<std::string> listed_;
 
   std::mutex mutex_; // guards the members below, and is never held while the user database is read

@@ -74,7 +74,7 @@ std::vector<option> node_and_network() {
      one_of({"admin", "operator", "worker", "viewer", "none"}), "", "", false,
      "role of trusted local users without an access key; none: they need a key too", ""},
     {"http.trusted-users", "", [](settings& s) -> value_ref { return &s.http.trusted_users; }, any_text, "", "", false,
-     "names or ids of local users to trust besides root, the node's user and the members of its group; *: all", ""},
+     "names or ids of local users to trust besides root, the node's user and the members of its own group; *: all", ""},
     {"http.rate-limit", "requests", [](settings& s) -> value_ref { return &s.http.rate_limit; }, between(0, 10'000'000),
      "", "", false,
      "maximum requests per minute for each access key, or each address without a key; further ones get 429; 0: "

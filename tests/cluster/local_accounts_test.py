@@ -26,12 +26,12 @@ NOOP = {"name": "n", "task_type": "noop"}
 LAUNCHER = """#!/bin/sh
 exec unshare --mount sh -ec '
   mount --bind {home}/passwd /etc/passwd; mount --bind {home}/group /etc/group
-  exec setpriv --reuid {user} --regid {user} --clear-groups {home}/overwatch "$@"' launcher "$@"
+  exec setpriv --reuid {user} --regid {group} --clear-groups {wrapper} {home}/overwatch "$@"' launcher "$@"
 """
 
 
 class LocalAccountsTest(TestCase):
-    def start(self, *arguments: str, user: str = "service", config: str = "") -> None:
+    def start(self, *arguments: str, user: str = "service", config: str = "", wrapper: str = "") -> None:
         self.home = Path(self.enter(tempfile.TemporaryDirectory(dir="/var/tmp")))
         self.home.chmod(0o777)
         subprocess.run(["install", BINARY, self.home / "overwatch"], check=True)
@@ -39,7 +39,7 @@ class LocalAccountsTest(TestCase):
         self.write("passwd", "".join(f"{x}:x:{USERS[x]}:{groups[x]}::/:/bin/sh\n" for x in USERS))
         self.set_members("ann")
         self.write("node.conf", config)
-        self.write("launcher", LAUNCHER.format(home=self.home, user=USERS[user]))
+        self.write("launcher", LAUNCHER.format(home=self.home, user=USERS[user], group=groups[user], wrapper=wrapper))
         arguments += (f"--config-file={self.home}/node.conf", f"--node-config-dir={self.home}/conf.d")
         (self.home / "conf.d").mkdir(0o755)
         self.node = self.enter(LocalNode(*arguments, binary=self.home / "launcher", data_dir=self.home / "data"))
@@ -87,6 +87,19 @@ class LocalAccountsTest(TestCase):
             self.assertEqual(self.rights(other), [401, 401, 401], other)
             self.assertEqual(self.ask(other, "/health/ready")[0], 200)
         self.assertEqual(self.ask("web", "/access/keys", {"name": "web", "role": "admin"})[0], 401)
+
+    def test_a_group_that_is_not_named_after_the_nodes_user_is_not_trusted(self) -> None:
+        self.start(user="helper")
+        for user, status in ("helper", 200), ("service", 401), ("ann", 401):
+            self.assertEqual(self.rights(user), [status] * 3, user)
+        self.assertNotIn("usermod", str(self.ask("web", "/tasks")))
+
+    def test_the_overflow_id_of_a_user_namespace_is_not_trusted(self) -> None:
+        for own_id, own_status in (1000, 200), (65534, 401):
+            self.start("--http-trusted-users=65534", wrapper=f"unshare --map-user={own_id} --map-group={own_id}")
+            self.assertEqual(self.rights("service"), [own_status] * 3)
+            self.assertEqual(self.rights("web"), [401] * 3)
+            self.assertIn("under another id", str(self.ask("web", "/tasks")))
 
     def test_both_fixes_of_the_error_work(self) -> None:
         self.start()

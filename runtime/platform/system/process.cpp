@@ -137,6 +137,9 @@ std::string process::start(const process_options& options) {
     environment.emplace("TMPDIR", other);
   if (auto error = add_environment_file(options.environment_file, environment); !error.empty())
     return "environment-file " + error;
+  for (const auto& secret : options.secrets)
+    secrets_.add(secret);
+  masks_[0] = masks_[1] = secrets_;
   const auto& path = environment["PATH"];
   plan.program = find_program(options.argv[0], path);
   if (plan.program.empty())
@@ -185,7 +188,6 @@ std::string process::add_environment_file(const std::string& path, std::map<std:
       environment[name] = value;
     secrets_.add(value);
   }
-  masks_[0] = masks_[1] = secrets_;
   return error;
 }
 

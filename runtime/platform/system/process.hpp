@@ -46,6 +46,8 @@ struct process_options {
   /// OVERWATCH_ there, and their values are masked in the output. It may refer to the variables that the program
   /// would have without it. Empty: none.
   std::string environment_file;
+
+  std::vector<std::string> secrets; ///< further texts that are masked in the output
 };
 
 /// How a program ended, and what it took, with the children that it waited for.

@@ -1,5 +1,7 @@
 #include "runtime/tasks/user_task/command_options.hpp"
 
+#include "runtime/tasks/user_task/result_secrets.hpp"
+
 namespace overwatch {
 
 process_options options_of(const named_command& command) {
@@ -8,6 +10,9 @@ process_options options_of(const named_command& command) {
   result.argv = command.argv;
   result.environment = command.environment;
   result.environment_file = command.environment_file;
+  for (const auto& [name, value] : command.environment)
+    if (suggests_secret(name))
+      result.secrets.push_back(value);
   result.directory = command.directory;
   result.user = command.user;
   result.cpu_seconds = command.cpu_seconds;

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cctype>
 
 namespace overwatch {
 
@@ -38,6 +39,33 @@ std::string password_as_written(std::string_view url) {
   return take_password(escaped);
 }
 
+// As in a URL's query, `Server=db;Password=a b` or `host=db password='a b'`.
+void add_secret_parts(std::string_view text, std::vector<std::string>& secrets) {
+  const auto ends = text.contains("://") ? "&#; "sv : text.contains(';') ? ";"sv : "& "sv;
+  for (auto at = text.find('='); at != std::string_view::npos; at = text.find('=', at + 1)) {
+    const auto before = text.substr(0, at);
+    const auto rest = text.substr(at + 1);
+    if (!suggests_secret(before.substr(before.find_last_of("?&;, =/") + 1)))
+      continue;
+    const auto is_quoted = rest.starts_with('\'') || rest.starts_with('"');
+    secrets.emplace_back(is_quoted ? rest.substr(1, rest.find(rest.front(), 1) - 1)
+                                   : rest.substr(0, rest.find_first_of(ends)));
+  }
+}
+
+// The address of a webhook is its own credential. Empty if the last segment of the path does not look like one.
+std::string_view token_in_path(std::string_view url) {
+  constexpr size_t shortest_token = 12;
+  const auto segments = strings::words<std::string_view>(url.substr(0, url.find_first_of("?#,; ")), "/");
+  if (segments.size() < 3) // the scheme and the host come first
+    return {};
+  const auto last = segments.back();
+  const auto has = [last](int (*is_kind)(int)) {
+    return std::ranges::any_of(last, [is_kind](unsigned char c) { return is_kind(c) != 0; });
+  };
+  return last.size() >= shortest_token && has(::isalpha) && has(::isdigit) ? last : std::string_view{};
+}
+
 } // namespace
 
 bool suggests_secret(std::string_view name) {
@@ -54,6 +82,10 @@ std::vector<std::string> secrets_in_result(std::string_view name, const std::str
     secrets.push_back(password_as_written(url));
     secrets.push_back(take_password(url));
   }
+  for (const auto scheme : {"http://"sv, "https://"sv})
+    for (auto at = value.find(scheme); at != std::string::npos; at = value.find(scheme, at + 1))
+      secrets.emplace_back(token_in_path(std::string_view{value}.substr(at)));
+  add_secret_parts(value, secrets);
   return secrets;
 }
 

@@ -12,7 +12,8 @@ namespace overwatch {
 bool suggests_secret(std::string_view name);
 
 /// The texts to mask in `result` for one variable: its value if the name suggests a secret or `result` has it as a
-/// URL's password, and the passwords of the URLs in the value, as written and decoded.
+/// URL's password, the passwords of the URLs in the value, as written and decoded, its `name=value` parts with such a
+/// name, and a token at the end of an HTTP URL's path.
 std::vector<std::string> secrets_in_result(std::string_view name, const std::string& value, std::string_view result);
 
 } // namespace overwatch

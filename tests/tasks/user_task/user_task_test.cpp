@@ -315,6 +315,15 @@ TEST(UserTaskTest, ValuesOfTheEnvironmentFileArriveAndAreMasked) {
   EXPECT_EQ(lines_at(said, log_level::warning), "bad ***\n");
 }
 
+TEST(UserTaskTest, TheLogMasksValuesOfTheEnvironmentThatAreNamedLikeSecrets) {
+  named_command command;
+  command.argv = {"/bin/sh", "-c", R"(echo "$PGUSER $PGPASSWORD")"};
+  command.environment = {{"PGUSER", "shop"}, {"PGPASSWORD", "tulip"}};
+  attempt attempt{"{}"};
+  run_named_command(*attempt.context, "do", command, {});
+  EXPECT_EQ(lines_at(attempt.report->take(), log_level::info), "shop ***\n");
+}
+
 TEST(UserTaskTest, ABadEnvironmentFileKeepsTheCommandFromStarting) {
   const support::written_file file{"A=1\ns3cret\n"};
   named_command command;
