@@ -62,7 +62,7 @@ TEST_F(RulesTest, PutWithoutTaskChangesWhatItNames) {
   EXPECT_EQ(call("PUT", "/rules/r", R"({"make":"return {}"})").status, 200); // a whole new definition
   EXPECT_EQ(stored("r").task_json, "");
   EXPECT_EQ(stored("r").condition, "");
-  EXPECT_TRUE(stored("r").enabled);
+  EXPECT_FALSE(stored("r").enabled) << "saving keeps a pause that it does not mention";
   EXPECT_EQ(error_field(call("PUT", "/rules/new", R"({"enabled":false})")), "/make");
 }
 

@@ -414,7 +414,7 @@ TEST_F(DoorTest, AKeyCanBeLimitedToTasks) {
   auto batch = json_of(call("POST", "/tasks/batch", R"([{"name":"a"},{"name":"b","task_type":"resize"}])", as_ci));
   EXPECT_EQ(batch.at("accepted").as_int64(), 1);
   auto other = create();
-  auto all = json_of(call("POST", "/tasks/bulk", R"({"action":"cancel","filter":{}})", as_ci));
+  auto all = json_of(call("POST", "/tasks/bulk", R"({"action":"cancel","filter":{},"all":true})", as_ci));
   EXPECT_EQ(all.at("done").as_int64(), 2) << "all that it may touch";
   all = json_of(call("POST", "/tasks/bulk", R"({"action":"cancel","ids":[")" + other + "\"]}", as_ci));
   EXPECT_EQ(all.at("failures").at(0).at("error").at("code").as_string(), "forbidden");

@@ -116,7 +116,8 @@ TEST_F(SharedRepositoryTest, OtherExclusionsOrAnotherScheduleMakeAnotherHistory)
     options.schedule = "nightly";
     kept.push_back(back_up_on(host_name(), {tree("/site")}));
   }
-  auto of_earlier_release = open(false).read_backup(back_up({tree("/site")}));
+  const auto id = back_up({tree("/site")});
+  auto of_earlier_release = open(false).read_backup(id);
   of_earlier_release.schedule.reset();
   open().write_backup(of_earlier_release);
   kept.push_back(back_up({tree("/site")}, keep_one));
