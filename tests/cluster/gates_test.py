@@ -73,10 +73,11 @@ class GateTest(unittest.TestCase):
             self.node.apply({"gates": [], section: []}, "--prune")
             self.assertEqual(self.node.names("gates"), [])
 
-    def test_a_gate_stays_while_the_script_of_a_rule_names_it(self):
+    def test_the_script_of_a_rule_keeps_no_gate(self):
         make = 'return {name = "n", task_type = "noop", required_gates = {"four-eyes"}}'
         self.node.apply({"rules": [{"name": "script", "condition": "false", "make": make}], **APPROVAL})
-        self.assertIn('"script" requires it', self.node.run("gates", "delete", "four-eyes", code=4).stderr)
+        self.node.run("gates", "delete", "four-eyes")
+        self.assertEqual(self.node.names("gates"), [])
 
 
 if __name__ == "__main__":

@@ -104,7 +104,8 @@ class SelectionTest(unittest.TestCase):
         self.assertEqual(self.found("priority=low&status=queued"), flood)
         self.assertIn("cancelled 3 of 3", self.cli("bulk", "cancel", *chosen, "--reason", "flood").stdout)
         self.assertEqual(self.found("status=queued"), quiet)
-        self.assertEqual(json.loads(self.cli("--json", "bulk", "retry", *chosen).stdout)["done"], 3)
+        for status, retried in ((), 0), (("--status", "cancelled"), 3):
+            self.assertEqual(json.loads(self.cli("--json", "bulk", "retry", *chosen, *status).stdout)["done"], retried)
         self.cli("bulk", "delete", *chosen)
         self.assertEqual((len(self.found("")), self.found("") & flood), (4, set()))
 
@@ -223,7 +224,7 @@ class SelectionTest(unittest.TestCase):
         self.assertEqual(self.cli("schedules", "set", "replaced", *whole, "--paused").stderr, "")
         warning = self.cli("schedules", "set", "replaced", "--every", "1h").stderr
         dropped = [line.split()[0] for line in warning.splitlines() if " = " in line]
-        self.assertCountEqual(dropped, ["time_zone", "paused", "task.task_type", "task.payload"])
+        self.assertCountEqual(dropped, ["time_zone", "task.task_type", "task.payload"])
 
     def test_schedules_update_changes_only_what_is_named(self):
         task = {"name": "report", "task_type": self.type, "metadata": {"a": 1}, "retry": {"max_attempts": 3, "base": 5}}
@@ -236,7 +237,7 @@ class SelectionTest(unittest.TestCase):
         self.assertEqual({name: stored[name] for name in expected}, expected)
         self.assertIn("at least one setting", self.cli("schedules", "update", "updated", status=2).stderr)
         unset = self.cli("schedules", "update", "updated", "--concurrency-key", "", status=2)
-        self.assertIn("at least one setting", unset.stderr)
+        self.assertIn("--concurrency-key is empty", unset.stderr)
 
 
 if __name__ == "__main__":

@@ -85,10 +85,11 @@ TEST(TaskFieldsTest, TheLibrariesAndTheCommandLineTakeEveryField) {
   // A library and `create-task` set the origin themselves, inside a handler.
   expect_every_field(source_text("http/clients/python/overwatch/_spec.py"),
                      [](std::string_view name) { return ' ' + std::string{name} + ": "; },
-                     {{"origin", ""}, {"signal", "def with_signal("}});
-  expect_every_field(source_text("http/clients/typescript/src/types.ts"),
-                     [](std::string_view name) { return ' ' + camel_case(name) + "?: "; },
-                     {{"origin", ""}, {"task_type", " taskType: "}, {"signal", " withSignal?: "}});
+                     {{"origin", ""}, {"signal", "def with_signal("}, {"share_keys", " prefix_keys: "}});
+  expect_every_field(
+    source_text("http/clients/typescript/src/types.ts"),
+    [](std::string_view name) { return ' ' + camel_case(name) + "?: "; },
+    {{"origin", ""}, {"task_type", " taskType: "}, {"signal", " withSignal?: "}, {"share_keys", " prefixKeys?: "}});
   expect_every_field(support::run_program({support::built_node_binary(), "create-task", "--help"}).output,
                      [](std::string_view name) { return "--" + with_separator(name, '-'); },
                      {{"origin", ""},

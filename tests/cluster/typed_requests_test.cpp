@@ -4,6 +4,7 @@
 
 #include "actors/state/values/worker_children.hpp"
 #include "messages/client/client.hpp"
+#include "messages/shared_keys.hpp"
 #include "tests/config/tls/made_certificates.hpp"
 #include "tests/support/process/background_program.hpp"
 #include "tests/support/process/eventually.hpp"
@@ -82,6 +83,7 @@ TEST_F(TypedRequestsTest, AWaitFollowsReplacementsOnRequest) {
   EXPECT_EQ(program_->wait(first, 60s).state.status, task_status::cancelled);
   EXPECT_EQ(program_->wait_following(first, 0ms).spec.id, second);
   spec.task_type = "noop";
+  spec.further.set(share_keys, true);
   program_->submit(spec);
   EXPECT_EQ(program_->wait_following(first, milliseconds::max()).state.status, task_status::completed);
 }

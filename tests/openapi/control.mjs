@@ -287,6 +287,11 @@ export function controlChecks({ api, call, create, ended }) {
     await call("GET", root + "/schedules");
     await call("GET", root + "/schedules", { query: "history=2" });
     await call("GET", root + "/schedules", { query: "history=51", expect: 422 });
+    const declarations = { schedules: { "shop.nightly": { cron: "@daily", task } } };
+    const declaring = (await call("POST", root + "/workers", { content: { name: "w", app: "shop", types: { "shop.mail": 1 }, declarations } })).value;
+    await call("PUT", one, { values: ["shop.nightly"], content: { cron: "@hourly", task }, expect: 409, valid: true });
+    await call("DELETE", one, { values: ["shop.nightly"], expect: 409 });
+    await call("DELETE", root + "/workers/{worker}", { values: [declaring.id] });
     await call("GET", one + "/nodes", { values: ["nightly"], query: "node=a" });
     await call("GET", one + "/next", { values: ["nightly"], query: "count=100" });
     await call("GET", one + "/next", { values: ["nightly"], query: "count=101", expect: 422 });

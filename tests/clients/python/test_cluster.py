@@ -42,7 +42,8 @@ class FailoverTest(TestCase):
             return (client.request("GET", f"/tasks/{task['id']}")["placement"] or {}).get("node")
 
         self.assertEqual(node_of(client.request("POST", "/tasks", later)), "c")
-        self.assertEqual(node_of(client.request("POST", "/workflows", {"name": "w", "tasks": [later]})["tasks"][0]), "c")
+        workflow = client.request("POST", "/workflows", {"name": "w", "tasks": [later]})
+        self.assertEqual(node_of(workflow["tasks"][0]), "c")
         self.assertFalse(node_of(client.request("POST", "/tasks", {**later, "payload": {"source": "node"}})))
         client.request("POST", "/cluster/nodes/c/drain", {})
         with self.assertRaisesRegex(overwatch.InvalidRequestError, "drained.*--node"):

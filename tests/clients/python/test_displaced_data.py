@@ -30,7 +30,8 @@ class DisplacedDataTest(TestCase):
 
     def test_an_owed_database_needs_force_after_a_later_task(self):
         def connect():
-            return contextlib.closing(sqlite3.connect(self.site / "shop.db", isolation_level=None, check_same_thread=False))
+            path = self.site / "shop.db"
+            return contextlib.closing(sqlite3.connect(path, isolation_level=None, check_same_thread=False))
 
         with connect() as service:
             service.executescript("PRAGMA journal_mode=WAL; CREATE TABLE orders (number)")
@@ -49,6 +50,7 @@ class DisplacedDataTest(TestCase):
             self.client.request("POST", f"/tasks/{first.id}/rollback")
         with connect() as service:
             self.assertEqual(service.execute("SELECT count(*) FROM orders").fetchone(), (2,))
-        self.assertEqual(self.client.request("POST", f"/tasks/{first.id}/rollback", {"force": True})["rollback"], "done")
+        forced = self.client.request("POST", f"/tasks/{first.id}/rollback", {"force": True})
+        self.assertEqual(forced["rollback"], "done")
         with connect() as service:
             self.assertEqual(service.execute("SELECT count(*) FROM orders").fetchone(), (0,))

@@ -126,7 +126,8 @@ class FilterTest(RuleTestCase):
         self.client.results([charge.submit("good"), charge.submit("bad")], timeout=WAIT, return_exceptions=True)
         self.assertEqual(self.client.bulk("retry", {"task_type": self.name})["done"], 1)
         eventually(lambda: sorted(runs) == ["bad", "bad", "good"])
-        self.assertEqual(self.client.bulk("retry", {"task_type": self.name, "status": "completed"}, dry_run=True)["matched"], 2)
+        completed = {"task_type": self.name, "status": "completed"}
+        self.assertEqual(self.client.bulk("retry", completed, dry_run=True)["matched"], 2)
 
     def test_an_option_whose_value_is_optional_needs_none(self):
         self.assertEqual(self.cli("create-task", "n", "--type", "system_health", "--wait").returncode, 0)
@@ -137,8 +138,8 @@ class FilterTest(RuleTestCase):
         self.assertRaisesRegex(overwatch.InvalidRequestError, '"all": true', self.client.bulk, "cancel", {})
         self.assertRaisesRegex(overwatch.InvalidRequestError, "is empty", list, self.client.list_tasks(tags=""))
         self.assertEqual(list(self.client.list_tasks(tags=[])), [])
-        for arguments in ["list-tasks", "--tag", ""], ["create-task", "n", "--at", ""], ["bulk", "cancel", "--search", ""]:
-            self.assertIn("is empty", self.cli(*arguments).stderr)
+        for arguments in ["list-tasks", "--tag"], ["create-task", "n", "--at"], ["bulk", "cancel", "--search"]:
+            self.assertIn("is empty", self.cli(*arguments, "").stderr)
         self.assertEqual(self.cli("list-tasks", "--search", "").returncode, 0)
         self.assertEqual(task.info()["status"], "queued")
         self.client.bulk("cancel", all=True)

@@ -404,7 +404,7 @@ class AsyncClient:
 
         `fields` are those of `POST /tasks/bulk`, such as `dry_run`, `reason`, `ids`, and `all=True` for all tasks.
         """
-        body = {**api_fields(fields), "action": action}
+        body: dict[str, Any] = {**api_fields(fields), "action": action}
         if filters is not None:
             body["filter"] = bulk_filter(filters)
         return await run_pages(lambda page: self._object("POST", "/tasks/bulk", page, idempotent=False), body)

@@ -27,7 +27,9 @@ def matches_nothing(filters: Mapping[str, object]) -> bool:
     return any(isinstance(x, list | tuple | set | frozenset) and not x for x in filters.values())
 
 
-async def run_pages(post: Callable[[dict[str, Any]], Awaitable[dict[str, Any]]], body: dict[str, Any]) -> dict[str, Any]:
+async def run_pages(
+    post: Callable[[dict[str, Any]], Awaitable[dict[str, Any]]], body: dict[str, Any]
+) -> dict[str, Any]:
     """Repeats the request until no task remains, and returns the sums of the responses."""
     report: dict[str, Any] = {"matched": 0, "done": 0, "skipped": 0, "failed": 0, "superseded": 0}
     failures: list[object] = []
